@@ -363,7 +363,7 @@ def _bench_start(arguments: argparse.Namespace) -> dict[str, Any]:
         "python -c pass": [sys.executable, "-c", "pass"],
         "labctl --version": _words("--version"),
         "labctl ls": _words("ls"),
-        "import labctl.lab.up": [sys.executable, "-c", "import labctl.lab.up"],
+        "import labctl.lab.up.bring_up": [sys.executable, "-c", "import labctl.lab.up.bring_up"],
     }
     figures: dict[str, list[float]] = {name: [] for name in commands}
     for _ in range(arguments.rounds):

@@ -8,7 +8,7 @@ import os
 import pytest
 from hypothesis import HealthCheck, settings
 
-from labctl.course import student
+from labctl.course.records import student
 
 # Collecting and parsing create millions of objects that stay. Python's default of 700 would make the garbage
 # collector search them again and again, which doubles the time of the collection.

@@ -17,7 +17,7 @@ from ci.benchmarks.bench_subject import Figures
 from ci.testing.checkouts import ROOT
 from labctl.base.run import run
 from labctl.base.threads import ThreadPool
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from labctl.nodes.cluster.cib import first_cib
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.pacemaker.cib.building import child, option_set

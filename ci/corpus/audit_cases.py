@@ -9,7 +9,7 @@ from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
 from ci.corpus.random_clusters import random_cluster
-from labctl.api.audit_result import ServicePrediction
+from labctl.api.audits.audit_result import ServicePrediction
 from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.building import child, option_set, primitive
 from labctl.pacemaker.cib.configuration import META, PROPERTIES, CibConfiguration

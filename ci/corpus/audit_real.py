@@ -28,7 +28,7 @@ from ci.corpus.audit_cases import StubInstance, differences, observe
 from ci.corpus.audit_replay import SECONDS, ReplayedCluster
 from labctl import Context, Lab
 from labctl.api.audit import audit_saved
-from labctl.api.audit_result import AuditFailure, ServicePrediction
+from labctl.api.audits.audit_result import AuditFailure, ServicePrediction
 from labctl.base.errors import TimedOut
 from labctl.base.wait import wait_until
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF

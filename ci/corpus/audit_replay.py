@@ -25,7 +25,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from ci.corpus.audit_cases import MONITOR_SECONDS, StubInstance, differences, make_cluster, observe
 from labctl import Context, Lab, LabError
-from labctl.api.audit_result import AuditFailure
+from labctl.api.audits.audit_result import AuditFailure
 from labctl.api.twin import import_cluster
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until

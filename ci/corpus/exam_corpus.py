@@ -27,17 +27,17 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from ci.corpus.grader_changes import ChangeTarget, apply_first, draw_changes
 from labctl import Context, Lab
+from labctl.api.common.exercise_env import connected
 from labctl.api.exam.results import LostPoints
 from labctl.api.exam.session import read_exam
 from labctl.api.exam.testing import STUDENT, solve
-from labctl.api.exercise_env import connected
 from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base.yamlfile.validate import load
-from labctl.course import progress
-from labctl.course.check_types import On
 from labctl.course.exam import draw
 from labctl.course.exam.model import Exam
-from labctl.course.exercise import ExerciseStep
+from labctl.course.files.check_types import On
+from labctl.course.files.exercise import ExerciseStep
+from labctl.course.records import progress
 from labctl.course.steps import run_step
 from labctl.labfile.load import load_lab
 from labctl.labfile.sections import Frozen

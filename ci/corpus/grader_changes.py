@@ -9,8 +9,8 @@ from typing import Literal, NamedTuple
 import yaml
 
 from labctl.base.errors import ActionFailed
+from labctl.course.checks.observe import gather_facts
 from labctl.course.environment import ExerciseEnv
-from labctl.course.observe import gather_facts
 from labctl.diagnose.checks.cluster import trouble
 from labctl.diagnose.checks.roster import roster_of, rosters
 from labctl.labfile.sections import Frozen

@@ -25,16 +25,17 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from ci.corpus.grader_changes import ChangeTarget, apply_first, draw_changes
 from labctl import Context, LabError
+from labctl.api.common.exercise_env import connected
+from labctl.api.common.handle import LabHandle
 from labctl.api.course.contract import Contract
 from labctl.api.course.session import Course
 from labctl.api.course.tester import STUDENT, LabChoice
-from labctl.api.exercise_env import connected
-from labctl.api.handle import LabHandle
 from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base.errors import ActionFailed
-from labctl.course import catalog, progress
-from labctl.course.exercise import Exercise
+from labctl.course import catalog
+from labctl.course.files.exercise import Exercise
 from labctl.course.needs import NEED_SCENARIO, needs_vms
+from labctl.course.records import progress
 from labctl.lab.snapshots.starts import STARTS
 from labctl.labfile.sections import Frozen
 from tests.rig.mutations import rank

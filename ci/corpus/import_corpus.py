@@ -23,7 +23,7 @@ from xml.etree import ElementTree as ET
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from labctl import Context, Lab, LabError
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.api.twin import ImportResult, import_cluster
 from labctl.image.sandbox import Sandbox
 from labctl.pacemaker import cibfile

@@ -14,12 +14,12 @@ from ci.corpus.incident_cases import FORMAT, KINDS, PAIR_SECONDS, IncidentCase, 
 from ci.corpus.incident_services import SERVICES
 from ci.corpus.random_clusters import AGENT_PATH, AGENT_TEXT
 from labctl import Lab, LabError, Node
-from labctl.api.result import Result
+from labctl.api.common.result import Result
 from labctl.base.files import write
 from labctl.base.host_names import short
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
-from labctl.lab.options import Storage
+from labctl.lab.up.options import Storage
 from labctl.pacemaker.idle import DC_IDLE, IDLE
 
 SECONDS = 120.0

@@ -10,8 +10,8 @@ from itertools import groupby
 from pathlib import Path
 
 from labctl import Context
+from labctl.api.explanations.why_result import Overview
 from labctl.api.why_report import why_report
-from labctl.api.why_result import Overview
 from labctl.pacemaker.report import open_report
 
 Logs = Mapping[tuple[str, str], str]  # the text of each log, by its node and its name

@@ -24,7 +24,7 @@ from xml.etree import ElementTree as ET
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.api.why_saved import open_saved
 from labctl.base.context import Context
 from labctl.base.errors import BadFile, LabError

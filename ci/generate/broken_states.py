@@ -9,8 +9,8 @@ import os
 import sys
 
 from labctl import Context, Lab
+from labctl.api.common.exercise_env import environment_of
 from labctl.api.course import students
-from labctl.api.exercise_env import environment_of
 from labctl.base.threads import in_parallel
 from labctl.pacemaker.idle import wait_until_idle
 from tests.rig import evidence

@@ -12,9 +12,9 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from labctl import Lab
-from labctl.api import live
 from labctl.api.course import students
-from labctl.api.live_result import LiveState, Update
+from labctl.api.watching import live
+from labctl.api.watching.live_result import LiveState, Update
 from labctl.base.context import Cancellation
 from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until

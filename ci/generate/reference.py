@@ -19,11 +19,11 @@ from typing import cast
 import typer
 from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
 
-from labctl.api.handle import ROOT_REQUIRED
+from labctl.api.common.handle import ROOT_REQUIRED
 from labctl.base import crashes, errors, internal_failures
 from labctl.bubble.faults.client import HEAL_PENDING
 from labctl.cli.app import app
-from labctl.cli.help import argument_usage, sections
+from labctl.cli.parsing.help import argument_usage, sections
 from labctl.image.auto_order import WITHDRAWN
 
 Command = TyperCommand | TyperGroup

@@ -13,8 +13,8 @@ from pathlib import Path
 from playwright.sync_api import expect
 
 from labctl import Lab
+from labctl.api.common.exercise_env import environment_of
 from labctl.api.course import students
-from labctl.api.exercise_env import environment_of
 from tests.rig.page import HANGUL, Tab, chromium, new_tab
 from tests.rig.web import serving
 

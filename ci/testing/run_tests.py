@@ -13,8 +13,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from labctl.base.errors import LabError, UsageError, exit_code
-from labctl.cli import console
-from labctl.cli.options import cli_context
+from labctl.cli.output import console
+from labctl.cli.parsing.options import cli_context
 from labctl.host import packages
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import CheckReport
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import CheckReport
 from labctl.base import output_file
 from labctl.base.errors import UsageError
 from labctl.base.text import Text

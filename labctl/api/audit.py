@@ -12,23 +12,29 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Unpack
 from xml.etree import ElementTree as ET
 
-from labctl.api import audit_junit, audit_page
-from labctl.api.audit_options import AuditOptions, File, check_options, planned_scenarios
-from labctl.api.audit_result import Audit
-from labctl.api.audit_summary import AuditInput, AuditSummary
-from labctl.api.exam_rules import refuse_during_exam
-from labctl.api.handle import LabHandle, operation, unprivileged_operation
-from labctl.api.sandbox import blaming_the_image, lab_sandbox, pacemaker_sandbox, read_saved, saved_cluster
+from labctl.api.audits import audit_junit, audit_page
+from labctl.api.audits.audit_options import AuditOptions, File, check_options, planned_scenarios
+from labctl.api.audits.audit_result import Audit
+from labctl.api.audits.audit_summary import AuditInput, AuditSummary
+from labctl.api.common.exam_rules import refuse_during_exam
+from labctl.api.common.handle import LabHandle, operation, unprivileged_operation
+from labctl.api.common.sandbox import (
+    blaming_the_image,
+    lab_sandbox,
+    pacemaker_sandbox,
+    read_saved,
+    saved_cluster,
+)
 from labctl.base import output_file
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, BadFile, UsageError, unknown
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.batches import BatchScheduler
-from labctl.diagnose.audit.failures import Failures
 from labctl.diagnose.audit.proofs import FixProver
 from labctl.diagnose.audit.reproduce import QUORUM_DEVICE, FaultLab
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.batches import BatchScheduler
+from labctl.diagnose.audit.simulation.failures import Failures
 from labctl.diagnose.audit.waivers import read_waivers
 from labctl.image.sandbox import HOST, Sandbox
 from labctl.labfile.family import AUTO

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from labctl.api import faults
-from labctl.api.handle import LabHandle, operation
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.power import power
 from labctl.lab import cib_reset, lock
 from labctl.lab.cib_reset import LabBaseline

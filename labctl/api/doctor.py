@@ -10,8 +10,8 @@ from typing import Literal
 from pydantic import Field
 
 import labctl
-from labctl.api.handle import require_root
-from labctl.api.result import Message, Result
+from labctl.api.common.handle import require_root
+from labctl.api.common.result import Message, Result
 from labctl.base import output_file, revision, run
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, UsageError
@@ -21,8 +21,8 @@ from labctl.host import capacity, doctor, packages, vm_needs
 from labctl.host.needs import RequirementFinding
 from labctl.image import auto_order
 from labctl.image.store import ImageStore
-from labctl.lab import stored_state, trial_container
-from labctl.lab.options import LabOptions, Mode, Storage
+from labctl.lab import podman_check, stored_state
+from labctl.lab.up.options import LabOptions, Mode, Storage
 from labctl.labfile.family import AUTO, families, load_family
 from labctl.labfile.load import load_lab
 from labctl.nodes.storage import choose, lio_host
@@ -114,7 +114,7 @@ def _findings() -> list[RequirementFinding]:
     machines = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
     findings = doctor.examine(state_root())
     if os.geteuid() == 0 and not any(finding.blocks for finding in findings):
-        findings.append(trial_container.finding(doctor.existing(state_root())))
+        findings.append(podman_check.finding(doctor.existing(state_root())))
         findings.append(_bmc())
         findings += stored_state.findings()
     return [*findings, choose.finding(kernel), *machines, _families()]
@@ -154,7 +154,7 @@ def _acceptance(
 ) -> list[RequirementFinding]:
     """Return a warning for each rejected candidate, and the finding `acceptance`."""
     from labctl.lab.progress import UpProgress
-    from labctl.lab.request import UpRequest
+    from labctl.lab.up.request import UpRequest
     from labctl.trials.acceptance.selection import Selection
     from labctl.trials.acceptance.temporary_lab import NAME
 

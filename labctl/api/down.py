@@ -6,8 +6,8 @@ import time
 from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Result, optional
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Result, optional
 from labctl.base.context import Context
 from labctl.base.errors import LabError
 from labctl.base.paths import lab_paths
@@ -68,7 +68,7 @@ def _power_off(name: str, context: Context, lock_timeout: float) -> bool:
     from labctl.lab.power_off import power_off  # slow to import
 
     if lab_paths(name).course.exists() and (lab := LabHandle(name, context)).running:
-        from labctl.api import resuming
+        from labctl.api.common import resuming
 
         resuming.before_power_off(lab)
     return power_off(name, say=context.say, warn=context.warn, lock_timeout=lock_timeout)

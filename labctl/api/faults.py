@@ -10,9 +10,9 @@ from typing import Protocol, Self, TypedDict, Unpack
 from pydantic import Field
 
 from labctl.api.argument_types import require_type
-from labctl.api.exam_rules import refuse_after_submission
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Message, Result, internal
+from labctl.api.common.exam_rules import refuse_after_submission
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Message, Result, internal
 from labctl.base.context import Cancellation
 from labctl.base.errors import Busy, LabError, UsageError
 from labctl.base.text import Text

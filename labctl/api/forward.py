@@ -8,7 +8,7 @@ from concurrent.futures import Future
 from ipaddress import IPv4Address
 from typing import Self
 
-from labctl.api.handle import LabHandle, operation
+from labctl.api.common.handle import LabHandle, operation
 from labctl.base.context import cancellation
 from labctl.base.errors import UsageError
 from labctl.base.text import Text

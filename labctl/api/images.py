@@ -10,8 +10,8 @@ from typing import Any, Self
 
 from pydantic import Field
 
-from labctl.api.handle import operation
-from labctl.api.result import Result
+from labctl.api.common.handle import operation
+from labctl.api.common.result import Result
 from labctl.base.context import Context
 from labctl.base.errors import HostLacks, full_disk_details, is_full
 from labctl.base.paths import image_store
@@ -27,7 +27,7 @@ from labctl.image.inventory import stored_images
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
 from labctl.lab import images
-from labctl.lab.options import Mode
+from labctl.lab.up.options import Mode
 from labctl.labfile.family import AUTO, families
 
 

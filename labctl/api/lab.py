@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Self, TypeVar, cast
 
 from labctl import api
-from labctl.api.handle import LabHandle, require_root
+from labctl.api.common.handle import LabHandle, require_root
 from labctl.base.context import Cancellation, Context
 from labctl.base.paths import DEFAULT_LAB
 
@@ -16,12 +16,12 @@ if TYPE_CHECKING:
 
     from labctl.api.audit import Audit, AuditOptions
     from labctl.api.course.session import Course
-    from labctl.api.drill_result import DrillResult
-    from labctl.api.drills import DrillName, DrillOptions
     from labctl.api.exam.session import LabExam
     from labctl.api.node import Node
+    from labctl.api.trials.drill_result import DrillResult
+    from labctl.api.trials.drills import DrillName, DrillOptions
     from labctl.api.up import UpResult
-    from labctl.lab.options import UpKeywords
+    from labctl.lab.up.options import UpKeywords
 
 EXIT_LOCK_SECONDS = 60.0
 
@@ -155,7 +155,7 @@ class Lab(LabHandle):
 
     def drill(self, name: DrillName, **options: Unpack[DrillOptions]) -> DrillResult:
         """Inject faults under load and measure the recovery. `.ok` is the verdict."""
-        from labctl.api.drills import run_drill
+        from labctl.api.trials.drills import run_drill
 
         return self._unless_interrupted(run_drill(self, name, **options))
 

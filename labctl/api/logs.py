@@ -5,8 +5,8 @@ from __future__ import annotations
 import contextlib
 from typing import Literal
 
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Message, Result
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Message, Result
 from labctl.base import files, run
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Text

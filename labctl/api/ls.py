@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Literal
 
-from labctl.api.handle import operation
-from labctl.api.result import ForwardedPort, Message, Result, internal
+from labctl.api.common.handle import operation
+from labctl.api.common.result import ForwardedPort, Message, Result, internal
 from labctl.base.context import Context
 from labctl.base.errors import LabError
 from labctl.base.paths import lab_paths, labs_root

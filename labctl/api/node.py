@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from labctl.api.argument_types import checked, require_type
-from labctl.api.handle import LabHandle, operation
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.terminal import transport_of
 from labctl.base import run
 from labctl.base.context import Context

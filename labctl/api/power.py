@@ -6,9 +6,9 @@ import time
 from collections.abc import Iterable
 from typing import Literal, get_args
 
-from labctl.api.exam_rules import refuse_after_submission
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Result
+from labctl.api.common.exam_rules import refuse_after_submission
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Result
 from labctl.base.errors import ActionFailed, LabError, unknown
 from labctl.base.text import Text
 from labctl.bubble.switch import switch

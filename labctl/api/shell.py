@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from labctl.api.handle import LabHandle, operation
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.terminal import transport_of
 from labctl.base import run
 from labctl.base.context import Cancellation

@@ -7,9 +7,9 @@ from typing import Self
 
 from pydantic import Field
 
-from labctl.api.exam_rules import in_exam, refuse_after_submission, require_own_work
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Message, Result, Stage, internal, optional, stages
+from labctl.api.common.exam_rules import in_exam, refuse_after_submission, require_own_work
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Message, Result, Stage, internal, optional, stages
 from labctl.base.errors import LabError
 from labctl.base.text import recognised
 from labctl.lab import record

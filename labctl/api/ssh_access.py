@@ -7,8 +7,8 @@ from collections.abc import Collection
 
 from pydantic import ConfigDict, Field
 
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Result
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Result
 from labctl.base import callers
 from labctl.base.errors import NotPermitted
 from labctl.base.text import Text

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from labctl.api import full_disk
-from labctl.api.cluster_events import HISTORY_SECONDS, ClusterEvent
+from labctl.api.common import full_disk
+from labctl.api.common.cluster_events import HISTORY_SECONDS, ClusterEvent
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Check, ForwardedPort, internal, optional
 from labctl.api.faults import FaultInfo, active_faults
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Check, ForwardedPort, internal, optional
 from labctl.base import crashes
 from labctl.bubble import start as bubble
 from labctl.diagnose.checks.duplicates import Duplicate, duplicates_warning

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from typing import Any, Final
 
+from labctl.api.common.handle import LabHandle
 from labctl.api.down import down
-from labctl.api.handle import LabHandle
 from labctl.api.up import up
 from labctl.base import run
 from labctl.base.errors import LabError

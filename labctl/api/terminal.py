@@ -8,9 +8,9 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
-from labctl.api.exam_rules import refuse_after_submission
-from labctl.api.full_disk import disk_full_error, is_disk_full
-from labctl.api.handle import LabHandle, operation
+from labctl.api.common.exam_rules import refuse_after_submission
+from labctl.api.common.full_disk import disk_full_error, is_disk_full
+from labctl.api.common.handle import LabHandle, operation
 from labctl.base import run
 from labctl.base.callers import caller_account
 from labctl.base.errors import ActionFailed, UsageError

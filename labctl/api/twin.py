@@ -10,14 +10,14 @@ from xml.etree import ElementTree as ET
 
 from pydantic import Field
 
+from labctl.api.common.handle import unprivileged_operation
+from labctl.api.common.result import Result
+from labctl.api.common.sandbox import blaming_the_image, pacemaker_sandbox, read_saved, saved_cluster
 from labctl.api.families import valid_family
-from labctl.api.handle import unprivileged_operation
-from labctl.api.result import Result
-from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved, saved_cluster
 from labctl.base.callers import caller_account
 from labctl.base.context import Context
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.batches import BatchScheduler
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.batches import BatchScheduler
 from labctl.image.sandbox import HOST, Sandbox
 from labctl.labfile.family import AUTO, families_with
 from labctl.labfile.twin import output as twin_output

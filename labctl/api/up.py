@@ -8,22 +8,23 @@ from typing import Unpack
 
 from pydantic import Field
 
-from labctl.api import recovery
-from labctl.api.exam_rules import in_exam, refuse_during_exam
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Check, ForwardedPort, Message, Result, Stage, internal, stages
+from labctl.api.common import recovery
+from labctl.api.common.exam_rules import in_exam, refuse_during_exam
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Check, ForwardedPort, Message, Result, Stage, internal, stages
 from labctl.base.context import Interrupted
 from labctl.base.errors import ActionFailed, BadFile, LabError, UsageError
 from labctl.base.paths import image_store, state_root
 from labctl.base.text import Text
 from labctl.host import packages, wsl_needs
 from labctl.image.store import ImageStore
-from labctl.lab import defaults, down, machines, resolved, storage
-from labctl.lab.options import BasicLabOptions, LabOptions, UntilName, UpKeywords, UpOptions
-from labctl.lab.plan import Until
+from labctl.lab import down, resolved, storage
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest, asked_for
-from labctl.lab.up import UpOutcome, carry_out, locked, prepare
+from labctl.lab.up import defaults, vms
+from labctl.lab.up.bring_up import UpOutcome, carry_out, locked, prepare
+from labctl.lab.up.options import BasicLabOptions, LabOptions, UntilName, UpKeywords, UpOptions
+from labctl.lab.up.plan import Until
+from labctl.lab.up.request import UpRequest, asked_for
 from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec
 from labctl.labfile.profile import Service
@@ -109,8 +110,8 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
         outcome = bring_up(request, progress)
         _clean_up_drill(lab, dry_run=dry_run)  # on the nodes that were off
     except (LabError, Interrupted) as error:
-        if progress.fresh and isinstance(error, ActionFailed) and machines.uses_kvm(lab.paths):
-            machines.suggest_emulation(error)
+        if progress.fresh and isinstance(error, ActionFailed) and vms.uses_kvm(lab.paths):
+            vms.suggest_emulation(error)
         if progress.fresh and not options.keep_on_error and not dry_run:
             down.take_down(lab.name, say=lab.context.say)
         raise
@@ -123,7 +124,7 @@ def continue_course(lab: LabHandle) -> None:
     """Continue the open exercise or exam in a lab that has booted. If that fails, `check` tries again."""
     if not lab.paths.boot.exists():
         return
-    from labctl.api import resuming
+    from labctl.api.common import resuming
 
     try:
         resuming.after_boot(lab)
@@ -166,7 +167,7 @@ def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
 
         lab = prepared.asked.lab
         if lab.has_vms and not request.dry_run:
-            machines.require_host(lab, prepared.hypervisor)  # a lab that does not fit must not cost a build
+            vms.require_host(lab, prepared.hypervisor)  # a lab that does not fit must not cost a build
         asked = prepared.asked.model_copy(update={"lab": select(lab, request, progress)})
         outcome = carry_out(replace(prepared, asked=asked), progress)
         complete(request, progress)
@@ -178,7 +179,7 @@ def active_exercise(lab: LabHandle) -> str:
     """The id of the exercise in progress, or an empty string. Raises BadFile for a newer format."""
     if not lab.paths.course.exists():
         return ""
-    from labctl.course import progress
+    from labctl.course.records import progress
 
     return progress.of_lab(lab.paths).active
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import CheckReport
 from labctl.api.faults import FaultInfo, active_faults
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import CheckReport
 from labctl.base import output_file
 from labctl.diagnose.checks.report import write_junit
 from labctl.lab.validate import validate_lab

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TypeVar
 
-from labctl.api.handle import LabHandle, operation
+from labctl.api.common.handle import LabHandle, operation
 from labctl.base import internal_failures
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError, UsageError

@@ -7,8 +7,8 @@ from typing import Literal, get_args
 
 from pydantic import Field
 
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Result
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Result
 from labctl.api.wait_attempts import WaitAttempt, repeat
 from labctl.base.errors import UsageError, did_you_mean, unknown
 from labctl.base.host_names import short
@@ -16,7 +16,7 @@ from labctl.base.text import Text
 from labctl.base.wait import NotYet
 from labctl.diagnose.checks.resource_state import find
 from labctl.diagnose.checks.roster import Roster, find_machine, roster_of
-from labctl.lab.observe import current_rosters
+from labctl.lab.up.observe import current_rosters
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.pcs import await_pcsd

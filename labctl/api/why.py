@@ -11,11 +11,10 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from labctl.api.cluster_events import HISTORY_SECONDS, ClusterEvent
-from labctl.api.exam_rules import refuse_during_exam
-from labctl.api.faults import active_faults
-from labctl.api.handle import LabHandle, operation
-from labctl.api.why_result import (
+from labctl.api.common.cluster_events import HISTORY_SECONDS, ClusterEvent
+from labctl.api.common.exam_rules import refuse_during_exam
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.explanations.why_result import (
     Explanation,
     MissingFile,
     Overview,
@@ -24,6 +23,7 @@ from labctl.api.why_result import (
     lines_read,
     node_logs,
 )
+from labctl.api.faults import active_faults
 from labctl.base.errors import ActionFailed, unknown
 from labctl.base.not_judged import NotJudged
 from labctl.base.paths import for_lab, lab_paths

@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from xml.etree import ElementTree as ET
 
-from labctl.api.handle import unprivileged_operation
-from labctl.api.why_result import MissingFile, Overview, Reason, Source, lines_read, node_logs
+from labctl.api.common.handle import unprivileged_operation
+from labctl.api.explanations.why_result import MissingFile, Overview, Reason, Source, lines_read, node_logs
 from labctl.base.context import Context
 from labctl.base.errors import BadFile, unknown
 from labctl.base.not_judged import NotJudged
@@ -44,7 +44,10 @@ def why_report(
     sandboxes: dict[str, Sandbox] = {}
 
     def load(cib: ET.Element, path: str) -> SavedCluster:
-        from labctl.api.sandbox import pacemaker_sandbox, saved_cluster  # slow, and logs alone need none
+        from labctl.api.common.sandbox import (  # slow, and logs alone need none
+            pacemaker_sandbox,
+            saved_cluster,
+        )
 
         context.say(Text("running the scheduler on {file}", file=printable(Path(path).name)))
         feature_set = cib.get("crm_feature_set", "")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from labctl.api.handle import unprivileged_operation
-from labctl.api.sandbox import pacemaker_sandbox, read_saved, saved_cluster
-from labctl.api.why_result import Explanation, Scheduled, Source, account_fields
+from labctl.api.common.handle import unprivileged_operation
+from labctl.api.common.sandbox import pacemaker_sandbox, read_saved, saved_cluster
+from labctl.api.explanations.why_result import Explanation, Scheduled, Source, account_fields
 from labctl.base.context import Context
 from labctl.base.errors import unknown
 from labctl.base.text import Text

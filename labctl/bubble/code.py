@@ -2,7 +2,7 @@
 
 It is in the bubble's private /run: a copy of the packages that the services import, and a bind mount of the
 virtual environment, which follows its directory when that is renamed. The web server and the gateway get a
-copy of all packages (labctl.api.server_code).
+copy of all packages (labctl.api.common.server_code).
 """
 
 from __future__ import annotations

@@ -5,11 +5,11 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping, Sequence
 
+from labctl.api.common.handle import operation
 from labctl.api.course import students as progress
 from labctl.api.course.results import Activity, Export, Record
 from labctl.api.course.teaching import course_timetable
 from labctl.api.exam.results import Sitting, for_teacher
-from labctl.api.handle import operation
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.text import Text

@@ -8,10 +8,10 @@ from pathlib import Path
 
 from pydantic import JsonValue
 
+from labctl.api.common.handle import operation
 from labctl.api.course.teaching import require_known
 from labctl.api.exam.results import MAX_SEED
 from labctl.api.exam.session import random_seed, read_exam, require_valid
-from labctl.api.handle import operation
 from labctl.base.context import Context, current
 from labctl.base.errors import UsageError
 from labctl.base.text import Text

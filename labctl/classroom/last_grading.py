@@ -6,10 +6,10 @@ import logging
 from collections.abc import Sequence
 from pathlib import Path
 
+from labctl.api.common.exam_rules import in_exam
 from labctl.api.course import students
 from labctl.api.course.following import attempt_state
 from labctl.api.course.session import Course
-from labctl.api.exam_rules import in_exam
 from labctl.api.lab import Lab
 from labctl.api.up import up
 from labctl.base.errors import BadFile, Cancelled, LabError

@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from labctl.api.handle import operation
+from labctl.api.common.handle import operation
 from labctl.base.context import Context
 from labctl.base.errors import Busy, TimedOut, UsageError
 from labctl.base.paths import DEFAULT_CLASS, class_flag

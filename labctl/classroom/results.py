@@ -6,10 +6,10 @@ from typing import Literal
 
 from pydantic import Field
 
+from labctl.api.common.result import Message, Result
 from labctl.api.course.results import Record
 from labctl.api.course.teaching import ExerciseFit
 from labctl.api.exam.results import Sitting
-from labctl.api.result import Message, Result
 from labctl.web.protocol import ErrorMessage
 
 LabState = Literal["running", "starting", "stopped", "absent", "lost", "unknown"]

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 
 import uvicorn
 
-from labctl.api.handle import require_root
+from labctl.api.common.handle import require_root
 from labctl.base.context import Context
 from labctl.classroom import process
 from labctl.classroom.gateway import create_gateway

@@ -9,9 +9,9 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field, JsonValue
 
+from labctl.api.common.exam_rules import in_exam
 from labctl.api.course.following import attempt_state, continues
 from labctl.api.exam.session import Exam
-from labctl.api.exam_rules import in_exam
 from labctl.api.lab import Lab
 from labctl.api.ls import states
 from labctl.api.up import remove_defaults, set_defaults, up

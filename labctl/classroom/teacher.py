@@ -12,8 +12,8 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route, Router
 
+from labctl.api.common.result import Result
 from labctl.api.course.teaching import course_timetable
-from labctl.api.result import Result
 from labctl.base.context import Context
 from labctl.base.errors import Busy, LabError
 from labctl.base.language import Code

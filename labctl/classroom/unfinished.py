@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 
+from labctl.api.common.handle import operation
 from labctl.api.course import students as records
-from labctl.api.handle import operation
 from labctl.base.context import Context
 from labctl.base.text import Text
 from labctl.classroom import grades

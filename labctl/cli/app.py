@@ -13,10 +13,10 @@ import typer.exceptions
 from labctl.base.commands import COMMAND_MODULES
 from labctl.base.errors import OK, USAGE, UsageError
 from labctl.base.revision import version_line
-from labctl.cli import console
-from labctl.cli.help import Group
-from labctl.cli.language import select_language
-from labctl.cli.usage import explained
+from labctl.cli.output import console
+from labctl.cli.parsing.help import Group
+from labctl.cli.parsing.language import select_language
+from labctl.cli.parsing.usage import explained
 
 
 class LazyCommands(MutableMapping[str, Any]):

@@ -16,7 +16,8 @@ def main() -> NoReturn:
     from labctl.cli import resident
 
     resident.delegate(sys.argv[1:])
-    from labctl.cli import encoding, outcome
+    from labctl.cli import outcome
+    from labctl.cli.output import encoding
 
     encoding.substitute_unencodable()
     outcome.handle_signals()
@@ -34,7 +35,7 @@ def run(arguments: list[str]) -> int:
 
 def _print_version(_arguments: list[str]) -> int:
     from labctl.base.revision import version_line
-    from labctl.cli import console
+    from labctl.cli.output import console
 
     console.line(version_line())
     return 0

@@ -14,7 +14,7 @@ from typing import NoReturn
 from labctl.base.errors import BUG, INTERRUPTED, OK, LabError, exit_code, from_os
 from labctl.base.revision import version_line
 from labctl.base.text import Text
-from labctl.cli import console
+from labctl.cli.output import console
 
 # Commands that Ctrl-C may leave unfinished.
 RESUMABLE = frozenset({"up", "down", "snapshot"})
@@ -60,7 +60,7 @@ def exit_code_of(command: Callable[[list[str]], int], arguments: list[str]) -> i
 
 
 def _report(error: LabError, arguments: list[str]) -> int:
-    from labctl.api.handle import ROOT_REQUIRED
+    from labctl.api.common.handle import ROOT_REQUIRED
 
     if os.environ.get("LABCTL_DEBUG"):
         console.bug(traceback.format_exc())

@@ -21,16 +21,16 @@ from typing import Any
 import typer
 import typer.exceptions
 
-from labctl.api.exam_rules import refuse_during_exam
-from labctl.api.handle import LabHandle
+from labctl.api.common.exam_rules import refuse_during_exam
+from labctl.api.common.handle import LabHandle
 from labctl.base import run
 from labctl.base.errors import FAILED, OK, USAGE, LabError, NotPermitted, UsageError, did_you_mean
 from labctl.base.text import Text
-from labctl.cli import console
 from labctl.cli.app import app
-from labctl.cli.language import select_language
-from labctl.cli.usage import explained
-from labctl.cli.work_questions import unfinished_in
+from labctl.cli.output import console
+from labctl.cli.output.work_questions import unfinished_in
+from labctl.cli.parsing.language import select_language
+from labctl.cli.parsing.usage import explained
 
 COMMON = "lab as_json wait lang"
 # The parameters that each command may be given, besides the common ones.

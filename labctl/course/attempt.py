@@ -11,15 +11,17 @@ from labctl.base.errors import BadFile, LabError, UsageError, suppress_full_disk
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
-from labctl.course import attempt_notes, intact, journal, preparation, progress, record, shell_history, shop
+from labctl.course import attempt_notes, preparation, shell_history, shop
+from labctl.course.checks import intact, journal
+from labctl.course.checks.fingerprint import digest
+from labctl.course.checks.observe import gather_facts
+from labctl.course.checks.quiescence import await_stable
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import HOST, Exercise
-from labctl.course.fingerprint import digest
+from labctl.course.files.exercise import HOST, Exercise
 from labctl.course.needs import require
-from labctl.course.observe import gather_facts
-from labctl.course.progress import CourseProgress
-from labctl.course.proofs import await_boot
-from labctl.course.quiescence import await_stable
+from labctl.course.proofs.runner import await_boot
+from labctl.course.records import progress, record
+from labctl.course.records.progress import CourseProgress
 from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_preparation, run_steps
 from labctl.diagnose import intent

@@ -10,17 +10,17 @@ from typing import Final, Literal, NamedTuple
 from pydantic import Field
 
 from labctl.base.paths import LabPaths
-from labctl.course import progress
-from labctl.course import student as students
-from labctl.course.experiment import LessonObservation
-from labctl.course.record import Count
+from labctl.course.files.experiment import LessonObservation
+from labctl.course.records import progress
+from labctl.course.records import student as students
+from labctl.course.records.record import Count
 from labctl.labfile.sections import Frozen
 
 FORMAT: Final = 2  # notes without `began` keep format 1, which older versions read
 
 
 class Guarantee(NamedTuple):
-    """Something that holds for the cluster, a node, or one or two resources (labctl.course.intact)."""
+    """Something that holds for the cluster, a node, or one or two resources (labctl.course.checks.intact)."""
 
     aspect: str
     name: str = ""

@@ -18,11 +18,11 @@ from labctl.base.yamlfile.mistake import Mistake, Problem, Where
 from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import Item
 from labctl.base.yamlfile.validate import validated
-from labctl.course import cases, script_files, sizes
-from labctl.course.bilingual import Bilingual
-from labctl.course.crosscheck import crosscheck
-from labctl.course.exercise import Exercise, LessonExercise
-from labctl.course.progress import CourseProgress
+from labctl.course.files import cases, script_files, sizes
+from labctl.course.files.bilingual import Bilingual
+from labctl.course.files.crosscheck import crosscheck
+from labctl.course.files.exercise import Exercise, LessonExercise
+from labctl.course.records.progress import CourseProgress
 from labctl.labfile.model import LabSpec
 
 M = TypeVar("M", bound=BaseModel)

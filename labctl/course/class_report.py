@@ -12,13 +12,13 @@ from typing import Any, Final
 
 from labctl.base.errors import BadFile, UsageError, unknown
 from labctl.base.text import Text
-from labctl.course import exam_record
-from labctl.course import student as students
 from labctl.course.catalog import Catalog
-from labctl.course.gradebook import ACTIVITY, FORMAT, entries, exam_entries, export
-from labctl.course.progress import CourseProgress
-from labctl.course.record import ExerciseRecord
-from labctl.course.student import key, tidy
+from labctl.course.records import exam_record
+from labctl.course.records import student as students
+from labctl.course.records.gradebook import ACTIVITY, FORMAT, entries, exam_entries, export
+from labctl.course.records.progress import CourseProgress
+from labctl.course.records.record import ExerciseRecord
+from labctl.course.records.student import key, tidy
 
 MAX_BYTES: Final = 4 * 1024 * 1024  # an export has some ten KiB
 Export = dict[str, Any]

@@ -5,11 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from labctl.course import catalog, variables
-from labctl.course.check_types import CommandCheck, Proof, UnitCheck
-from labctl.course.exercise import HOST, Exercise
+from labctl.course import catalog
+from labctl.course.files import variables
+from labctl.course.files.check_types import CommandCheck, Proof, UnitCheck
+from labctl.course.files.exercise import HOST, Exercise
+from labctl.course.files.shell import programs
 from labctl.course.needs import absent_from, needs_vms
-from labctl.course.shell import programs
 from labctl.labfile.family import load_family
 from labctl.labfile.image_contents import Contents
 

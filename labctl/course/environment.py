@@ -10,7 +10,7 @@ from typing import Protocol
 
 from labctl.base.paths import for_lab
 from labctl.base.text import MappedText, Text
-from labctl.course.variables import fill
+from labctl.course.files.variables import fill
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine, NodeAccess
 
@@ -18,7 +18,7 @@ LABCTL_COMMAND = re.compile(r"`(labctl [^`]*)`")
 
 
 class LabControl(Protocol):
-    """The operations on a whole lab that the course needs. labctl.api.exercise_env implements it.
+    """The operations on a whole lab that the course needs. labctl.api.common.exercise_env implements it.
 
     Those that change the lab raise LabError.
     """
@@ -53,7 +53,7 @@ class LabControl(Protocol):
 
 @dataclass
 class ExerciseEnv:
-    """variables: see labctl.course.variables.  units: the family's systemd units by logical name.
+    """variables: see labctl.course.files.variables.  units: the family's systemd units by logical name.
 
     is_slow: the nodes have longer timeouts, usually because they are emulated.
     """

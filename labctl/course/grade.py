@@ -10,15 +10,15 @@ from labctl.base import internal_failures
 from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
-from labctl.course.causes import CauseFinder
-from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
+from labctl.course.checks.diagnosis import CauseFinder
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, judge, skipped
+from labctl.course.checks.observe import observe
+from labctl.course.checks.query_checks import ask
+from labctl.course.checks.quiescence import too_slow, unsettled, wait_while
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import ExerciseFacts, PointResult, judge, skipped
-from labctl.course.observe import observe
-from labctl.course.proofs import Prover
-from labctl.course.query_checks import ask
-from labctl.course.quiescence import too_slow, unsettled, wait_while
+from labctl.course.files.check_types import Check, ClusterCheck, Proof, QueryCheck
+from labctl.course.files.exercise import Exercise
+from labctl.course.proofs.runner import Prover
 from labctl.course.reminders import reminding
 from labctl.diagnose.checks.result import CheckStatus
 

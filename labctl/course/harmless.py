@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import ALL, Exercise, ExerciseStep
+from labctl.course.files.exercise import ALL, Exercise, ExerciseStep
 from labctl.course.steps import run_steps
 
 # The files are written in place, because /etc/hosts may be a mount point.

@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from labctl.base.paths import LabPaths
-from labctl.course import attempt_notes, progress, record
-from labctl.course.exercise import Exercise, Hint
-from labctl.course.progress import CourseProgress
+from labctl.course import attempt_notes
+from labctl.course.files.exercise import Exercise, Hint
+from labctl.course.records import progress, record
+from labctl.course.records.progress import CourseProgress
 
 
 class OpenPoint(NamedTuple):

@@ -18,10 +18,11 @@ from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where
 from labctl.base.yamlfile.tree import Item
-from labctl.course import catalog, script_files, worked_example
+from labctl.course import catalog, worked_example
 from labctl.course.exam import reading
-from labctl.course.exercise import Exercise
-from labctl.course.variables import VARIABLE
+from labctl.course.files import script_files
+from labctl.course.files.exercise import Exercise
+from labctl.course.files.variables import VARIABLE
 
 TIMEOUT_SECONDS: Final = 600.0
 # One shell starts all the others, which is several times faster than a process per command from Python.

@@ -12,10 +12,10 @@ from labctl.base.context import current
 from labctl.base.errors import LabError, raise_if_unreadable, suppress_full_disk
 from labctl.base.paths import DEFAULT_LAB, LabPaths, lab_paths, labs_root, students_root
 from labctl.base.text import Text
-from labctl.course import progress
-from labctl.course import student as students
 from labctl.course.needs import NEED_SCENARIO
-from labctl.course.progress import CourseProgress
+from labctl.course.records import progress
+from labctl.course.records import student as students
+from labctl.course.records.progress import CourseProgress
 
 # The names that labctl suggested along with those formats.
 # A lab with another name may be that of a classmate who uses the same login.

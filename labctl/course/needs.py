@@ -13,10 +13,11 @@ from types import MappingProxyType
 
 from labctl.base.errors import UsageError
 from labctl.base.text import Joined, Text
-from labctl.course import shop, sizes
-from labctl.course.check_types import ClusterCheck
-from labctl.course.exercise import Exercise
-from labctl.course.variables import of_lab, used
+from labctl.course import shop
+from labctl.course.files import sizes
+from labctl.course.files.check_types import ClusterCheck
+from labctl.course.files.exercise import Exercise
+from labctl.course.files.variables import of_lab, used
 from labctl.labfile.family import AUTO, load_family
 from labctl.labfile.kernel_features import NEED_VM
 from labctl.labfile.model import LabSpec

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from labctl.course.catalog import PATH, Catalog
-from labctl.course.exercise import Exercise
+from labctl.course.files.exercise import Exercise
 from labctl.course.needs import unmet
-from labctl.course.progress import CourseProgress
+from labctl.course.records.progress import CourseProgress
 from labctl.labfile.model import LabSpec
 
 

@@ -16,9 +16,9 @@ from labctl.base.not_judged import NotJudged
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Text
 from labctl.course import attempt_notes
-from labctl.course import student as students
-from labctl.course.exercise import HOST, Exercise, PrepareStep
-from labctl.course.fact_checks import PointResult
+from labctl.course.checks.fact_checks import PointResult
+from labctl.course.files.exercise import HOST, Exercise, PrepareStep
+from labctl.course.records import student as students
 from labctl.diagnose.checks.result import CheckStatus
 from labctl.labfile.sections import Frozen
 

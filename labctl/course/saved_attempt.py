@@ -9,10 +9,11 @@ from labctl.base import files
 from labctl.base.errors import BadFile
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
-from labctl.course import attempt_notes, progress, record
-from labctl.course import student as students
+from labctl.course import attempt_notes
 from labctl.course.attempt_notes import AttemptNotes
-from labctl.course.progress import CourseProgress
+from labctl.course.records import progress, record
+from labctl.course.records import student as students
+from labctl.course.records.progress import CourseProgress
 
 
 @dataclass(frozen=True)

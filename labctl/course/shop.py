@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import ALL, ExerciseStep
-from labctl.course.experiment import ShopOutcome
-from labctl.course.variables import used
+from labctl.course.files.exercise import ALL, ExerciseStep
+from labctl.course.files.experiment import ShopOutcome
+from labctl.course.files.variables import used
 from labctl.guest import scripts
 from labctl.labfile.sections import Frozen
 

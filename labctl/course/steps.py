@@ -10,7 +10,7 @@ from labctl.base.paths import lab_flag
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import HOST, Exercise, ExerciseStep
+from labctl.course.files.exercise import HOST, Exercise, ExerciseStep
 from labctl.course.needs import proven_lab
 from labctl.course.step_output import StepOutput
 from labctl.labfile.family import load_family

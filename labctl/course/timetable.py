@@ -10,7 +10,7 @@ from pydantic import RootModel
 
 from labctl.base.yamlfile.validate import load
 from labctl.course.catalog import Catalog
-from labctl.course.exercise import Exercise
+from labctl.course.files.exercise import Exercise
 
 MINUTES_PER_DAY: Final = 210  # half of a seven-hour day
 

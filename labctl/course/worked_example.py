@@ -15,11 +15,12 @@ from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake, Problem
 from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import Item
-from labctl.course import catalog, crosscheck
-from labctl.course.bilingual import Bilingual, NonEmpty
-from labctl.course.check_types import COMPILES, Nodes
-from labctl.course.exercise import Exercise, ExerciseStep, ExplainedStep, Start
-from labctl.course.variables import unknown_variables
+from labctl.course import catalog
+from labctl.course.files import crosscheck
+from labctl.course.files.bilingual import Bilingual, NonEmpty
+from labctl.course.files.check_types import COMPILES, Nodes
+from labctl.course.files.exercise import Exercise, ExerciseStep, ExplainedStep, Start
+from labctl.course.files.variables import unknown_variables
 from labctl.labfile.sections import Frozen
 
 HOST_COMMANDS: Final = (*crosscheck.HOST_COMMANDS, "labctl snapshot list")

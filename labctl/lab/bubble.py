@@ -24,7 +24,7 @@ from labctl.host.containers_conf import (
     environment,
     programs,
 )
-from labctl.lab import machines
+from labctl.lab.up import vms
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.container import bridge_name, mac, network_name, of_network
 from labctl.nodes.engine.domain import Hardware
@@ -118,7 +118,7 @@ def prepare(
         addresses={node.name: [str(nic.address) for nic in node.interfaces] for node in lab.nodes},
         storage=lab.storage.driver,
         subnets=[str(network.subnet) for network in lab.networks],
-        machines=sorted(machines.names(lab)),
+        machines=sorted(vms.names(lab)),
         bridges=_bridges(lab),
         memory_limits=memory_limits or None,
         pace=hardware.pace if hardware else timeout_factor,

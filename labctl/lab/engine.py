@@ -8,8 +8,10 @@ from labctl.base.errors import HostLacks
 from labctl.base.paths import LabPaths
 from labctl.bubble import start
 from labctl.host.limits import container_limits
-from labctl.lab import defaults, machines, resolved
+from labctl.lab import resolved
 from labctl.lab.resolved import ResolvedLab
+from labctl.lab.up import defaults
+from labctl.lab.up import vms
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.node_disk import DiskSettings
@@ -28,7 +30,7 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     known = known or resolved.load(paths)
 
     def diagnose_start_failure() -> HostLacks | None:
-        from labctl.lab.trial_container import why_refused
+        from labctl.lab.podman_check import why_refused
 
         return why_refused(paths)
 
@@ -51,10 +53,10 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     from labctl.nodes.engine.libvirt import LibvirtEngine
     from labctl.nodes.engine.mixed import MixedEngine
 
-    vms = LibvirtEngine(hypervisor_of(paths), known.machines)
+    libvirt = LibvirtEngine(hypervisor_of(paths), known.machines)
     if not known.lab.has_containers:
-        return vms
-    return MixedEngine(containers, vms, machines.names(known.lab))
+        return libvirt
+    return MixedEngine(containers, libvirt, vms.names(known.lab))
 
 
 def _default_disk(paths: LabPaths, known: ResolvedLab | None) -> DiskSettings | None:

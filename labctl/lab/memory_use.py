@@ -9,8 +9,8 @@ from pathlib import Path
 from labctl.base import files
 from labctl.base.paths import LabPaths
 from labctl.host import capacity, cgroups, processes
-from labctl.lab import machines
 from labctl.lab.resolved import ResolvedLab
+from labctl.lab.up import vms
 
 CONTAINER_MIB = 300  # an idle node with its cluster (docs/reference/performance.md)
 # proc_pid_smaps(5). Pages of files are left out, because MemAvailable counts them already.
@@ -37,5 +37,5 @@ def require_free_memory(record: ResolvedLab, directory: Path, freed_mib: int = 0
     lab, host = record.lab, capacity.read_host(directory).with_freed(freed_mib)
     memory = {node.name: CONTAINER_MIB for node in lab.nodes}
     if record.machines:
-        memory |= machines.host_memory(lab, record.machines)
+        memory |= vms.host_memory(lab, record.machines)
     capacity.require_memory(memory, host, lab.name)

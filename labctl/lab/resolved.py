@@ -17,9 +17,9 @@ from labctl.base import files
 from labctl.base.errors import Busy
 from labctl.base.paths import LabPaths
 from labctl.lab import lock, migrate_v1, record
-from labctl.lab.changes import LabChanges, merged
-from labctl.lab.options import LabOptions
-from labctl.lab.plan import Until
+from labctl.lab.up.changes import LabChanges, merged
+from labctl.lab.up.options import LabOptions
+from labctl.lab.up.plan import Until
 from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec
 from labctl.labfile.sections import Frozen
@@ -32,7 +32,7 @@ class ResolvedLab(Frozen):
     described: the lab as its options and file describe it, for the next `up` to compare.
     lab: the same lab with all values chosen: family, storage driver, and the VMs' sizes and timeouts.
     until: how far `up` went.  image: the id of the node image.  machines: the hardware of the VMs.
-    images: the ids of the nodes' other images, by labctl.lab.node_images.key_of().
+    images: the ids of the nodes' other images, by labctl.lab.up.node_images.key_of().
     container_pace: LABCTL_TIMEOUT_FACTOR when the lab was created. It is stored only if it is not 1.
     changes: the changes that `up` has found in the file. They are not stored.
     """

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths, lab_flag, lab_paths
 from labctl.base.text import Joined, Text
-from labctl.lab.options import settled
-from labctl.lab.plan import Until
+from labctl.lab.up.options import settled
+from labctl.lab.up.plan import Until
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import StorageFacts
@@ -48,8 +48,8 @@ def driver(lab: LabSpec, until: Until = Until.ALL) -> Driver | None:
     if lab.storage.driver == NONE or not until.with_storage:
         return None
     if lab.has_vms:
-        from labctl.nodes.storage.machines import VmLio
         from labctl.nodes.storage.mixed import Mixed
+        from labctl.nodes.storage.vm_lio import VmLio
 
         return Mixed() if lab.has_containers else VmLio()
     if lab.storage.driver == USERSPACE:

@@ -9,10 +9,11 @@ from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.base.text import Joined, Text
 from labctl.host.needs import RequirementFinding
 from labctl.image.store import ImageStore, unreadable_store
-from labctl.lab import machines, resolved
+from labctl.lab import resolved
 from labctl.lab.down import labs
-from labctl.lab.resolve import image_missing
 from labctl.lab.snapshots import restore, snapshot
+from labctl.lab.up import vms
+from labctl.lab.up.resolve import image_missing
 
 PODMAN_SECONDS = 120.0
 
@@ -65,7 +66,7 @@ def _problems(paths: LabPaths, images: Set[str]) -> Iterator[RequirementFinding]
         yield _warning("lab-state", paths, error)
     try:
         if record:
-            machines.require_disk(paths.lab, record.machines)
+            vms.require_disk(paths.lab, record.machines)
             if missing := record.container_images - images:
                 raise image_missing(paths.lab, min(missing))
     except LabError as error:

@@ -26,11 +26,11 @@ from labctl.labfile.parser.crosscheck import crosscheck
 from labctl.labfile.parser.extras import Project
 from labctl.labfile.parser.form import REFUSED, ComposeForm, ComposePart, ServiceForm
 from labctl.labfile.parser.interpolation import interpolate
+from labctl.labfile.parser.lab_file_cib import with_cib
 from labctl.labfile.parser.merge import merge, without_resets
 from labctl.labfile.parser.moved_subnets import without_stale_addresses
 from labctl.labfile.parser.nodes import first_nodes
 from labctl.labfile.parser.notices import is_read, notices
-from labctl.labfile.parser.own_cib import with_cib
 from labctl.labfile.parser.ports import LOCAL
 from labctl.labfile.parser.variables import Variables, user_environment
 from labctl.labfile.sections import LabSections

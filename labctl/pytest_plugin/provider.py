@@ -11,7 +11,7 @@ from typing import Any, Final
 import pytest
 
 from labctl.api.cib_reset import LabBaseline, record_baseline, reset_cib
-from labctl.api.handle import require_root
+from labctl.api.common.handle import require_root
 from labctl.api.lab import Lab
 from labctl.api.temporary import LOCK_SECONDS, TemporaryLab, random_name
 from labctl.base import events

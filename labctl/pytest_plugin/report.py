@@ -9,7 +9,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from labctl.api.handle import ROOT_REQUIRED
+from labctl.api.common.handle import ROOT_REQUIRED
 from labctl.api.lab import Lab
 from labctl.base.errors import LabError
 

@@ -8,12 +8,12 @@ from urllib.parse import urlsplit
 
 from pydantic import Field, TypeAdapter, model_validator
 
+from labctl.api.common.result import Result
 from labctl.api.course.following import start_anywhere
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
-from labctl.api.result import Result
-from labctl.api.services import address_in_lab
+from labctl.api.watching.services import address_in_lab
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.web.protocol import Incoming
@@ -196,7 +196,7 @@ class DrillRequest(PageAction):
 
     @model_validator(mode="after")
     def _has_only_its_options(self) -> DrillRequest:
-        from labctl.api.drills import SEQUENCE_OPTIONS
+        from labctl.api.trials.drills import SEQUENCE_OPTIONS
 
         if extra := self._given().keys() - SEQUENCE_OPTIONS[self.name] - {"resource", "probe"}:
             raise ValueError(f"the drill {self.name} has no option {min(extra)}")

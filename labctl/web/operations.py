@@ -10,8 +10,8 @@ from collections.abc import Callable
 from typing import Any
 
 from labctl.api.course.results import StepFinished, StepStarted
-from labctl.api.drill_result import FaultMeasured
 from labctl.api.lab import Lab
+from labctl.api.trials.drill_result import FaultMeasured
 from labctl.base import events
 from labctl.base.context import Cancellation
 from labctl.base.errors import Busy, Cancelled, LabError, UsageError

@@ -9,9 +9,9 @@ from typing import Annotated, Any, Literal, Self, TypeVar
 
 from pydantic import BaseModel, ConfigDict, Field, TypeAdapter, ValidationError
 
+from labctl.api.common.result import Message, Result
 from labctl.api.course.following import AttemptState
 from labctl.api.course.results import Marks
-from labctl.api.result import Message, Result
 from labctl.base.errors import LabError, UsageError
 from labctl.base.language import Code, load
 from labctl.base.text import Text, translate

@@ -11,11 +11,11 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 import labctl
+from labctl.api.common.result import Result
 from labctl.api.course import offline
 from labctl.api.course.following import lab_change
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
-from labctl.api.result import Result
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.web import guide, protocol

@@ -18,8 +18,8 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 from starlette.types import ASGIApp
 
-from labctl.api import host_user
-from labctl.api.handle import require_root
+from labctl.api.common import host_user
+from labctl.api.common.handle import require_root
 from labctl.api.lab import Lab
 from labctl.base.errors import Busy
 from labctl.base.paths import state_root

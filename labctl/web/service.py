@@ -16,7 +16,7 @@ from starlette.requests import Request
 from starlette.responses import HTMLResponse, Response
 from starlette.routing import Route
 
-from labctl.api import services
+from labctl.api.watching import services
 from labctl.web import protocol
 from labctl.web.calls import call
 from labctl.web.guard import json_response

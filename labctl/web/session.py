@@ -6,10 +6,10 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator
 
-from labctl.api import live
 from labctl.api.lab import Lab
-from labctl.api.live_result import LiveState, Update
-from labctl.api.services import ServiceClient
+from labctl.api.watching import live
+from labctl.api.watching.live_result import LiveState, Update
+from labctl.api.watching.services import ServiceClient
 from labctl.base.context import Cancellation
 from labctl.base.errors import LabError
 from labctl.web.board import MessageBoard

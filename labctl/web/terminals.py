@@ -10,7 +10,7 @@ from functools import partial
 
 from labctl.api import shell
 from labctl.api.lab import Lab
-from labctl.api.live_result import LiveState
+from labctl.api.watching.live_result import LiveState
 from labctl.base.errors import Busy, unknown
 from labctl.base.language import Code, known, load
 from labctl.base.text import Text

@@ -7,7 +7,7 @@ import pytest
 
 from labctl.base.run import run
 
-HOST_VM = Path(__file__).parents[2] / "ci" / "lio" / "vm.py"
+HOST_VM = Path(__file__).parents[2] / "ci" / "host_vm" / "vm.py"
 SECONDS = 2 * 3600
 
 pytestmark = [pytest.mark.needs("vm", "debian", "rsync"), pytest.mark.alone, pytest.mark.minutes(60)]

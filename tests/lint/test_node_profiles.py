@@ -16,7 +16,7 @@ LOADS_FAMILY_OF_LAB = r"load_family\([\w.]*lab\.family\)"
         # The page's results name the mode.
         (COMPARES_MODE, ["web/terminals.py"]),
         # The course runs only where all nodes have the lab's family, and all VMs share one base disk.
-        (LOADS_FAMILY_OF_LAB, ["api/course/", "course/", "lab/machines.py"]),
+        (LOADS_FAMILY_OF_LAB, ["api/course/", "course/", "lab/up/vms.py"]),
     ],
 )
 def test_code_asks_the_node(pattern, allowed):

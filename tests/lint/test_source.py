@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api.exercise_env import variable_names
+from labctl.api.common.exercise_env import variable_names
 from labctl.base.run import run
 from labctl.course import catalog
 from labctl.course.lint import lint

@@ -14,8 +14,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from labctl.base.paths import lab_paths, state_root, students_root
 from labctl.base.wait import wait_until
-from labctl.lab.options import UpOptions
-from labctl.lab.request import UpRequest, asked_for
+from labctl.lab.up.options import UpOptions
+from labctl.lab.up.request import UpRequest, asked_for
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from tests.rig.web import Client
 

@@ -13,13 +13,13 @@ from typing import Any
 import pytest
 
 from labctl import Context, Lab
+from labctl.api.common.exercise_env import environment_of, variable_names
 from labctl.api.course.contract import Depth
 from labctl.api.course.tester import ExerciseTester, LabChoice
-from labctl.api.exercise_env import environment_of, variable_names
 from labctl.base.errors import FAILED
 from labctl.course import catalog
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise
+from labctl.course.files.exercise import Exercise
 from labctl.course.needs import NEED_SCENARIO, needs_vms
 from tests.rig.driver import FAMILY, ROOT, Driver
 

@@ -19,7 +19,7 @@ import pytest
 
 from labctl import Lab
 from labctl.api import why
-from labctl.api.live_state import live_state
+from labctl.api.watching.live_state import live_state
 from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult
 from labctl.base.threads import SharedResults

@@ -9,9 +9,9 @@ from pathlib import Path
 import yaml
 
 from labctl.base.times import timestamp
+from labctl.course.checks.fact_checks import ExerciseFacts, result
 from labctl.course.exam import draw, open_exam, reading, scoring
-from labctl.course.exam_record import Sitting
-from labctl.course.fact_checks import ExerciseFacts, result
+from labctl.course.records.exam_record import Sitting
 from labctl.labfile.load import load_lab
 
 

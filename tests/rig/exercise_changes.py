@@ -12,7 +12,7 @@ from typing import Any
 from ci.testing.checkouts import check_out
 from labctl.base.errors import UsageError
 from labctl.course import catalog
-from labctl.course.exercise import Exercise
+from labctl.course.files.exercise import Exercise
 from tests.rig.releases import ROOT
 
 # No grade depends on these keys. A worked example has a reset of its own, and runs in every pass.

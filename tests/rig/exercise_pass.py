@@ -14,14 +14,14 @@ from unittest.mock import patch
 import pytest
 
 from labctl import Lab
-from labctl.api.course import room
+from labctl.api.course import free_memory
 from labctl.api.course.contract import Clause, Contract, Depth
 from labctl.api.course.session import Course
 from labctl.api.course.tester import ExerciseTester
 from labctl.api.up import up
 from labctl.bubble import start as bubble
-from labctl.course.exercise import AlsoRight, Exercise
-from labctl.course.fingerprint import Fingerprint
+from labctl.course.checks.fingerprint import Fingerprint
+from labctl.course.files.exercise import AlsoRight, Exercise
 from tests.rig import outages
 from tests.rig.course import IN_DEFAULT_LAB, IN_SCENARIOS, assert_contract
 from tests.rig.driver import ROOT
@@ -38,7 +38,7 @@ SAMPLE = sorted((exercise.word for exercise in IN_CONTAINERS), key=partial(rank,
 
 
 def make_room(lab: Lab) -> None:
-    with room.made(lab, room.Room((lab.name,)), 0):
+    with free_memory.made(lab, free_memory.Room((lab.name,)), 0):
         assert not lab.running
     assert lab.course().start(power_off=True).resumed
 

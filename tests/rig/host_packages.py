@@ -12,8 +12,8 @@ from xdist import get_xdist_worker_id
 
 from labctl.base.errors import LabError
 from labctl.base.run import python_module, run
-from labctl.cli import console
-from labctl.cli.options import cli_context
+from labctl.cli.output import console
+from labctl.cli.parsing.options import cli_context
 from labctl.host import packages
 from tests.rig.tiers import folder_of, makes_labs
 

@@ -8,7 +8,7 @@ from functools import partial
 
 from labctl.api.course import students
 from labctl.base.errors import BUG
-from labctl.course import progress
+from labctl.course.records import progress
 from tests.rig import lab_model as model
 from tests.rig.classroom import free_port
 from tests.rig.small_course import EXERCISE, IS_BLOCKED, write_course

@@ -12,9 +12,9 @@ import pytest
 from labctl.base.errors import LabError
 from labctl.base.paths import state_root
 from labctl.image.build import node_tag
-from labctl.lab.options import LabOptions
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest
+from labctl.lab.up.options import LabOptions
+from labctl.lab.up.request import UpRequest
 from labctl.pytest_plugin.provider import LabProvider
 from labctl.trials.acceptance.selection import select
 from tests.rig.driver import FAMILY, SHARE, Driver

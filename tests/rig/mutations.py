@@ -12,8 +12,8 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from labctl.course.exercise import HOST, Exercise, ExerciseStep, ExplainedStep
-from labctl.course.shell import OPAQUE
+from labctl.course.files.exercise import HOST, Exercise, ExerciseStep, ExplainedStep
+from labctl.course.files.shell import OPAQUE
 
 # Commands that only show something or wait for it, and the shell's words around them.
 OBSERVES = re.compile(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from labctl.api import live_result as live
+from labctl.api.watching import live_result as live
 from labctl.web.protocol import encoded
 
 NETWORKS = {"default": "192.168.122", "internal": "192.168.90", "storage": "192.168.100"}

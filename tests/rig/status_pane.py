@@ -9,7 +9,7 @@ import threading
 import time
 from collections.abc import Sequence
 
-from labctl.cli.status_pane import run_above
+from labctl.cli.output.status_pane import run_above
 
 ROWS, EVERY = 3, 0.1
 

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from labctl.base.run import RunResult, run
-from labctl.course import student
+from labctl.course.records import student
 from tests.rig.driver import Begun, Driver
 from tests.rig.wheel import WITHOUT_THE_CHECKOUT
 

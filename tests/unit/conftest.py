@@ -8,17 +8,17 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.api import handle
+from labctl.api.common import handle
 from labctl.api.course import saving
 from labctl.base.paths import LabPaths
 from labctl.base.text import ENGLISH
 from labctl.bubble import start
-from labctl.cli import console
-from labctl.course import student
+from labctl.cli.output import console
+from labctl.course.records import student
 from labctl.host import packages
 from labctl.lab import engine, resolved
-from labctl.lab.options import LabOptions
 from labctl.lab.power_cycle import PowerOffRecord
+from labctl.lab.up.options import LabOptions
 from labctl.labfile import family
 from labctl.labfile.load import load_lab
 from tests.fakes.engine import FakeEngine

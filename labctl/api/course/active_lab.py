@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course.links import other_names
-from labctl.api.handle import LabHandle, operation
 
 
 @operation

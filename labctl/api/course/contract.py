@@ -7,19 +7,19 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final, Literal
 
+from labctl.api.common.exercise_env import connected
+from labctl.api.common.result import Check
 from labctl.api.course.results import Grade
 from labctl.api.course.session import Course
-from labctl.api.exercise_env import connected
-from labctl.api.result import Check
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
-from labctl.course.check_types import Proof
-from labctl.course.exercise import AlsoRight, Exercise, NearMiss
-from labctl.course.fingerprint import Fingerprint, differences, fingerprint
+from labctl.course.checks.fingerprint import Fingerprint, differences, fingerprint
+from labctl.course.checks.observe import gather_facts
+from labctl.course.files.check_types import Proof
+from labctl.course.files.exercise import AlsoRight, Exercise, NearMiss
 from labctl.course.harmless import run_harmless_commands
-from labctl.course.observe import gather_facts
 from labctl.course.steps import run_steps
 
 Depth = Literal["solution", "near-misses", "thorough"]

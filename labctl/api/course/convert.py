@@ -13,9 +13,9 @@ from labctl.base.paths import lab_paths
 from labctl.base.text import InlineTranslation, Joined, MappedText, Text
 from labctl.course import attempt_notes, catalog, guide, needs, next_exercise, shop
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise, ExplainedStep
-from labctl.course.progress import CourseProgress
-from labctl.course.variables import fill
+from labctl.course.files.exercise import Exercise, ExplainedStep
+from labctl.course.files.variables import fill
+from labctl.course.records.progress import CourseProgress
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.host import vm_needs
 from labctl.lab.resolved import ResolvedLab

@@ -7,9 +7,9 @@ import shlex
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from labctl.api.common.exercise_env import connected
+from labctl.api.common.handle import LabHandle
 from labctl.api.course import convert, results
-from labctl.api.exercise_env import connected
-from labctl.api.handle import LabHandle
 from labctl.base import output_file
 from labctl.base import run as programs
 from labctl.base.deadline import scaled
@@ -18,7 +18,7 @@ from labctl.base.paths import DEFAULT_LAB, state_root
 from labctl.base.text import Text
 from labctl.course import attempt, worked_example
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import HOST, Exercise
+from labctl.course.files.exercise import HOST, Exercise
 from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_step, run_steps
 from labctl.course.worked_example import ExampleStep, RecordedStep, Recording

@@ -9,8 +9,8 @@ from itertools import pairwise
 from typing import Final
 
 from labctl.api import faults
-from labctl.api.exercise_env import connected
-from labctl.api.handle import LabHandle
+from labctl.api.common.exercise_env import connected
+from labctl.api.common.handle import LabHandle
 from labctl.base import files, internal_failures
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, Busy, LabError, TimedOut
@@ -18,12 +18,13 @@ from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
-from labctl.course import attempt_notes, event_checks, journal, shop
+from labctl.course import attempt_notes, shop
+from labctl.course.checks import event_checks, journal
+from labctl.course.checks.journal import ExerciseEvent
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exam_record import StoredText
-from labctl.course.exercise import Exercise, ExerciseStep
-from labctl.course.experiment import OBSERVED_FILE, Experiment, LessonObservation, Measurements
-from labctl.course.journal import ExerciseEvent
+from labctl.course.files.exercise import Exercise, ExerciseStep
+from labctl.course.files.experiment import OBSERVED_FILE, Experiment, LessonObservation, Measurements
+from labctl.course.records.exam_record import StoredText
 from labctl.course.shop import ShopRecords
 from labctl.course.steps import run_steps
 from labctl.diagnose import ledger

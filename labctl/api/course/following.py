@@ -7,15 +7,15 @@ from collections.abc import Collection
 
 from pydantic import Field
 
+from labctl.api.common.exam_rules import refuse_during_exam
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Result
 from labctl.api.course import other_labs, selection, starting
 from labctl.api.course.results import LabOffer, Started
 from labctl.api.course.session import Course
-from labctl.api.exam_rules import refuse_during_exam
-from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Result
 from labctl.base.times import epoch
-from labctl.course import cases
-from labctl.course.record import is_unfinished
+from labctl.course.files import cases
+from labctl.course.records.record import is_unfinished
 
 
 class AttemptState(Result):

@@ -4,22 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from labctl.api import resuming
+from labctl.api.common import resuming
+from labctl.api.common.exercise_env import connected
+from labctl.api.common.handle import LabHandle
 from labctl.api.course import convert, marks
 from labctl.api.course.results import Grade
 from labctl.api.course.selection import load_record, require_active
-from labctl.api.exercise_env import connected
-from labctl.api.handle import LabHandle
 from labctl.base import internal_failures
 from labctl.base.errors import suppress_full_disk
 from labctl.base.text import Text
-from labctl.course import preparation, progress, record
-from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import PointResult
+from labctl.course import preparation
+from labctl.course.checks.fact_checks import PointResult
+from labctl.course.checks.scheduler_checks import ineffective_constraints_on
+from labctl.course.files.exercise import Exercise
 from labctl.course.grade import grade
-from labctl.course.progress import CourseProgress
-from labctl.course.record import ExerciseRecord
-from labctl.course.scheduler_checks import ineffective_constraints_on
+from labctl.course.records import progress, record
+from labctl.course.records.progress import CourseProgress
+from labctl.course.records.record import ExerciseRecord
 from labctl.diagnose.checks.result import CheckStatus, after_internal_failure, not_judged
 
 

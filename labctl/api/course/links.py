@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.api.handle import LAB_NAME, LabHandle
+from labctl.api.common.handle import LAB_NAME, LabHandle
 from labctl.base.paths import LabPaths, labs_root
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from labctl.api.course import results
-from labctl.course import findings
-from labctl.course.check_types import Proof
+from labctl.course.checks import findings
+from labctl.course.checks.fact_checks import PointResult
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import PointResult
+from labctl.course.files.check_types import Proof
+from labctl.course.files.exercise import Exercise
 from labctl.diagnose.checks.result import CheckStatus
 
 PRECEDENCE: tuple[results.Status, ...] = ("failed", "skipped", "passed")

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from labctl.api.common.handle import require_root
 from labctl.api.course import results
-from labctl.api.handle import require_root
 from labctl.base.context import Context, current
 from labctl.base.errors import UsageError
 from labctl.base.language import Code, known
@@ -15,7 +15,7 @@ from labctl.base.text import Text
 
 if TYPE_CHECKING:
     from labctl.base.yamlfile.mistake import Mistake
-    from labctl.course.progress import CourseProgress
+    from labctl.course.records.progress import CourseProgress
 
 
 def valid_language(name: str) -> Code:
@@ -45,7 +45,7 @@ def lint(paths: Iterable[Path | str] = (), *, context: Context | None = None) ->
 
     Errors in the files are part of the result. Raises UsageError if a path does not exist.
     """
-    from labctl.api.exercise_env import variable_names
+    from labctl.api.common.exercise_env import variable_names
     from labctl.course import catalog
     from labctl.course.lint import lint as check
 
@@ -90,7 +90,7 @@ def class_report(
     """
     from labctl.api.course.selection import load_catalog
     from labctl.course import class_report as exports
-    from labctl.course.gradebook import state_of
+    from labctl.course.records.gradebook import state_of
 
     context = context or current()
     course = load_catalog(context, [*map(Path, courses)])

@@ -9,15 +9,16 @@ import contextlib
 from collections.abc import Iterator
 from typing import Any
 
-from labctl.api import recovery
+from labctl.api.common import recovery
+from labctl.api.common.handle import LabHandle
 from labctl.api.course.links import other_names
-from labctl.api.handle import LabHandle
 from labctl.base.errors import ActionFailed, LabError, UsageError, add_details
 from labctl.base.paths import lab_paths, labs_root
 from labctl.base.text import Text
-from labctl.course import needs, progress
-from labctl.course.exercise import Exercise
-from labctl.course.progress import CourseProgress
+from labctl.course import needs
+from labctl.course.files.exercise import Exercise
+from labctl.course.records import progress
+from labctl.course.records.progress import CourseProgress
 from labctl.lab import resolved
 from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec

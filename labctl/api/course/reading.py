@@ -7,13 +7,13 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.api.common.handle import LabHandle
 from labctl.api.course.selection import load_catalog
 from labctl.api.course.teaching import Handout, Sheet, handout_of
-from labctl.api.handle import LabHandle
 from labctl.base.context import Context
 from labctl.base.errors import LabError
 from labctl.course import catalog, guide
-from labctl.course.exercise import Exercise
+from labctl.course.files.exercise import Exercise
 from labctl.course.needs import absent_from
 from labctl.labfile.family import auto_families, fallback_family, load_family
 

@@ -8,14 +8,14 @@ from typing import Annotated, Literal
 
 from pydantic import Field, PlainSerializer
 
-from labctl.api.result import CheckReport, Message, Result, internal, optional
+from labctl.api.common.result import CheckReport, Message, Result, internal, optional
 from labctl.base.events import Event
 from labctl.base.language import Code, load
 from labctl.base.text import Text, translate
-from labctl.course.exam_record import Sitting
-from labctl.course.experiment import Measurements
-from labctl.course.record import Failure as Failure  # noqa: PLC0414 - a public name
-from labctl.course.record import is_unfinished
+from labctl.course.files.experiment import Measurements
+from labctl.course.records.exam_record import Sitting
+from labctl.course.records.record import Failure as Failure  # noqa: PLC0414 - a public name
+from labctl.course.records.record import is_unfinished
 from labctl.course.step_output import StepOutput as StepOutput  # noqa: PLC0414 - a public name
 
 State = Literal["todo", "open", "done"]
@@ -420,7 +420,7 @@ class Export(Result):
 
     def write(self, path: Path) -> None:
         """Save it for `labctl progress report`. Raises UsageError if path cannot be a file."""
-        from labctl.course import gradebook
+        from labctl.course.records import gradebook
 
         gradebook.write(self.document(), path)
 

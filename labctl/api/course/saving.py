@@ -10,27 +10,28 @@ import contextlib
 import logging
 from collections.abc import Iterator
 
-from labctl.api import resuming
+from labctl.api.common import resuming
+from labctl.api.common.exam_rules import in_exam
+from labctl.api.common.full_disk import NO_SPACE
+from labctl.api.common.handle import LabHandle
 from labctl.api.course import other_labs
 from labctl.api.course.selection import load_record
-from labctl.api.exam_rules import in_exam
-from labctl.api.full_disk import NO_SPACE
-from labctl.api.handle import LabHandle
 from labctl.api.up import continue_course
 from labctl.base import files
 from labctl.base.deadline import Deadline
 from labctl.base.errors import Cancelled, LabError, add_details, is_full
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
-from labctl.course import progress, record, saved_attempt
+from labctl.course import saved_attempt
+from labctl.course.records import progress, record
 from labctl.lab import lock, power_off
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest
 from labctl.lab.snapshots import saved_work, snapshot, undo
 from labctl.lab.snapshots.copying import format_size
 from labctl.lab.snapshots.restore import Restored, restore
 from labctl.lab.snapshots.saved_work import WorkLabel
-from labctl.lab.up import bring_up_locked
+from labctl.lab.up.bring_up import bring_up_locked
+from labctl.lab.up.request import UpRequest
 
 log = logging.getLogger(__name__)
 

@@ -5,15 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from labctl.api import recovery
+from labctl.api.common import recovery
+from labctl.api.common.handle import LabHandle
 from labctl.api.course import other_labs
-from labctl.api.handle import LabHandle
 from labctl.base.context import Context
 from labctl.base.errors import LabError, UsageError, suppress_full_disk
 from labctl.base.text import Text
-from labctl.course import catalog, migration, progress, sizes
-from labctl.course.exercise import Exercise
-from labctl.course.progress import CourseProgress
+from labctl.course import catalog, migration
+from labctl.course.files import sizes
+from labctl.course.files.exercise import Exercise
+from labctl.course.records import progress
+from labctl.course.records.progress import CourseProgress
 
 
 def load_record(lab: LabHandle, student: str = "") -> CourseProgress:
@@ -38,7 +40,7 @@ def load_catalog(
     """
     names = None
     if directories:  # the tests check the variables of the built-in exercises
-        from labctl.api.exercise_env import variable_names
+        from labctl.api.common.exercise_env import variable_names
 
         names = variable_names()
     course = catalog.load(directories, variables=names, only=set(filter(None, only)))

@@ -9,23 +9,24 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
+from labctl.api.common.exam_rules import refuse_during_exam
+from labctl.api.common.exercise_env import connected, environment_of, refresh_advice
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course import convert, examples, grading, other_labs, results, selection, starting
 from labctl.api.course.offline import valid_language
 from labctl.api.course.students import revision_of
-from labctl.api.exam_rules import refuse_during_exam
-from labctl.api.exercise_env import connected, environment_of, refresh_advice
-from labctl.api.handle import LabHandle, operation
 from labctl.base.errors import ActionFailed, LabError, UsageError
 from labctl.base.text import Text
-from labctl.course import attempt, attempt_notes, gradebook, hints, next_exercise, progress, shell_history
-from labctl.course.check_types import Proof
+from labctl.course import attempt, attempt_notes, hints, next_exercise, shell_history
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise
-from labctl.course.progress import CourseProgress
+from labctl.course.files.check_types import Proof
+from labctl.course.files.exercise import Exercise
+from labctl.course.records import gradebook, progress
+from labctl.course.records.progress import CourseProgress
+from labctl.course.records.student import ROOT, path_of
+from labctl.course.records.student import load as load_student
 from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_solution_step
-from labctl.course.student import ROOT, path_of
-from labctl.course.student import load as load_student
 from labctl.lab import lock
 
 

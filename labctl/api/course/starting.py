@@ -7,18 +7,20 @@ from dataclasses import dataclass
 from functools import cached_property, partial
 from pathlib import Path
 
-from labctl.api import resuming
+from labctl.api.common import resuming
+from labctl.api.common.exam_rules import refuse_during_exam
+from labctl.api.common.exercise_env import connected, environment_of, refresh_advice
+from labctl.api.common.handle import LabHandle
 from labctl.api.course import convert, other_labs, results, selection
-from labctl.api.exam_rules import refuse_during_exam
-from labctl.api.exercise_env import connected, environment_of, refresh_advice
-from labctl.api.handle import LabHandle
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
-from labctl.course import attempt, cases, catalog, needs, next_exercise, progress, sizes
-from labctl.course import student as students
-from labctl.course.exercise import Exercise
-from labctl.course.progress import CourseProgress
-from labctl.lab import defaults
+from labctl.course import attempt, catalog, needs, next_exercise
+from labctl.course.files import cases, sizes
+from labctl.course.files.exercise import Exercise
+from labctl.course.records import progress
+from labctl.course.records import student as students
+from labctl.course.records.progress import CourseProgress
+from labctl.lab.up import defaults
 
 
 @dataclass(frozen=True)
@@ -117,7 +119,7 @@ def restart_offer(choice: Choice, *, reset: bool) -> results.LabOffer | None:
 
 
 def _offer(choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: bool) -> results.LabOffer:
-    from labctl.api.course.room import room_for
+    from labctl.api.course.free_memory import room_for
 
     room = room_for(choice.home, choice.student, exercise, plan)
     lab = LabHandle(plan.name, choice.home.context)
@@ -143,7 +145,7 @@ def _provide(
     choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: bool, power_off: bool, wait: float
 ) -> bool:
     """Make room for a lab, and create or start it as far as the exercise needs. Returns whether it is new."""
-    from labctl.api.course import room as rooms
+    from labctl.api.course import free_memory as rooms
 
     home = choice.home
     lab = LabHandle(plan.name, home.context)
@@ -173,7 +175,7 @@ def _provide(
 
 def _refuse(choice: Choice, exercise: Exercise) -> None:
     """Raises UsageError with the offer of a second lab, or HostLacks if there is no room for that."""
-    from labctl.api.course import room as rooms
+    from labctl.api.course import free_memory as rooms
 
     plan = choice.plan(exercise)
     room = rooms.room_for(choice.home, choice.student, exercise, plan)

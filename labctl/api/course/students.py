@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from labctl.api.common.handle import operation
 from labctl.api.course import results
-from labctl.api.handle import operation
 from labctl.base.context import Context
 from labctl.base.paths import lab_paths
-from labctl.course import gradebook, progress, student
-from labctl.course.progress import CourseProgress
+from labctl.course.records import gradebook, progress, student
+from labctl.course.records.progress import CourseProgress
 from labctl.lab.down import labs
 
 

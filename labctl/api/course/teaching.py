@@ -7,14 +7,15 @@ from pathlib import Path
 
 from pydantic import Field
 
+from labctl.api.common.exercise_env import described_variables, printed_variables
+from labctl.api.common.result import Message, Result, internal, optional
 from labctl.api.course import convert, examples, results
 from labctl.api.course.selection import load_catalog
-from labctl.api.exercise_env import described_variables, printed_variables
-from labctl.api.result import Message, Result, internal, optional
 from labctl.base.context import Context, current
 from labctl.base.text import Text
-from labctl.course import catalog, sizes, timetable
-from labctl.course.exercise import Exercise, ExplainedStep
+from labctl.course import catalog, timetable
+from labctl.course.files import sizes
+from labctl.course.files.exercise import Exercise, ExplainedStep
 from labctl.course.needs import NEED_SCENARIO, needs_vms, scenario_of, unmet
 from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec

@@ -8,11 +8,11 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, Self
 
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course import examples
 from labctl.api.course.contract import Clause, Contract, Depth
 from labctl.api.course.session import Course
 from labctl.api.course.testing_results import TestedExercise, TestedStep
-from labctl.api.handle import LabHandle, operation
 from labctl.api.logs import logs
 from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base import output_file
@@ -20,12 +20,14 @@ from labctl.base.context import Context
 from labctl.base.errors import Cancelled, LabError
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
-from labctl.course import needs, progress, sizes
-from labctl.course.exercise import Exercise
-from labctl.course.fingerprint import Fingerprint
+from labctl.course import needs
+from labctl.course.checks.fingerprint import Fingerprint
+from labctl.course.files import sizes
+from labctl.course.files.exercise import Exercise
+from labctl.course.records import progress
 from labctl.host import vm_needs
-from labctl.lab.options import LabOptions
 from labctl.lab.snapshots.starts import STARTS
+from labctl.lab.up.options import LabOptions
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 

@@ -10,19 +10,19 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final
 
+from labctl.api.common.handle import operation
 from labctl.api.course.contract import Depth
 from labctl.api.course.selection import load_catalog
 from labctl.api.course.tester import ExerciseTester, LabChoice
 from labctl.api.course.testing_results import ExerciseTested, ExerciseTestReport
-from labctl.api.handle import operation
 from labctl.base import output_file
 from labctl.base.context import Context, current
 from labctl.base.errors import UsageError
 from labctl.base.paths import exercise_tests_root
 from labctl.base.text import Text
 from labctl.course import worked_example
-from labctl.course.exercise import Exercise
-from labctl.lab.options import Mode, Storage
+from labctl.course.files.exercise import Exercise
+from labctl.lab.up.options import Mode, Storage
 
 KEEP_JOURNALS_SECONDS: Final = 14 * 24 * 3600
 

@@ -8,7 +8,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from labctl.api.result import Message, Result
+from labctl.api.common.result import Message, Result
 from labctl.base.events import Event
 from labctl.base.language import Code, load
 from labctl.base.text import Joined, Text, translate

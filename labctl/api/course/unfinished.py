@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import logging
 
+from labctl.api.common.exam_rules import in_exam
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course import results, selection
-from labctl.api.exam_rules import in_exam
-from labctl.api.handle import LabHandle, operation
 from labctl.base.errors import LabError
 from labctl.base.text import Text
-from labctl.course import student as students
-from labctl.course.exercise import Exercise
+from labctl.course.files.exercise import Exercise
+from labctl.course.records import student as students
 from labctl.course.saved_attempt import is_unfinished
 from labctl.lab.snapshots import saved_work
 from labctl.lab.snapshots.saved_work import WorkLabel

@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 import time
 
+from labctl.api.common.exercise_env import environment_of
+from labctl.api.common.handle import LabHandle
 from labctl.api.exam.results import ExamStatus, LostPoints, ObjectiveScore, PaperTask
-from labctl.api.exercise_env import environment_of
-from labctl.api.handle import LabHandle
 from labctl.course.exam.open_exam import OpenExam
-from labctl.course.exam_record import CheckLoss, Sitting
-from labctl.course.student import StudentRecord
+from labctl.course.records.exam_record import CheckLoss, Sitting
+from labctl.course.records.student import StudentRecord
 
 
 def of_open(lab: LabHandle, exam: OpenExam) -> ExamStatus:

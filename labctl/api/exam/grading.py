@@ -8,8 +8,8 @@ import time
 from collections.abc import Iterator
 
 from labctl.api import faults
-from labctl.api.exercise_env import connected, environment_of
-from labctl.api.handle import LabHandle
+from labctl.api.common.exercise_env import connected, environment_of
+from labctl.api.common.handle import LabHandle
 from labctl.base import files, internal_failures
 from labctl.base.context import Cancellation
 from labctl.base.deadline import Deadline
@@ -21,16 +21,17 @@ from labctl.base.threads import in_parallel
 from labctl.base.times import epoch
 from labctl.base.wait import wait_until
 from labctl.bubble.switch import switch
-from labctl.course import journal, proofs
+from labctl.course.checks import journal
+from labctl.course.checks.fact_checks import PointResult
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exam import open_exam, scoring
 from labctl.course.exam.follow_through import as_built, judge_and_repair, tolerating_a_broken_lab
 from labctl.course.exam.model import Exam
 from labctl.course.exam.open_exam import OpenExam
-from labctl.course.exam_record import CheckLoss
-from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import PointResult
+from labctl.course.files.exercise import Exercise
 from labctl.course.grade import grade
+from labctl.course.proofs import runner
+from labctl.course.records.exam_record import CheckLoss
 from labctl.course.steps import run_step
 from labctl.lab import lock
 
@@ -76,7 +77,7 @@ def _restore(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
             control.restore_snapshot(exam.snapshot, discard_first=True)
         except ActionFailed:
             # Once the files are back, a cluster that does not start is for the checks to report.
-            name, age = host.restored()
+            name, age = control.restored()
             if name != exam.snapshot or age > time.monotonic() - began:
                 raise
 
@@ -199,7 +200,7 @@ def _powered_off(lab: LabHandle, env: ExerciseEnv, paper: Exam) -> Iterator[None
 
 def _await_boot(lab: LabHandle, env: ExerciseEnv, node: str) -> None:
     with tolerating_a_broken_lab():
-        proofs.await_return(env, node, lab.context.say)
+        runner.await_return(env, node, lab.context.say)
 
 
 @contextlib.contextmanager

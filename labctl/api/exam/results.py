@@ -6,8 +6,8 @@ from typing import Literal
 
 from pydantic import Field
 
-from labctl.api.result import Message, Result, optional
-from labctl.course.exam_record import MAX_MINUTES, MAX_SEED, Sitting, for_teacher
+from labctl.api.common.result import Message, Result, optional
+from labctl.course.records.exam_record import MAX_MINUTES, MAX_SEED, Sitting, for_teacher
 
 # For the front ends, which do not import labctl.course.
 __all__ = ["MAX_MINUTES", "MAX_SEED", "Sitting", "for_teacher"]

@@ -8,23 +8,24 @@ import time
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
+from labctl.api.common.exam_rules import refuse_after_submission
+from labctl.api.common.exercise_env import connected, environment_of, refresh_advice, variable_names
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course import other_labs, selection
 from labctl.api.course.students import revision_of
 from labctl.api.exam import convert
 from labctl.api.exam.results import ExamStatus
-from labctl.api.exam_rules import refuse_after_submission
-from labctl.api.exercise_env import connected, environment_of, refresh_advice, variable_names
-from labctl.api.handle import LabHandle, operation
 from labctl.base import files
 from labctl.base.errors import Busy, TimedOut, UsageError
 from labctl.base.text import Text
 from labctl.base.times import epoch, timestamp
-from labctl.course import attempt, needs, progress
-from labctl.course import student as students
+from labctl.course import attempt, needs
 from labctl.course.exam import draw, open_exam, reading
 from labctl.course.exam.model import Exam
 from labctl.course.exam.open_exam import OpenExam
-from labctl.course.exam_record import MAX_MINUTES, MAX_SEED, Sitting
+from labctl.course.records import progress
+from labctl.course.records import student as students
+from labctl.course.records.exam_record import MAX_MINUTES, MAX_SEED, Sitting
 from labctl.course.steps import StepFailed
 
 __all__ = ["Exam", "LabExam", "random_seed", "read_exam", "require_valid"]

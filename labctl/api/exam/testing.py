@@ -6,18 +6,19 @@ import time
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from labctl.api.common.exercise_env import connected
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course.tester import LabChoice
 from labctl.api.exam.results import ExamTestReport, TestedPaper
 from labctl.api.exam.session import LabExam, random_seed, read_exam, require_valid
-from labctl.api.exercise_env import connected
-from labctl.api.handle import LabHandle, operation
 from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
-from labctl.course import attempt, progress
+from labctl.course import attempt
 from labctl.course.exam import draw
 from labctl.course.exam.model import Exam
+from labctl.course.records import progress
 from labctl.course.steps import run_steps
 from labctl.lab.snapshots.starts import STARTS
 

@@ -1,6 +1,6 @@
 """What the command server loads before it forks, and how it notices that those files have changed.
 
-Nothing here may depend on the caller or the lab. So the server never imports labctl.cli.streams, whose
+Nothing here may depend on the caller or the lab. So the server never imports labctl.cli.output.streams, whose
 consoles examine the terminal, renders nothing, and reads neither a message catalogue nor a family.
 """
 
@@ -19,19 +19,20 @@ from labctl.cli.resident.client import PACKAGE
 
 # A worker imports any other module itself, as a command without the server does.
 MODULES = (
-    "labctl.cli.main", "labctl.cli.outcome", "labctl.cli.app",
-    "labctl.cli.status", "labctl.cli.why", "labctl.cli.check", "labctl.cli.wait",
+    "labctl.cli.main", "labctl.cli.outcome", "labctl.cli.app", "labctl.cli.lab_commands.status",
+    "labctl.cli.lab_commands.why", "labctl.cli.course_commands.check", "labctl.cli.lab_commands.wait",
     "labctl.api.status", "labctl.api.why", "labctl.api.waits", "labctl.api.course.session",
-    "labctl.lab.engine", "labctl.nodes.storage.userspace",
-    "labctl.diagnose.why.unplaced", "labctl.diagnose.failure_causes", "labctl.diagnose.mount_causes",
-    "podman", "tenacity", "rich.console", "rich.table",
+    "labctl.lab.engine", "labctl.nodes.storage.userspace", "labctl.diagnose.why.unplaced",
+    "labctl.diagnose.failure_causes", "labctl.diagnose.mount_causes", "podman", "tenacity", "rich.console",
+    "rich.table",
 )  # fmt: skip
 # pydantic builds the schemas of these on first use.
 MODELS = (
-    "labctl.lab.resolved:ResolvedLab", "labctl.api.status:Status", "labctl.api.result:Check",
-    "labctl.api.result:ForwardedPort", "labctl.api.why_result:Explanation", "labctl.course.exercise:Exercise",
-    "labctl.course.progress:CourseProgress", "labctl.course.student:StudentRecord",
-    "labctl.api.course.results:Grade", "labctl.labfile.family:FamilyFile", "labctl.labfile.family:Family",
+    "labctl.lab.resolved:ResolvedLab", "labctl.api.status:Status", "labctl.api.common.result:Check",
+    "labctl.api.common.result:ForwardedPort", "labctl.api.explanations.why_result:Explanation",
+    "labctl.course.files.exercise:Exercise", "labctl.course.records.progress:CourseProgress",
+    "labctl.course.records.student:StudentRecord", "labctl.api.course.results:Grade",
+    "labctl.labfile.family:FamilyFile", "labctl.labfile.family:Family",
 )  # fmt: skip
 
 Stamp = tuple[int, int, int]

@@ -33,7 +33,7 @@ def main(root: str, lock: str, podman: str, start_ns: str, settings: str) -> Non
     signal.signal(signal.SIGTERM, signal.SIG_DFL)
     priority = os.getpriority(os.PRIO_PROCESS, 0)
     _lower_priority()
-    from labctl.api import cgroup
+    from labctl.api.common import cgroup
 
     cgroup.join_lab(Path(root))
     with socket.socket(socket.AF_UNIX) as listener:

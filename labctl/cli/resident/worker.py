@@ -47,7 +47,7 @@ def work(
 
 def _accept(connection: socket.socket, caller: int, request: dict[str, Any]) -> None:
     """Whatever can fail is done before the answer, while the client can still run the command itself."""
-    from labctl.api import cgroup
+    from labctl.api.common import cgroup
 
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
     signal.signal(signal.SIGINT, signal.SIG_IGN if request["ignores_sigint"] else signal.default_int_handler)

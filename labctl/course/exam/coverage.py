@@ -9,8 +9,8 @@ from typing import Final
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import Problem
 from labctl.course.exam.model import Exam
-from labctl.course.exercise import Exercise, ExerciseStep
-from labctl.course.shell import programs
+from labctl.course.files.exercise import Exercise, ExerciseStep
+from labctl.course.files.shell import programs
 
 PCS_COMMAND: Final = re.compile(r"\bpcs [a-z-]+ [a-z-]+")
 PCS_LINE: Final = re.compile(r"\bpcs (?:\\\n|.)*")

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.course.exam.model import Exam, ExamTask, ExamValue
-from labctl.course.variables import of_lab
+from labctl.course.files.variables import of_lab
 from labctl.labfile.model import LabSpec
 
 MAX_SAMPLES = 20

@@ -12,12 +12,12 @@ from difflib import SequenceMatcher
 from typing import Final
 
 from labctl.base.errors import Cancelled, LabError
+from labctl.course.checks.fact_checks import PointResult
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exam.model import ActualValue, Exam, ExamRepair
-from labctl.course.exercise import Exercise
-from labctl.course.fact_checks import PointResult
+from labctl.course.files.exercise import Exercise
+from labctl.course.files.variables import fill
 from labctl.course.steps import run_step
-from labctl.course.variables import fill
 from labctl.pacemaker.cib import xpaths
 from labctl.pacemaker.cib.effective import effective_cib
 from labctl.pacemaker.scheduler.simulation import live_cib

@@ -10,11 +10,11 @@ from typing import Annotated, Final, Self, TypeVar
 from pydantic import BeforeValidator, Field, model_validator
 
 from labctl.base.text import Text
-from labctl.course.bilingual import Bilingual, NonEmpty
-from labctl.course.check_types import ON_ONE_LINE, Check, CheckId, Nodes
-from labctl.course.exam_record import MAX_MINUTES, MAX_TASKS
-from labctl.course.exercise import ALL, EXERCISE_ID, Exercise, ExerciseStep, Need, PrepareStep, Start
-from labctl.course.variables import fill
+from labctl.course.files.bilingual import Bilingual, NonEmpty
+from labctl.course.files.check_types import ON_ONE_LINE, Check, CheckId, Nodes
+from labctl.course.files.exercise import ALL, EXERCISE_ID, Exercise, ExerciseStep, Need, PrepareStep, Start
+from labctl.course.files.variables import fill
+from labctl.course.records.exam_record import MAX_MINUTES, MAX_TASKS
 from labctl.labfile.sections import Frozen
 
 MAX_OPTIONS: Final = 1000

@@ -11,9 +11,9 @@ from pydantic import Field
 
 from labctl.base.paths import LabPaths
 from labctl.base.times import epoch, timestamp
-from labctl.course import student as students
 from labctl.course.exam.model import Exam
-from labctl.course.exam_record import CheckLoss, ExamReview, Sitting, Time
+from labctl.course.records import student as students
+from labctl.course.records.exam_record import CheckLoss, ExamReview, Sitting, Time
 from labctl.labfile.sections import Frozen
 
 FORMAT: Final = 4

@@ -13,13 +13,14 @@ from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake, Problem, bad_file
 from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.validate import validated
-from labctl.course import catalog, script_files
-from labctl.course.check_types import Proof
-from labctl.course.crosscheck import crosscheck
+from labctl.course import catalog
 from labctl.course.exam import borrow, coverage, draw
 from labctl.course.exam.model import Exam, ExamTask
-from labctl.course.exercise import Exercise
-from labctl.course.variables import unknown_variables
+from labctl.course.files import script_files
+from labctl.course.files.check_types import Proof
+from labctl.course.files.crosscheck import crosscheck
+from labctl.course.files.exercise import Exercise
+from labctl.course.files.variables import unknown_variables
 
 BUILT_IN: Final = Path(__file__).resolve().parent / "final.yaml"
 OWN_VALUES: Final = "exam."

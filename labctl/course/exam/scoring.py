@@ -6,10 +6,17 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from labctl.base.text import Text
 from labctl.base.times import epoch, timestamp
-from labctl.course import findings
+from labctl.course.checks import findings
+from labctl.course.checks.fact_checks import PointResult
 from labctl.course.exam.model import Exam
-from labctl.course.exam_record import CheckLoss, ExamReview, ExamScore, Sitting, StoredText, TaskReview
-from labctl.course.fact_checks import PointResult
+from labctl.course.records.exam_record import (
+    CheckLoss,
+    ExamReview,
+    ExamScore,
+    Sitting,
+    StoredText,
+    TaskReview,
+)
 from labctl.diagnose.checks.result import CheckStatus
 
 MAX_FINDINGS = 4

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from labctl.base.text import Joined, Text
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures
-from labctl.diagnose.audit.reasons import UNKNOWN_CAUSE
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.failures import Failures
+from labctl.diagnose.audit.simulation.reasons import UNKNOWN_CAUSE
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.constraints import BY_COMMAND
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.fencer import Fencer
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.fencer import Fencer
 from labctl.pacemaker.cib.policy import fence_hosts
 
 

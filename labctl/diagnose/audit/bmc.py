@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures, InjectedFailure
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure
 
 AGENTS = re.compile(
     "fence_(ipmi|ilo(?!_moonshot)|idrac|drac|imm|irmc|redfish|amt|rsa|rsb)|external/(ipmi|riloe)"

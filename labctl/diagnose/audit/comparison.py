@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from typing import Literal
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.rule import RuleBreach
 from labctl.diagnose.audit.rules.stopped import STOPPED, stopped_breaches
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.weaknesses import Weakness, weaknesses
 
 Direction = Literal["worse", "better"]

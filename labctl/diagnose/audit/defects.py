@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.rule import Defect
+from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict, ServiceVerdict
 from labctl.diagnose.audit.weaknesses import Weakness
 from labctl.diagnose.why.links import DependencyStep, Reach

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Literal
 
-from labctl.diagnose.audit.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
 from labctl.diagnose.why.links import DependencyStep, Reach
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.elements import INFINITY, UNPROMOTED

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import AuditedService, Baseline
-from labctl.diagnose.audit.partition import ClusterSide
-from labctl.diagnose.audit.reasons import fencing_disabled
-from labctl.diagnose.audit.scenario import PlayedScenario, ScenarioEnding
+from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.simulation.partition import ClusterSide
+from labctl.diagnose.audit.simulation.reasons import fencing_disabled
+from labctl.diagnose.audit.simulation.scenario import PlayedScenario, ScenarioEnding
 from labctl.diagnose.audit.verdicts import ServiceVerdict
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from labctl.diagnose.audit.baseline import AuditedService, Baseline
-from labctl.diagnose.audit.batches import BatchScheduler
-from labctl.diagnose.audit.failures import InjectedFailure, membership_failures
+from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.simulation.batches import BatchScheduler
+from labctl.diagnose.audit.simulation.failures import InjectedFailure, membership_failures
 
 
 def failover_placements(

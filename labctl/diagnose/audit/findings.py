@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit import advice, remedies
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.comparison import Direction
-from labctl.diagnose.audit.failures import Failures
 from labctl.diagnose.audit.root_causes import CauseKey, cause_key, root_causes
 from labctl.diagnose.audit.rules.rule import LISTED_VALUES, RuleBreach
 from labctl.diagnose.audit.rules.stopped import STOPPED
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.failures import Failures
 from labctl.diagnose.audit.verdicts import ScenarioVerdict, ServiceVerdict
 from labctl.diagnose.audit.waivers import Waiver
 from labctl.diagnose.audit.weaknesses import AT_RISK, DOWN, EVEN_SPLIT, SEVERITIES, UNCERTAIN, Weakness

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import chain
 
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures, InjectedFailure, single_failures
 from labctl.diagnose.audit.findings import CauseGroup
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure, single_failures
 from labctl.pacemaker.cib.changes import (
     AddColocation,
     AddMonitor,

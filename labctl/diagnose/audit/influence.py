@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.controller import ROLE_CHANGES
-from labctl.diagnose.audit.failures import Failures, InjectedFailure, next_failure_bans
-from labctl.diagnose.audit.partition import ClusterSide
-from labctl.diagnose.audit.reasons import unknown_attribute_doubt
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.controller import ROLE_CHANGES
+from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure, next_failure_bans
+from labctl.diagnose.audit.simulation.partition import ClusterSide
+from labctl.diagnose.audit.simulation.reasons import unknown_attribute_doubt
 from labctl.diagnose.why.links import Reach
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of

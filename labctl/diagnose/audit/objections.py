@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.comparison import exceeding, newly_stopped
 from labctl.diagnose.audit.defects import ClusterDefects, RuleRejection
 from labctl.diagnose.audit.findings import CauseGroup
 from labctl.diagnose.audit.footprint import changes_of
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.weaknesses import EVEN_SPLIT, Weakness, weaknesses
 from labctl.pacemaker.cib.changes import CibChange, SetDeviceOption, SetMeta, SetProperty
 from labctl.pacemaker.protections import weakens

@@ -8,15 +8,15 @@ from dataclasses import replace
 from itertools import chain, product
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.audit.baseline import AuditedService
 from labctl.diagnose.audit.bmc import depends_on_bmc
-from labctl.diagnose.audit.causes import DownCauses
 from labctl.diagnose.audit.double_activity import risk_verdict
 from labctl.diagnose.audit.influence import AgentInfluence
-from labctl.diagnose.audit.reasons import reason, unknown_attribute_doubt
-from labctl.diagnose.audit.scenario import PlayedScenario, ScenarioEnding
+from labctl.diagnose.audit.outage_causes import DownCauses
+from labctl.diagnose.audit.simulation.baseline import AuditedService
+from labctl.diagnose.audit.simulation.reasons import reason, unknown_attribute_doubt
+from labctl.diagnose.audit.simulation.scenario import PlayedScenario, ScenarioEnding
+from labctl.diagnose.audit.simulation.timing import Span, last_of
 from labctl.diagnose.audit.ties import equal_nodes
-from labctl.diagnose.audit.timing import Span, last_of
 from labctl.diagnose.audit.verdicts import ServiceVerdict
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of

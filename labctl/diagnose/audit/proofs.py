@@ -9,13 +9,13 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Joined, Measured, ProgressCallback, Text
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import MEMBERSHIP_KINDS, single_failures
 from labctl.diagnose.audit.findings import CauseGroup
 from labctl.diagnose.audit.footprint import EVERYTHING, ProofScope, changes_of, footprint, independent_batches
 from labctl.diagnose.audit.objections import objection, removes_protection
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.shortcuts import OutcomePlan
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.failures import MEMBERSHIP_KINDS, single_failures
 from labctl.diagnose.audit.verdicts import SURVIVED
 from labctl.pacemaker.cib.changes import AddMonitor, CibChange
 from labctl.pacemaker.cib.clones import primitive_of

@@ -5,8 +5,8 @@ Deleting a constraint that somebody wrote is never one: the CIB does not say why
 
 from __future__ import annotations
 
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.scenario import LEAD_SECONDS
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.scenario import LEAD_SECONDS
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.changes import (
     AddColocation,

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from labctl.base.paths import for_lab
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures, InjectedFailure, next_failure_bans
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure, next_failure_bans
 from labctl.diagnose.checks.result import in_node
 from labctl.labfile.twin.fencing import ADDED_DEVICE
 from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER

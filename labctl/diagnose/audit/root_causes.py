@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TypeAlias
 
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures, InjectedFailure
-from labctl.diagnose.audit.reasons import fencing_disabled
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure
+from labctl.diagnose.audit.simulation.reasons import fencing_disabled
 from labctl.diagnose.audit.weaknesses import Weakness
 from labctl.diagnose.why.suspect import Suspect
 

@@ -10,14 +10,14 @@ from functools import cached_property
 
 from labctl.base.text import Measured, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.batches import BatchScheduler
 from labctl.diagnose.audit.designs import ServiceDesigns, service_designs
 from labctl.diagnose.audit.failovers import failover_placements, failures_after_failover
-from labctl.diagnose.audit.failures import Failures, InjectedFailure, scenario_key
 from labctl.diagnose.audit.influence import AgentInfluence
 from labctl.diagnose.audit.outcome import ScenarioJudge
-from labctl.diagnose.audit.scenario import PlayedScenario
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.batches import BatchScheduler
+from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure, scenario_key
+from labctl.diagnose.audit.simulation.scenario import PlayedScenario
 from labctl.diagnose.audit.stopped import StoppedService, stopped_services
 from labctl.diagnose.audit.verdicts import HARM, HARMFUL, SURVIVED, ScenarioVerdict, ServiceVerdict
 

@@ -10,10 +10,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import zip_longest
 
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures, InjectedFailure
 from labctl.diagnose.audit.run import AuditRun
-from labctl.diagnose.audit.scenario import PlayedScenario
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure
+from labctl.diagnose.audit.simulation.scenario import PlayedScenario
 from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict, ServiceVerdict
 from labctl.pacemaker.cib.elements import INFINITY
 

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from labctl.diagnose.audit.baseline import AuditedService, Baseline
-from labctl.diagnose.audit.reasons import UNKNOWN_CAUSE, reason, unknown_attribute_doubt
+from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.simulation.reasons import UNKNOWN_CAUSE, reason, unknown_attribute_doubt
 from labctl.diagnose.why.answer import merged
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import HELD

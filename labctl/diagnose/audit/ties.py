@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from labctl.diagnose.audit.baseline import AuditedService, Baseline
-from labctl.diagnose.audit.partition import ClusterSide
+from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.simulation.partition import ClusterSide
 from labctl.pacemaker.cib.constraints import LocationScores
 
 

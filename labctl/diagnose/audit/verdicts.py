@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
-from labctl.diagnose.audit.failures import Failures, scenario_key
-from labctl.diagnose.audit.timing import Span
+from labctl.diagnose.audit.simulation.failures import Failures, scenario_key
+from labctl.diagnose.audit.simulation.timing import Span
 from labctl.diagnose.why.suspect import Suspect
 
 ServiceOutcome = Literal["at-risk", "down", "uncertain", "recovers", "unaffected"]

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, timezone
 
 from labctl.base.text import Text
-from labctl.diagnose.incidents.causes import CauseReader
 from labctl.diagnose.incidents.confirm import UNPLANNED, SchedulerVerdict
 from labctl.diagnose.incidents.consequences import ListedStep, listed_steps
 from labctl.diagnose.incidents.draft import IncidentDraft, LoggedCause, Outage
+from labctl.diagnose.incidents.first_cause import CauseReader
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, reports, resource_of
 from labctl.diagnose.incidents.other_faults import fault_code
 from labctl.diagnose.incidents.plans import LoggedPlan

@@ -88,7 +88,7 @@ fact() { # NAME: its value in the parameter labctl_promotion
 
 score_on() { crm_attribute --node="$1" --name="master-$id" --lifetime="$2" --quiet "$3" 2>/dev/null; }
 
-# score EVENT: changes the promotion score as the audit assumes (diagnose/audit/attributes.py).
+# score EVENT: changes the promotion score as the audit assumes (diagnose/audit/simulation/attributes.py).
 score() {
     [ "${OCF_RESKEY_CRM_meta_promoted_max:-0}" != 0 ] && [ -n "$node" ] && [ -n "$(fact started)" ] || return 0
     case " ${OCF_RESKEY_labctl_started:-} ${OCF_RESKEY_labctl_promoted:-}" in *" master-$resource="*) return 0 ;; esac

@@ -20,7 +20,6 @@ from labctl.bubble import start as bubble
 from labctl.bubble.faults.record import active, names_of
 from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
-from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, swap, undo
 from labctl.lab.snapshots.live_copy import StateDuringCopy, copy_lab
@@ -35,6 +34,7 @@ from labctl.lab.snapshots.snapshot import (
     new_name,
     remove_incomplete,
 )
+from labctl.lab.up.plan import Until
 
 # The snapshot that `up` takes of a new lab, for each value of --until.
 INITIAL_SNAPSHOTS = {Until.NODES: "fresh-nodes", Until.CLUSTER: "fresh-cluster", Until.ALL: "fresh"}

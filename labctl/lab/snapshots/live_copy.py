@@ -14,8 +14,8 @@ from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
-from labctl.lab import machines as machines_of_lab
 from labctl.lab.snapshots import copying, memory, swap
+from labctl.lab.up import vms as machines_of_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, ObservedMachine, State

@@ -19,16 +19,17 @@ from labctl.base.wait import wait_until
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.image.store import ImageStore
-from labctl.lab import lock, machines, resolved
+from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
-from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest
-from labctl.lab.resolve import BRING_IMAGE_BACK
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, snapshot, swap, undo
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
-from labctl.lab.up import bring_up_locked
+from labctl.lab.up import vms
+from labctl.lab.up.bring_up import bring_up_locked
+from labctl.lab.up.plan import Until
+from labctl.lab.up.request import UpRequest
+from labctl.lab.up.resolve import BRING_IMAGE_BACK
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 
@@ -172,7 +173,7 @@ def _verify_images(
     paths: LabPaths, chosen: Snapshot, record: ResolvedLab, has_image: Callable[[str], bool]
 ) -> None:
     """Check that the base images of the machines still exist. Raises HostLacks."""
-    machines.require_disk(paths.lab, record.machines)
+    vms.require_disk(paths.lab, record.machines)
     base_disk = {record.machines.image} if record.machines else set()
     # The snapshot of a lab that was off names only the node image.
     for image in sorted({*chosen.images, *record.container_images} - base_disk):

@@ -13,14 +13,15 @@ from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
-from labctl.lab import lock, machines, resolved
-from labctl.lab.plan import Until
+from labctl.lab import lock, resolved
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest
 from labctl.lab.snapshots import copying, snapshot, swap, undo
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.lab.snapshots.restore import restore
-from labctl.lab.up import bring_up_locked
+from labctl.lab.up import vms
+from labctl.lab.up.bring_up import bring_up_locked
+from labctl.lab.up.plan import Until
+from labctl.lab.up.request import UpRequest
 
 STARTS = {"nodes": Until.NODES, "cluster": Until.CLUSTER, "fresh": Until.ALL}
 
@@ -78,7 +79,7 @@ def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
             fix=f"labctl up --lab {paths.lab}",
             code="lab.never_started",
         )
-    machines.require_disk(paths.lab, record.machines)
+    vms.require_disk(paths.lab, record.machines)
     freeze.thaw_if_frozen(paths)
     snapshot.remove_incomplete(paths)
     undo.recover(paths, progress.say)

@@ -14,7 +14,7 @@ from labctl.base.yamlfile.mistake import KeyPath, Problem
 from labctl.base.yamlfile.tree import Data, keys_at
 from labctl.labfile.family import AUTO
 from labctl.labfile.parser.form import ComposePart
-from labctl.labfile.parser.own_cib import identity_problems
+from labctl.labfile.parser.lab_file_cib import identity_problems
 from labctl.labfile.parser.ports import PortForm
 from labctl.labfile.parser.properties import wrong_properties
 from labctl.labfile.sections import MAX_NODES, MIN_NODES

@@ -151,7 +151,7 @@ def _warn_of_missing_attributes(
 
 
 def _add_probe(history: ET.Element, instance: str, result: str) -> ET.Element:
-    """Add the record of a probe that found the resource running. labctl.nodes.cluster.own_cib reads it."""
+    """Add the record of a probe that found the resource running, for nodes/cluster/lab_file_cib.py."""
     resource = ET.SubElement(history, "lrm_resource", id=instance)
     key = f"1:0:{result}:00000000-0000-0000-0000-000000000000"
     probe = {

@@ -70,7 +70,7 @@ def fence_devices(lab: LabSpec, without_level: frozenset[str] = frozenset()) -> 
 
 
 def remote_fence_device(lab: LabSpec, node: NodeSpec, configuration: ET.Element) -> None:
-    """Add the device of a remote node, which is not in the first CIB (labctl.lab.remotes)."""
+    """Add the device of a remote node, which is not in the first CIB (labctl.lab.up.remotes)."""
     sections = (child(configuration, name) for name in ("resources", "constraints", "fencing-topology"))
     _add_fence_device(lab, node, *sections)
 

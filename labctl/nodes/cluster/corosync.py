@@ -30,7 +30,7 @@ def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str, legacy: bool
     """Return the content of corosync.conf.
 
     Ring N is lab.cluster.links[N]. Nodes are listed by address, so that no name can be resolved wrongly. The
-    layout must not change: labctl.lab.amend assumes that a node's file was edited if it differs.
+    layout must not change: labctl.lab.up.amend assumes that a node's file was edited if it differs.
     legacy: return the file of a lab that an older labctl created.
     """
     totem = _totem(lab, cluster_uuid, legacy=legacy)

@@ -9,8 +9,8 @@ from __future__ import annotations
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, File
 from labctl.nodes.storage.driver import Driver
-from labctl.nodes.storage.machines import VmLio
 from labctl.nodes.storage.userspace import Userspace
+from labctl.nodes.storage.vm_lio import VmLio
 
 
 class Mixed(VmLio):

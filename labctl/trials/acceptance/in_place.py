@@ -9,9 +9,9 @@ from __future__ import annotations
 from labctl.base.paths import lab_paths
 from labctl.base.text import Text
 from labctl.lab import resolved, verdicts
-from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest, mode_of
+from labctl.lab.up.plan import Until
+from labctl.lab.up.request import UpRequest, mode_of
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
 
 

@@ -22,7 +22,7 @@ from labctl.bubble import start as bubble
 from labctl.host.needs import RequirementFinding
 from labctl.lab import resolved, verdicts
 from labctl.lab.down import labs
-from labctl.lab.request import mode_of
+from labctl.lab.up.request import mode_of
 from labctl.labfile.sections import Credentials
 
 FORMAT = 1

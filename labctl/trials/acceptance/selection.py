@@ -16,11 +16,12 @@ from labctl.image.build import BuiltImage, attempt_notice, find_image
 from labctl.image.custom import required_family
 from labctl.image.store import ImageStore
 from labctl.image.vm import find_vm_image, has_layer
-from labctl.lab import machines, storage, verdicts
-from labctl.lab.node_images import node_image
-from labctl.lab.options import LabOptions, settled
+from labctl.lab import storage, verdicts
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest, mode_of
+from labctl.lab.up import vms
+from labctl.lab.up.node_images import node_image
+from labctl.lab.up.options import LabOptions, settled
+from labctl.lab.up.request import UpRequest, mode_of
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
 from labctl.labfile.family import AUTO, load_family, ranked_families
 from labctl.labfile.model import LabSpec
@@ -267,8 +268,8 @@ class Selection:
         if error.code == crashes.CODE:  # it says nothing about this image, and no other would help
             error.fix = "labctl doctor"
             raise error
-        if machines.uses_kvm(lab_paths(temporary_lab.NAME)):  # KVM may be the cause, and not the image
-            machines.suggest_emulation(error)
+        if vms.uses_kvm(lab_paths(temporary_lab.NAME)):  # KVM may be the cause, and not the image
+            vms.suggest_emulation(error)
         elif not transient:
             for driver in self._drivers if rejection.of_family else [candidate.driver]:
                 failed = candidate.model_copy(update={"driver": driver})

@@ -22,12 +22,12 @@ from labctl.guest.scripts.probe import TOOLS
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.logins import LOGINS
-from labctl.lab.options import Mode, Storage, UpOptions
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import MIXED, UpRequest
 from labctl.lab.snapshots import capture
 from labctl.lab.snapshots.restore import restore
-from labctl.lab.up import bring_up_locked, locked
+from labctl.lab.up.bring_up import bring_up_locked, locked
+from labctl.lab.up.options import Mode, Storage, UpOptions
+from labctl.lab.up.request import MIXED, UpRequest
 from labctl.lab.validate import validate_lab
 from labctl.lab.verdicts import Combination
 from labctl.labfile import image_contents as contents

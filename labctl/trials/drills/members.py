@@ -15,7 +15,7 @@ from labctl.base.text import Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.roster import Roster
-from labctl.lab.observe import current_rosters
+from labctl.lab.up.observe import current_rosters
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, State

@@ -9,8 +9,8 @@ from labctl.bubble.faults.client import fault_lock
 from labctl.bubble.faults.record import active
 from labctl.diagnose.checks.roster import Roster, rosters
 from labctl.lab.examine import examine
-from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
+from labctl.lab.up.plan import Until
 from labctl.trials.drills import cleanup
 from labctl.trials.drills.members import Members
 

@@ -7,16 +7,16 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.api.audit import audit_saved
-from labctl.api.sandbox import pacemaker_sandbox, saved_cluster
+from labctl.api.common.sandbox import pacemaker_sandbox, saved_cluster
 from labctl.base.context import Context
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.events import Note, Progress
 from labctl.base.run import run
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.batches import BatchScheduler
-from labctl.diagnose.audit.failures import single_failures
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.shortcuts import OutcomePlan
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.batches import BatchScheduler
+from labctl.diagnose.audit.simulation.failures import single_failures
 from labctl.diagnose.audit.weaknesses import RULES, weaknesses
 from labctl.pacemaker.corosync_conf import section
 from labctl.pacemaker.scheduler.saved import assume_online

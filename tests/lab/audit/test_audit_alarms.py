@@ -4,7 +4,7 @@ import pytest
 
 from labctl.api.audit import audit_saved
 from labctl.base.context import Context
-from labctl.cli.audit_output import AuditPrinter
+from labctl.cli.output.audit_output import AuditPrinter
 from tests.rig.cib_states import clone, colocation, element, expression, location, options, order
 from tests.rig.flawed_clusters import NODES, FlawedCluster, disk, resource
 

@@ -8,7 +8,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.api.audit import audit_saved
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.base.context import Context
 from labctl.pacemaker.scheduler.saved import assume_online
 from tests.rig.cib_states import SAVE_OUTPUT, clone, element, expression, group, location, options, primitive

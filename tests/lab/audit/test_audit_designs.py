@@ -7,7 +7,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.api.audit import audit_saved
-from labctl.api.sandbox import _crmsh_sandbox, read_saved
+from labctl.api.common.sandbox import _crmsh_sandbox, read_saved
 from labctl.base.context import Context
 from labctl.pacemaker.cib import changes
 from labctl.pacemaker.cib.configuration import CibConfiguration

@@ -7,8 +7,8 @@ from random import Random
 
 import pytest
 
-from labctl.api import audit_report
 from labctl.api.audit import audit_saved
+from labctl.api.audits import audit_report
 from labctl.base.context import Context
 from labctl.pacemaker.corosync_conf import section
 from tests.rig.audited import NODE1, NODE2, AuditedLab

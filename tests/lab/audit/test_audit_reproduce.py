@@ -11,7 +11,7 @@ from ci.corpus.audit_cases import observe
 from ci.corpus.audit_replay import SECONDS, ReplayedCluster
 from labctl import Context, Lab
 from labctl.api.audit import audit_saved
-from labctl.api.audit_result import AuditFailure
+from labctl.api.audits.audit_result import AuditFailure
 from labctl.base.wait import wait_until
 from labctl.pacemaker.corosync_conf import section
 from tests.rig.cibs import cib, nodes, pairs, primitive

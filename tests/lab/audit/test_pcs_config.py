@@ -6,7 +6,7 @@ import pytest
 
 from labctl import Context
 from labctl.api.audit import audit_saved
-from labctl.api.sandbox import pacemaker_sandbox, read_saved, saved_cluster
+from labctl.api.common.sandbox import pacemaker_sandbox, read_saved, saved_cluster
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cibfile.pcs_text import PcsScript

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from labctl.api import twin, why_saved
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.base.context import Context
 from labctl.base.errors import CommandFailed, HostLacks, TimedOut
 from tests.rig.cibs import cib, primitive

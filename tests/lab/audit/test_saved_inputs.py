@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from labctl import Context
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.base.errors import BAD_FILE, NOT_PERMITTED
 from labctl.base.run import run, succeeds
 from labctl.host.jail import NOBODY

@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from labctl import Context
-from labctl.api.sandbox import pacemaker_sandbox, read_saved
+from labctl.api.common.sandbox import pacemaker_sandbox, read_saved
 from labctl.base.run import run
 from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
 from labctl.pacemaker.corosync_conf import parse_corosync_conf

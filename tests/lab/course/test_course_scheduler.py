@@ -2,7 +2,7 @@
 
 import pytest
 
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.base.context import Context
 from labctl.pacemaker.scheduler.what_if import can_run
 from tests.rig.cib_states import cib, location, node, primitive, result

@@ -11,7 +11,7 @@ from labctl.base.run import run
 from labctl.classroom import tasks
 from labctl.classroom.local import student_lab
 from labctl.classroom.record import LabSettings
-from labctl.course import student
+from labctl.course.records import student
 from tests.rig.driver import LABCTL, ROOT, Driver, refused
 from tests.rig.errors import raises_code
 from tests.rig.exam import small_exam, write_exam

@@ -9,8 +9,8 @@ from labctl import Context, Lab
 from labctl.base.deadline import monotonic
 from labctl.base.errors import FAILED
 from labctl.base.wait import wait_until
-from labctl.course import slow_boot
-from labctl.course.observe import observe
+from labctl.course.checks.observe import observe
+from labctl.course.proofs import slow_boot
 from tests.rig.course import COURSE, place
 from tests.rig.driver import Driver
 

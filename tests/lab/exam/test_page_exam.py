@@ -8,16 +8,16 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from labctl.api.exercise_env import environment_of
-from labctl.api.handle import LabHandle
+from labctl.api.common.exercise_env import environment_of
+from labctl.api.common.handle import LabHandle
 from labctl.base.context import Context
 from labctl.classroom import lifecycle, process
 from labctl.classroom.record import GatewaySettings, Store
 from labctl.classroom.roster import RosterEntry
-from labctl.course import student
 from labctl.course.exam import open_exam
+from labctl.course.records import student
 from labctl.lab import resolved
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from labctl.labfile.load import load_lab
 from tests.rig import page_states as states
 from tests.rig.classroom import free_port

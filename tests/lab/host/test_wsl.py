@@ -9,7 +9,7 @@ import socket
 import pytest
 
 from labctl import Lab
-from labctl.api import host_user
+from labctl.api.common import host_user
 from labctl.base.run import run
 from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until

@@ -23,7 +23,7 @@ from labctl.image.bundle import bundle_tag
 from labctl.image.custom import CustomImageSpec, custom_image
 from labctl.image.vm import provide_layer, vm_tag
 from labctl.lab.host_network import HostNetwork
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from labctl.labfile.family import load_family, sources
 from tests.rig.enterprise_linux import FAMILIES, KERNEL, StandIn, listed_packages, repository_paths
 from tests.rig.errors import raises_code

@@ -20,8 +20,8 @@ from labctl.image import origin, reference, vm, vm_registry
 from labctl.image.build import find_image, node_tag
 from labctl.image.identity import published_tag
 from labctl.image.registry import FIND_SECONDS, pull, pull_matching, push
-from labctl.lab.node_images import node_image
 from labctl.lab.progress import UpProgress
+from labctl.lab.up.node_images import node_image
 from tests.rig.driver import TIMEOUT, refused
 from tests.rig.registry import LOGIN, plain_http, serving
 from tests.rig.tiny_images import empty_state, small_state

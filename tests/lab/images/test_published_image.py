@@ -11,8 +11,8 @@ from labctl.base import revision
 from labctl.base.text import Measured
 from labctl.image import reference
 from labctl.image.registry import REPOSITORY, TIMEOUT, pull_matching
-from labctl.lab.node_images import node_image
 from labctl.lab.progress import UpProgress
+from labctl.lab.up.node_images import node_image
 from tests.rig.registry import clone_of, instead_of_github, serving_as_github, write_login
 from tests.rig.tiny_images import empty_state
 

@@ -9,8 +9,8 @@ import pytest
 from labctl import Lab
 from labctl.base.errors import HOST_LACKS
 from labctl.base.wait import wait_until
-from labctl.lab import defaults
-from labctl.lab.options import LabOptions
+from labctl.lab.up import defaults
+from labctl.lab.up.options import LabOptions
 from labctl.nodes.engine.base import State
 from tests.rig.driver import TIMEOUT, Driver, refused
 from tests.rig.fault_contract import fault, inject

@@ -7,7 +7,7 @@ import pytest
 from labctl.labfile.family import load_family
 from labctl.labfile.image_contents import Contents, promised, question
 from labctl.nodes.storage import driver
-from labctl.nodes.storage.machines import VmLio
+from labctl.nodes.storage.vm_lio import VmLio
 
 # As AppArmor 4.0's profile unix-chkpwd runs PAM's helper: root, but bound by file modes.
 CONFINED = "setpriv --bounding-set=-dac_override,-dac_read_search --inh-caps=-all"

@@ -5,7 +5,8 @@ import shlex
 
 import pytest
 
-from labctl.course import catalog, needs, variables
+from labctl.course import catalog, needs
+from labctl.course.files import variables
 from labctl.lab import resolved
 from labctl.labfile.family import load_family
 from labctl.nodes.engine import preloaded_pcs

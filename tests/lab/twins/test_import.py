@@ -11,7 +11,7 @@ import pytest
 
 from ci.corpus.import_corpus import compare, placement, simulate
 from labctl import Context
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.base.errors import BAD_FILE, USAGE
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.scheduler.saved import assume_online

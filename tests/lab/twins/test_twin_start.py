@@ -7,7 +7,7 @@ import pytest
 from ci.corpus.audit_replay import ReplayedCluster
 from labctl import Context, Lab
 from labctl.api.audit import audit_saved
-from labctl.api.audit_result import AuditFailure
+from labctl.api.audits.audit_result import AuditFailure
 from labctl.api.twin import import_cluster
 from tests.rig.cibs import cib, nodes, pairs, primitive
 from tests.rig.driver import FAMILY, labctl

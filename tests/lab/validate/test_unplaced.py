@@ -5,7 +5,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.base.context import Context
 from labctl.diagnose.checks.gaps import placement_gaps
 from labctl.diagnose.checks.resources_running import running

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from labctl.api.live_result import LiveState
+from labctl.api.watching.live_result import LiveState
 from labctl.web.app import STATIC
 from tests.rig import page_states, recordings
 from tests.rig.page import chromium, new_tab

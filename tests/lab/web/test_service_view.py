@@ -10,8 +10,8 @@ from types import SimpleNamespace
 import pytest
 from playwright.sync_api import expect
 
-from labctl.api import services
-from labctl.api.handle import LabHandle
+from labctl.api.common.handle import LabHandle
+from labctl.api.watching import services
 from labctl.base.context import Context
 from labctl.bubble.start import Bubble
 from labctl.classroom.gateway import create_gateway

@@ -9,7 +9,7 @@ import pytest
 
 from ci.corpus.import_corpus import placement, simulate
 from labctl import Context, Lab
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.pacemaker import cibfile
 from tests.rig.driver import ALL, FQDN, Driver, labctl
 

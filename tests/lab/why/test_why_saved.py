@@ -8,7 +8,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.api.sandbox import pacemaker_sandbox
+from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.api.why_saved import why_saved
 from labctl.base.context import Context
 from labctl.base.errors import BadFile, UsageError

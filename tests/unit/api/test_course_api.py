@@ -10,14 +10,15 @@ import pytest
 import yaml
 
 from labctl import Context, Lab
-from labctl.api import exercise_env
+from labctl.api.common import exercise_env
 from labctl.api.course import results
 from labctl.base import events
 from labctl.base.errors import FAILED, OK, USAGE, ActionFailed, Busy
 from labctl.base.run import RunResult
 from labctl.cli.main import run
-from labctl.course import attempt, catalog, progress
-from labctl.course.record import ExerciseRecord
+from labctl.course import attempt, catalog
+from labctl.course.records import progress
+from labctl.course.records.record import ExerciseRecord
 from labctl.lab import lock, resolved
 from labctl.nodes.cluster import pcs
 from tests.fakes import recorded

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from labctl import Context
-from labctl.api import handle
+from labctl.api.common import handle
 from labctl.api.doctor import check_host
 from labctl.base.errors import HOST_LACKS
 from labctl.cli.main import run

@@ -10,12 +10,12 @@ from types import SimpleNamespace
 import pytest
 
 from labctl import Lab
-from labctl.api import exercise_env
 from labctl.api import up as up_module
+from labctl.api.common import exercise_env
+from labctl.api.common.exam_rules import require_own_work
 from labctl.api.course import offline, students
 from labctl.api.exam import grading
 from labctl.api.exam.session import read_exam
-from labctl.api.exam_rules import require_own_work
 from labctl.base import files
 from labctl.base.context import Cancellation, current
 from labctl.base.errors import BAD_FILE, FAILED, OK, USAGE, ActionFailed, Busy
@@ -24,13 +24,14 @@ from labctl.base.text import Text
 from labctl.base.times import timestamp
 from labctl.classroom import tasks
 from labctl.classroom.record import LabSettings
-from labctl.cli import console, prompt
+from labctl.cli import prompt
 from labctl.cli.main import run
-from labctl.course import student
+from labctl.cli.output import console
 from labctl.course.exam import open_exam
-from labctl.course.exam_record import MAX_SITTINGS
+from labctl.course.records import student
+from labctl.course.records.exam_record import MAX_SITTINGS
 from labctl.lab import resolved
-from labctl.lab.plan import Until
+from labctl.lab.up.plan import Until
 from labctl.web.board import MessageBoard
 from labctl.web.exam import ExamClock
 from labctl.web.operations import Operations

@@ -8,13 +8,13 @@ from types import SimpleNamespace
 import pytest
 
 from labctl import Lab
-from labctl.api.handle import operation
+from labctl.api.common.handle import operation
 from labctl.base.errors import HOST_LACKS, ActionFailed, HostLacks
 from labctl.cli.main import run
 from labctl.image.store import unreadable_store
 from labctl.lab import resolved
 from labctl.lab.disk_use import SMALLEST
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code, refuses
 

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.api import live
-from labctl.api.handle import LabHandle
+from labctl.api.common.handle import LabHandle
+from labctl.api.watching import live
 from labctl.base.context import Context
 from labctl.base.errors import Cancelled
 from labctl.lab.watch.observer import WatchedLab

@@ -10,18 +10,19 @@ import pytest
 import yaml
 
 from labctl import Context, Lab
-from labctl.api import exercise_env
+from labctl.api.common import exercise_env
+from labctl.api.common.handle import LabHandle
 from labctl.api.course import saving, starting
 from labctl.api.course.unfinished import unfinished_work
-from labctl.api.handle import LabHandle
 from labctl.base import events
 from labctl.base.errors import FAILED, OK, ActionFailed, Busy, HostLacks
-from labctl.cli import console, work_questions
 from labctl.cli.main import run
-from labctl.course import attempt, attempt_notes, progress
+from labctl.cli.output import console, work_questions
+from labctl.course import attempt, attempt_notes
+from labctl.course.records import progress
 from labctl.lab import lock, resolved
-from labctl.lab.options import LabOptions, settled
 from labctl.lab.snapshots import capture, copying, restore, saved_work, snapshot, starts, undo
+from labctl.lab.up.options import LabOptions, settled
 from labctl.labfile.load import load_lab
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code

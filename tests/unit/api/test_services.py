@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.api.services import addresses_in
+from labctl.api.watching.services import addresses_in
 from labctl.labfile.load import load_lab
 from labctl.pacemaker.cib.configuration import read_configuration
 

@@ -13,15 +13,15 @@ from labctl.api import up
 from labctl.base.errors import FAILED, OK, ActionFailed, UsageError
 from labctl.base.paths import lab_paths
 from labctl.base.wait import wait_until
+from labctl.cli.lab_commands.up import up as up_command
 from labctl.cli.main import run
-from labctl.cli.up import up as up_command
-from labctl.course import progress
+from labctl.course.records import progress
 from labctl.host import packages
 from labctl.lab import down, lock, resolved
-from labctl.lab.options import LabOptions, UpKeywords, UpOptions, settled
-from labctl.lab.plan import Do, PlanAction, Until
-from labctl.lab.request import UpRequest, asked_for
-from labctl.lab.up import UpOutcome
+from labctl.lab.up.bring_up import UpOutcome
+from labctl.lab.up.options import LabOptions, UpKeywords, UpOptions, settled
+from labctl.lab.up.plan import Do, PlanAction, Until
+from labctl.lab.up.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
 from labctl.trials.acceptance import selection
 from tests.rig.errors import raises_code

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from labctl import Cancellation, Context, Lab, LabError
-from labctl.api import handle
+from labctl.api.common import handle
 from labctl.base import events, run
 from labctl.base.callers import callers
 from labctl.base.errors import NOT_PERMITTED, ActionFailed, Cancelled, TimedOut

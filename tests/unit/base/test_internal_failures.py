@@ -2,7 +2,7 @@
 
 import pytest
 
-from labctl.api.result import CheckReport
+from labctl.api.common.result import CheckReport
 from labctl.base import crashes, internal_failures
 from labctl.base.errors import ActionFailed
 from labctl.base.threads import in_parallel

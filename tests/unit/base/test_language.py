@@ -15,12 +15,12 @@ from labctl.base.errors import HOST_LACKS, HostLacks, TimedOut
 from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.cli import console, status_text
-from labctl.cli.language import select_language
 from labctl.cli.main import run
 from labctl.cli.outcome import how_to_go_on
-from labctl.course import progress
-from labctl.course.bilingual import HANGUL
+from labctl.cli.output import console, status_text
+from labctl.cli.parsing.language import select_language
+from labctl.course.files.bilingual import HANGUL
+from labctl.course.records import progress
 from labctl.image import build
 from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import capture

@@ -1,4 +1,4 @@
-"""The AppArmor namespace, with files in place of the kernel; ci/lio has a real one."""
+"""The AppArmor namespace, with files in place of the kernel; ci/host_vm has a real one."""
 
 import os
 import socket

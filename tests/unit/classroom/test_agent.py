@@ -23,7 +23,7 @@ from labctl.classroom.incus.connection import AgentEndpoint, run_task
 from labctl.classroom.incus.page import InstancePage
 from labctl.classroom.record import ClassRecord, LabSettings, Store
 from labctl.classroom.tasks import ClassLabSpec, Heal, Remove
-from labctl.course import progress
+from labctl.course.records import progress
 from tests.rig.classroom import new_lab
 from tests.rig.errors import raises_code
 from tests.rig.markers import needs_root

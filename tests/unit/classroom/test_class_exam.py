@@ -14,9 +14,9 @@ from labctl.classroom import grades
 from labctl.classroom.local import ThisHost
 from labctl.classroom.record import Store
 from labctl.classroom.roster import RosterEntry
-from labctl.cli import console
 from labctl.cli.main import run
-from labctl.course import record, student
+from labctl.cli.output import console
+from labctl.course.records import record, student
 from tests.rig.errors import refuses
 from tests.rig.exam import built_in_paper, graded, sitting_of, small_exam, write_exam
 

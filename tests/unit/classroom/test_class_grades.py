@@ -18,9 +18,9 @@ from labctl.classroom.roster import RosterEntry
 from labctl.classroom.tasks import ClassLabSpec, Reset, StartExerciseTask
 from labctl.classroom.unfinished import unfinished_work
 from labctl.cli.main import run
-from labctl.course import progress, student
-from labctl.course.proof_progress import PROBLEM
-from labctl.course.record import ExerciseRecord, now
+from labctl.course.proofs.proof_progress import PROBLEM
+from labctl.course.records import progress, student
+from labctl.course.records.record import ExerciseRecord, now
 from tests.unit.api.test_course_api import NAME, answer, directory, engine, exercise, host, text  # noqa: F401
 
 OTHER, PROVEN = "extra/zother", "extra/zproven"

@@ -21,9 +21,9 @@ from labctl.classroom import grades, lifecycle, process
 from labctl.classroom.gateway import Gateway
 from labctl.classroom.record import GatewaySettings, LabSettings, Store
 from labctl.classroom.roster import RosterEntry
-from labctl.cli import class_output
-from labctl.course import student
-from labctl.course.record import ExerciseRecord, Failure, now
+from labctl.cli.output import class_output
+from labctl.course.records import student
+from labctl.course.records.record import ExerciseRecord, Failure, now
 from tests.rig.classroom import PageClient, certificate_for, free_port, new_lab
 from tests.rig.errors import raises_code
 from tests.rig.markers import needs_root

@@ -12,8 +12,8 @@ from typer.core import TyperOption
 from labctl.base.commands import COMMAND_MODULES
 from labctl.base.errors import OK, USAGE
 from labctl.cli.app import app
-from labctl.cli.help import result_models, sections
 from labctl.cli.main import run
+from labctl.cli.parsing.help import result_models, sections
 from tests.rig.errors import refuses
 
 ROOT = typer.main.get_command(app)

@@ -10,8 +10,8 @@ from rich.cells import cell_len
 from rich.console import Console
 
 from labctl.base.run import run
-from labctl.cli import console, streams
-from labctl.cli.console import fold
+from labctl.cli.output import console, streams
+from labctl.cli.output.console import fold
 
 WORK = """
 import sys, time

@@ -14,12 +14,13 @@ from labctl.base.errors import BAD_FILE, FAILED, OK, USAGE
 from labctl.base.language import load
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import translate
-from labctl.cli import course_output
 from labctl.cli.main import run
 from labctl.cli.outcome import how_to_go_on
-from labctl.course import catalog, guide, progress
+from labctl.cli.output import course_output
+from labctl.course import catalog, guide
 from labctl.course.environment import ExerciseEnv
-from labctl.course.record import ExerciseRecord
+from labctl.course.records import progress
+from labctl.course.records.record import ExerciseRecord
 from labctl.labfile.load import load_lab
 from labctl.labfile.sections import Mode
 from tests.fakes.course import FakeLabControl

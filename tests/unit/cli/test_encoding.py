@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from labctl.base.run import run
-from labctl.cli import console, encoding
+from labctl.cli.output import console, encoding
 from tests.rig.driver import LABCTL
 
 

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.api import handle
+from labctl.api.common import handle
 from labctl.base import errors
 from labctl.cli.main import run
 

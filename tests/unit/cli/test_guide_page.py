@@ -12,7 +12,7 @@ from rich.cells import cell_len
 from labctl.base.run import run
 from labctl.base.text import without_colours
 from labctl.cli import main
-from labctl.cli.guide_page import lines, render
+from labctl.cli.output.guide_page import lines, render
 from labctl.course import guide
 
 PAGES = [(day, lang) for day in (*guide.days(), guide.ERRATA) for lang in ("en", "ko")]

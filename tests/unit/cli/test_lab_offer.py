@@ -4,14 +4,14 @@ import pytest
 
 from labctl import Lab
 from labctl.api import up
-from labctl.api.course import results, room
+from labctl.api.common.handle import LabHandle
+from labctl.api.course import free_memory, results
 from labctl.api.course.following import lab_change
-from labctl.api.handle import LabHandle
 from labctl.base.errors import FAILED, HOST_LACKS, OK, USAGE, HostLacks
 from labctl.base.paths import lab_paths
-from labctl.cli import console, course_output
 from labctl.cli.main import run
-from labctl.course import progress
+from labctl.cli.output import console, course_output
+from labctl.course.records import progress
 from labctl.host import acceleration, capacity
 from labctl.lab import memory_use
 from tests.rig.errors import refuses
@@ -59,8 +59,8 @@ def host(tmp_path, monkeypatch):
     monkeypatch.setattr(LabHandle, "running", property(lambda lab: lab.name in fake.running))
     monkeypatch.setattr(console, "can_ask", lambda: fake.answer is not None)
     monkeypatch.setattr(console, "confirm", fake.confirm)
-    monkeypatch.setattr(room, "down", fake.power_off)
-    monkeypatch.setattr(room, "power_on", fake.power_on)
+    monkeypatch.setattr(free_memory, "down", fake.power_off)
+    monkeypatch.setattr(free_memory, "power_on", fake.power_on)
     monkeypatch.setattr(up, "up", fake.up)
     return fake
 

@@ -26,8 +26,8 @@ from labctl.cli import resident
 from labctl.cli.resident import client
 from labctl.host.processes import has_exited
 from labctl.lab import resolved
-from labctl.lab.options import LabOptions
 from labctl.lab.snapshots.swap import content
+from labctl.lab.up.options import LabOptions
 from labctl.labfile.load import load_lab
 from tests.rig.markers import needs_root
 
@@ -38,7 +38,8 @@ LABCTL = """
 import atexit, os, sys
 from labctl.cli.resident import client
 client.ANSWER_SECONDS = float(os.environ.get("T_ANSWER", 60))
-atexit.register(lambda: "labctl.cli.status" in sys.modules and open(os.environ["T_MARK"], "w").close())
+status = "labctl.cli.lab_commands.status"
+atexit.register(lambda: status in sys.modules and open(os.environ["T_MARK"], "w").close())
 from labctl.cli.main import main
 main()
 """
@@ -273,7 +274,7 @@ def test_a_changed_or_different_installation_replaces_the_server(lab):
     second = lab.await_server()
     assert lab("status")[2] == 0
     assert lab.was_served
-    with (copy / "cli/status.py").open("a") as source:
+    with (copy / "cli/lab_commands/status.py").open("a") as source:
         source.write("\ndef _print(result): print('changed')\n")
     assert lab("status") == (b"changed\n", b"", 0)
     await_exit(second)
@@ -315,6 +316,6 @@ def test_preloading_reads_nothing_that_a_worker_would_miss():
     names, modules, files, threads = json.loads(run([sys.executable, "-c", AUDIT], timeout=TIMEOUT).stdout)
     others = {name for name in names if not name.lstrip("_").startswith(client.READ_ONCE)}
     assert others <= {"HOME"}  # sysconfig computes the user's site directory
-    assert "labctl.cli.streams" not in modules
+    assert "labctl.cli.output.streams" not in modules
     assert [name for name in files if name.startswith(f"{client.PACKAGE}/") and ".py" not in name] == []
     assert threads == 1

@@ -13,7 +13,7 @@ import pytest
 
 from labctl.base.run import run
 from labctl.base.wait import wait_until
-from labctl.cli.status_pane import OutputFilter
+from labctl.cli.output.status_pane import OutputFilter
 from tests.rig.status_pane import ROWS
 
 ROOT = Path(__file__).parents[3]

@@ -8,7 +8,7 @@ import pytest
 from rich.console import Console
 from rich.text import Text
 
-from labctl.cli import console, streams
+from labctl.cli.output import console, streams
 
 COLUMNS = ["node", "상태", ""]
 ROWS = [["node1", "online", "[bold]a  b"], ["노드", "off (x)", ""], [" é", "", "yes "]]

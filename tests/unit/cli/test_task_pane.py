@@ -7,13 +7,13 @@ import pytest
 from labctl.api.course import convert, marks
 from labctl.base.language import load
 from labctl.base.text import without_colours
-from labctl.cli import console
-from labctl.cli.task_pane import HINT_KEYS, PAGE_KEYS, TaskPane
-from labctl.cli.wrapping import cell_len
+from labctl.cli.output import console
+from labctl.cli.output.task_pane import HINT_KEYS, PAGE_KEYS, TaskPane
+from labctl.cli.output.wrapping import cell_len
 from labctl.course import catalog
-from labctl.course.check_types import Proof
+from labctl.course.checks.fact_checks import PointResult
 from labctl.course.environment import ExerciseEnv
-from labctl.course.fact_checks import PointResult
+from labctl.course.files.check_types import Proof
 from labctl.diagnose.checks.result import CheckStatus
 from labctl.labfile.load import load_lab
 from tests.fakes.course import FakeLabControl

@@ -7,7 +7,7 @@ import io
 import pytest
 import typer
 
-from labctl.api.handle import LabHandle
+from labctl.api.common.handle import LabHandle
 from labctl.api.up import BasicLabOptions, set_defaults
 from labctl.cli import prompt
 from labctl.cli.app import app

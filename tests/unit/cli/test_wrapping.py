@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from labctl.base.run import run
-from labctl.cli.wrapping import cell_len, fold, fold_script, shortened
+from labctl.cli.output.wrapping import cell_len, fold, fold_script, shortened
 from labctl.course import catalog
 
 LONG = "pcs resource create vip ocf:heartbeat:IPaddr2 ip=10.0.0.1 meta note='a b c' --group web"

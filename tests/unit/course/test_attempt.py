@@ -14,13 +14,14 @@ from labctl.base.language import load
 from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult
 from labctl.base.text import translate as in_language
-from labctl.course import attempt, progress
+from labctl.course import attempt
 from labctl.course import grade as grading
+from labctl.course.checks.problem import PROBLEM
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise
-from labctl.course.problem import PROBLEM
+from labctl.course.files.exercise import Exercise
+from labctl.course.files.variables import of_lab
+from labctl.course.records import progress
 from labctl.course.steps import UNTIL, run_solution_step, run_step, run_steps
-from labctl.course.variables import of_lab
 from labctl.diagnose import intent
 from labctl.diagnose.checks.result import CheckStatus
 from labctl.labfile.load import load_lab

@@ -6,13 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api.exercise_env import variable_names
+from labctl.api.common.exercise_env import variable_names
 from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
-from labctl.course import cases, catalog, next_exercise, progress
-from labctl.course.exercise import Exercise
+from labctl.course import catalog, next_exercise
+from labctl.course.files import cases
+from labctl.course.files.exercise import Exercise
 from labctl.course.lint import lint
-from labctl.course.progress import CourseProgress
+from labctl.course.records import progress
+from labctl.course.records.progress import CourseProgress
 from labctl.labfile.load import load_lab
 from tests.fakes.course import read_exercise
 

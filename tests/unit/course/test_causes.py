@@ -9,10 +9,10 @@ import pytest
 from labctl.api.course.marks import of_checks
 from labctl.base.paths import lab_paths
 from labctl.base.run import RunResult, run
-from labctl.course.causes import CauseFinder
+from labctl.course.checks.diagnosis import CauseFinder
+from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.query_checks import ask
 from labctl.course.environment import ExerciseEnv
-from labctl.course.fact_checks import ExerciseFacts
-from labctl.course.query_checks import ask
 from labctl.pacemaker.status import parse_crm_mon
 from tests.fakes import recorded
 from tests.fakes.course import FakeLabControl

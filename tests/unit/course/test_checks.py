@@ -15,13 +15,13 @@ from labctl.base.errors import ActionFailed
 from labctl.base.language import load
 from labctl.base.run import RunResult, run
 from labctl.base.text import translate
-from labctl.course.check_types import Check
+from labctl.course.checks.fact_checks import MAX_PROBLEMS, ExerciseFacts, for_lab, judge
+from labctl.course.checks.fingerprint import differences, fingerprint
+from labctl.course.checks.query_checks import ask
+from labctl.course.checks.quiescence import away, not_ready, unsettled
 from labctl.course.environment import ExerciseEnv, with_lab
-from labctl.course.fact_checks import MAX_PROBLEMS, ExerciseFacts, for_lab, judge
-from labctl.course.fingerprint import differences, fingerprint
-from labctl.course.query_checks import ask
-from labctl.course.quiescence import away, not_ready, unsettled
-from labctl.course.variables import of_lab as variables_of
+from labctl.course.files.check_types import Check
+from labctl.course.files.variables import of_lab as variables_of
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.diagnose.gather import NOT_ON
 from labctl.labfile.load import load_lab

@@ -15,9 +15,10 @@ import pytest
 from labctl.api.course.offline import class_report
 from labctl.base.errors import OK, USAGE, UsageError
 from labctl.cli.main import run
-from labctl.course import catalog, gradebook
+from labctl.course import catalog
 from labctl.course.class_report import merge
-from labctl.course.progress import CourseProgress
+from labctl.course.records import gradebook
+from labctl.course.records.progress import CourseProgress
 
 COURSE = catalog.load()
 

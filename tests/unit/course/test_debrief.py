@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api.exercise_env import variable_names
+from labctl.api.common.exercise_env import variable_names
 from labctl.base.errors import OK, USAGE, HostLacks
 from labctl.base.paths import lab_paths
 from labctl.cli.main import run
 from labctl.course import catalog, next_exercise, shell_history
 from labctl.course.catalog import PATH
-from labctl.course.progress import CourseProgress
+from labctl.course.records.progress import CourseProgress
 from labctl.host import capacity
 from labctl.labfile.load import load_lab
 from tests.rig.errors import refuses

@@ -7,7 +7,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.api.course import offline
-from labctl.cli import guide_page
+from labctl.cli.output import guide_page
 from labctl.course import guide
 from labctl.web.guide import tree
 

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 from pydantic import ValidationError
 
-from labctl.api.result import Check
+from labctl.api.common.result import Check
 from labctl.base.run import RunResult
+from labctl.course.checks.query_checks import ask
 from labctl.course.environment import ExerciseEnv
-from labctl.course.query_checks import ask
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import ProbeFailure
 from tests.fakes import recorded

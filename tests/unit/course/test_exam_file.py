@@ -6,14 +6,14 @@ import re
 
 import pytest
 
-from labctl.api.exercise_env import printed_variables, variable_names
+from labctl.api.common.exercise_env import printed_variables, variable_names
 from labctl.base.errors import BadFile
 from labctl.base.run import run
 from labctl.course import needs
 from labctl.course.exam import draw, reading
 from labctl.course.exam.follow_through import closest
 from labctl.course.exam.model import Exam
-from labctl.course.variables import fill, used
+from labctl.course.files.variables import fill, used
 from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
 from tests.rig.exam import command_check, documented_exam, repair_of, small_exam, write_exam

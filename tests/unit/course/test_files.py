@@ -11,18 +11,18 @@ from typing import Any
 import pytest
 import yaml
 
+from labctl.api.common.exercise_env import variable_names
 from labctl.api.course.convert import KOREAN_HEADING
-from labctl.api.exercise_env import variable_names
 from labctl.base.errors import BAD_FILE, USAGE, BadFile, UsageError
 from labctl.base.language import CODES, from_locale
 from labctl.base.run import run
 from labctl.course import catalog
-from labctl.course.bilingual import HANGUL
 from labctl.course.catalog import bad_course
-from labctl.course.crosscheck import crosscheck
-from labctl.course.exercise import Exercise
+from labctl.course.files.bilingual import HANGUL
+from labctl.course.files.crosscheck import crosscheck
+from labctl.course.files.exercise import Exercise
+from labctl.course.files.variables import fill, unknown_variables
 from labctl.course.lint import lint
-from labctl.course.variables import fill, unknown_variables
 from tests.fakes.course import read_exercise
 from tests.rig.errors import raises_code
 

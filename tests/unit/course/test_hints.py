@@ -2,7 +2,8 @@
 
 import pytest
 
-from labctl.course import attempt_notes, catalog, hints, progress
+from labctl.course import attempt_notes, catalog, hints
+from labctl.course.records import progress
 
 EXERCISE = catalog.load(only=["day2/first-resource"]).find("first-resource")  # hints for tasks 1, 1, 2, 3
 APACHE = catalog.load(only=["day3/apache"]).find("apache")

@@ -7,11 +7,12 @@ import pytest
 
 from ci.corpus.grader_changes import load_changes
 from ci.corpus.grader_corpus import plan
-from labctl.course import catalog, intact
+from labctl.course import catalog
 from labctl.course.attempt_notes import Guarantee
-from labctl.course.check_types import IntactCheck
-from labctl.course.fact_checks import ExerciseFacts
-from labctl.course.guarantees import fencing, nodes, resources
+from labctl.course.checks import intact
+from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.guarantees import fencing, nodes, resources
+from labctl.course.files.check_types import IntactCheck
 from labctl.diagnose.checks.roster import rosters
 from labctl.labfile.load import load_lab
 from labctl.nodes.facts import parse_node

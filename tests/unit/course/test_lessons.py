@@ -2,9 +2,9 @@
 
 import pytest
 
+from labctl.api.common.exercise_env import variable_names
 from labctl.api.course.experiment import observation_of
-from labctl.api.exercise_env import variable_names
-from labctl.course.journal import ExerciseEvent
+from labctl.course.checks.journal import ExerciseEvent
 from labctl.course.shop import ShopRecords
 from labctl.pacemaker.log_events import LogEvent
 from tests.fakes.course import read_exercise

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from labctl.course import catalog
-from labctl.course.bilingual import Bilingual
+from labctl.course.files.bilingual import Bilingual
 from tests.rig.mutations import effective_lines, mutations, sample
 
 

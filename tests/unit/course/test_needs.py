@@ -7,17 +7,18 @@ import shutil
 
 import pytest
 
+from labctl.api.common.exercise_env import described_variables
+from labctl.api.common.handle import LabHandle, valid_lab_name
 from labctl.api.course.other_labs import candidates
-from labctl.api.exercise_env import described_variables
-from labctl.api.handle import LabHandle, valid_lab_name
 from labctl.base.errors import UsageError
 from labctl.base.language import load
 from labctl.base.paths import lab_paths
 from labctl.base.text import translate
-from labctl.course import catalog, needs, sizes
-from labctl.course.variables import used
+from labctl.course import catalog, needs
+from labctl.course.files import sizes
+from labctl.course.files.variables import used
 from labctl.lab import resolved
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from labctl.labfile.family import families
 
 COURSE = catalog.load()

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.api.exercise_env import variable_names
+from labctl.api.common.exercise_env import variable_names
 from labctl.course import catalog, next_exercise
 from labctl.course.exam import reading
-from labctl.course.progress import CourseProgress
+from labctl.course.records.progress import CourseProgress
 from labctl.labfile.load import load_lab
 
 COURSE = catalog.load(variables=variable_names())

@@ -5,7 +5,7 @@ import sys
 import pytest
 
 from labctl.base.run import run
-from labctl.course.port_check import try_port
+from labctl.course.checks.port_check import try_port
 from tests.rig.markers import needs_root
 from tests.rig.namespaces import IDLE, enter, ip, isolated, started
 

@@ -9,7 +9,7 @@ import pytest
 from labctl.base.run import run
 from labctl.course import catalog
 from labctl.course.contents import named_by_exercises
-from labctl.course.shell import programs
+from labctl.course.files.shell import programs
 from labctl.guest.scripts.has_password import compare
 
 COURSE = catalog.load()

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api.exercise_env import variable_names
+from labctl.api.common.exercise_env import variable_names
 from labctl.base.context import Context
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.events import Event
@@ -18,10 +18,11 @@ from labctl.base.language import load
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import translate
 from labctl.base.wait import wait_until
-from labctl.course import catalog, gradebook, progress, student
-from labctl.course.bilingual import HANGUL
-from labctl.course.progress import CourseProgress
-from labctl.course.record import ExerciseRecord, graded, helped, started
+from labctl.course import catalog
+from labctl.course.files.bilingual import HANGUL
+from labctl.course.records import gradebook, progress, student
+from labctl.course.records.progress import CourseProgress
+from labctl.course.records.record import ExerciseRecord, graded, helped, started
 from labctl.lab import down
 from tests.rig.errors import raises_code
 

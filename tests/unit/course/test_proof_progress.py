@@ -7,10 +7,10 @@ import pytest
 from labctl.base.language import load
 from labctl.base.run import run
 from labctl.base.text import translate
-from labctl.course import proof_progress
-from labctl.course.problem import reason
-from labctl.course.proof_progress import run_script
-from labctl.course.shell import programs
+from labctl.course.checks.problem import reason
+from labctl.course.files.shell import programs
+from labctl.course.proofs import proof_progress
+from labctl.course.proofs.proof_progress import run_script
 
 
 class HostShell:

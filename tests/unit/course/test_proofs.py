@@ -7,7 +7,7 @@ import pytest
 from labctl.base.language import load
 from labctl.base.run import run
 from labctl.base.text import translate
-from labctl.course.problem import PROBLEM, reason
+from labctl.course.checks.problem import PROBLEM, reason
 
 
 @pytest.mark.parametrize(

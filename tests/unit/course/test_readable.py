@@ -7,7 +7,7 @@ import re
 import pytest
 
 from labctl.course import catalog
-from labctl.course.shell import HERE_DOCUMENT
+from labctl.course.files.shell import HERE_DOCUMENT
 
 EXERCISES = [variant for exercise in catalog.load().exercises for variant in exercise.variants()]
 CODE = re.compile(r"`[^`]*`")

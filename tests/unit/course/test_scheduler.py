@@ -10,11 +10,11 @@ from pydantic import TypeAdapter
 
 from labctl.base.errors import ActionFailed
 from labctl.base.run import RunResult
-from labctl.course.check_types import Check
+from labctl.course.checks.resource_names import PRIMITIVES, resource_of
+from labctl.course.checks.scheduler_checks import problems
 from labctl.course.environment import ExerciseEnv
-from labctl.course.move_check import move_through_nodes
-from labctl.course.resource_names import PRIMITIVES, resource_of
-from labctl.course.scheduler_checks import problems
+from labctl.course.files.check_types import Check
+from labctl.course.proofs.move_check import move_through_nodes
 from labctl.diagnose.checks.node_names import ineffective_constraints
 from labctl.pacemaker.scheduler.simulation import parsed
 from labctl.pacemaker.scheduler.what_if import FAILURES, failure, forget, move, stop

@@ -10,9 +10,10 @@ import yaml
 from labctl.base.language import load
 from labctl.base.run import run
 from labctl.base.text import translate
-from labctl.course import catalog, lint, script_files
-from labctl.course.problem import PROBLEM, reason
-from labctl.course.variables import fill
+from labctl.course import catalog, lint
+from labctl.course.checks.problem import PROBLEM, reason
+from labctl.course.files import script_files
+from labctl.course.files.variables import fill
 
 TEXT = {"en": "words"}
 

@@ -5,12 +5,12 @@ from types import SimpleNamespace
 import pytest
 
 from labctl import Context
+from labctl.api.common.handle import LabHandle
 from labctl.api.course import other_labs
-from labctl.api.handle import LabHandle
 from labctl.base.errors import ActionFailed
 from labctl.base.events import Note
 from labctl.course import catalog, needs
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from tests.rig.errors import raises_code
 
 [LVM] = catalog.load(only={"day3/ha-lvm"}).exercises

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from labctl.course import catalog, guide, worked_example
-from labctl.course.shell import programs
+from labctl.course.files.shell import programs
 
 COURSE = catalog.load()
 TOOLS = re.compile(

@@ -1,11 +1,12 @@
-"""labctl.course.sizes: the exercises in virtual machines serve labs of three and of four nodes."""
+"""labctl.course.files.sizes: the exercises in virtual machines serve labs of three and of four nodes."""
 
 import re
 
 import pytest
 
-from labctl.course import needs, sizes
-from labctl.lab.options import LabOptions
+from labctl.course import needs
+from labctl.course.files import sizes
+from labctl.lab.up.options import LabOptions
 from tests.rig.course import COURSE
 
 FLEXIBLE = [exercise for exercise in COURSE.exercises if exercise.fewer_nodes]

@@ -9,13 +9,13 @@ import pytest
 
 from labctl.base.run import RunResult
 from labctl.course import reminders
+from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.problem import PROBLEM
 from labctl.course.environment import ExerciseEnv
-from labctl.course.fact_checks import ExerciseFacts
+from labctl.course.files.variables import of_lab
 from labctl.course.grade import grade
-from labctl.course.problem import PROBLEM
-from labctl.course.slow_boot import WatchedBoot, span_seconds
-from labctl.course.slow_fencing import LabFenceDevices
-from labctl.course.variables import of_lab
+from labctl.course.proofs.slow_boot import WatchedBoot, span_seconds
+from labctl.course.proofs.slow_fencing import LabFenceDevices
 from labctl.nodes.facts import parse_node
 from tests.fakes import recorded
 from tests.fakes.course import FakeLabControl

@@ -15,7 +15,7 @@ from labctl.api.course import offline, students
 from labctl.base.errors import OK
 from labctl.base.paths import lab_paths, students_root
 from labctl.cli.main import run
-from labctl.course import progress, record, student
+from labctl.course.records import progress, record, student
 from tests.rig.errors import raises_code
 
 RELEASED = Path(__file__).parents[1] / "recorded/0.1.0/labs/course/log/course.json"

@@ -11,7 +11,8 @@ import pytest
 from labctl.api.course import teaching
 from labctl.base.context import Context
 from labctl.classroom.handout import render
-from labctl.course import catalog, variables
+from labctl.course import catalog
+from labctl.course.files import variables
 from tests.rig.errors import raises_code
 
 

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 
-from labctl.api.result import Check
+from labctl.api.common.result import Check
 from labctl.bubble.faults.registry import KINDS
-from labctl.cli import console
+from labctl.cli.output import console
 from labctl.diagnose.checks.causes import ORDER, Injected
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.obstacles import PlacementDiagnosis, PlacementReason
-from labctl.lab.heal import repairs, unrepaired
+from labctl.lab.up.heal import repairs, unrepaired
 from labctl.labfile.load import load_lab
 from labctl.nodes.facts import ProbeFailure, Unit
 from labctl.pacemaker.status import ActionFailure, FailCount

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.api.live_state import live_state
+from labctl.api.watching.live_state import live_state
 from labctl.diagnose.checks.failovers import KnownResources, failovers
 from labctl.diagnose.checks.partitions import partitions
 from labctl.diagnose.checks.roster import rosters_from
-from labctl.lab.options import LabOptions
 from labctl.lab.resolved import ResolvedLab
+from labctl.lab.up.options import LabOptions
 from labctl.lab.watch.observer import WatchedLab
 from labctl.labfile.load import load_lab
 from labctl.nodes.facts import NodeFacts

@@ -6,7 +6,7 @@ import pytest
 
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.guest.scripts import own_fencing
-from labctl.lab.heal import repairs
+from labctl.lab.up.heal import repairs
 from labctl.labfile.kernel_features import feature_of
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster.cib import fence_devices

@@ -12,8 +12,8 @@ from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.fencing import to_write
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.roster import rosters
-from labctl.lab.heal import repairs
-from labctl.lab.plan import Do, Until
+from labctl.lab.up.heal import repairs
+from labctl.lab.up.plan import Do, Until
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import secrets
 from labctl.nodes.cluster.files import KNOWN_HOSTS, PCS_USERS, pcs_token_files

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from junitparser import JUnitXml
 
-from labctl.api.result import CheckReport
-from labctl.cli.status_text import headline, node_table, resource_table
+from labctl.api.common.result import CheckReport
+from labctl.cli.output.status_text import headline, node_table, resource_table
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.report import write_junit
 from labctl.diagnose.checks.result import failed, passed, skipped

@@ -6,8 +6,8 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from labctl.api.explanations.why_result import account_fields
 from labctl.api.why import require_answers
-from labctl.api.why_result import account_fields
 from labctl.base.errors import TimedOut
 from labctl.base.run import RunResult
 from labctl.diagnose.checks.kernel import KernelLimit

@@ -8,11 +8,11 @@ from typing import get_args
 
 import pytest
 
-from labctl.api.why_page import page
-from labctl.api.why_text import short_names
+from labctl.api.explanations.why_page import page
+from labctl.api.explanations.why_text import short_names
 from labctl.base.context import Context
 from labctl.cli.app import invoke
-from labctl.cli.why_output import print_overview
+from labctl.cli.output.why_output import print_overview
 from labctl.diagnose.incidents.symptoms import MEANINGS
 from labctl.pacemaker.logs.events import SymptomCode
 from tests.rig.cluster_logs import (

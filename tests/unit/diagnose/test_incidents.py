@@ -18,7 +18,7 @@ from labctl.base.errors import USAGE
 from labctl.base.paths import LabPaths
 from labctl.base.run import run
 from labctl.base.times import epoch
-from labctl.cli.why_output import print_overview
+from labctl.cli.output.why_output import print_overview
 from labctl.diagnose.incidents.live import live_files, read_journal
 from labctl.diagnose.incidents.review import review
 from labctl.labfile.load import load_lab
@@ -307,7 +307,7 @@ def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys, 
         require_cluster=lambda fix: SimpleNamespace(lab=spec), flag="",
         engine=lambda: nullcontext(SimpleNamespace(node=node)),
     )  # fmt: skip
-    monkeypatch.setattr("labctl.api.handle.require_root", lambda: None)
+    monkeypatch.setattr("labctl.api.common.handle.require_root", lambda: None)
     monkeypatch.setattr(why_lab, "examine_resources", lambda *_, **__: SimpleNamespace(facts=facts))
     overview = why_lab.overview(handle)
     assert ("operation-timeout", "shop", "node2") in causes(overview.incidents)

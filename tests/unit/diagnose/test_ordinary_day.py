@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from ci.corpus import log_variants
-from labctl.api.why_page import page
+from labctl.api.explanations.why_page import page
+from labctl.api.explanations.why_text import PLANNED, change_lists, faults_of, next_step
 from labctl.api.why_report import why_report
-from labctl.api.why_text import PLANNED, change_lists, faults_of, next_step
 from labctl.base.context import Context
 from labctl.base.errors import BadFile
-from labctl.cli.why_output import print_overview
+from labctl.cli.output.why_output import print_overview
 from tests.rig.cluster_logs import (
     BOOT,
     IDLE,

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api.cluster_events import ClusterEvent
-from labctl.cli.status_text import print_events
+from labctl.api.common.cluster_events import ClusterEvent
+from labctl.cli.output.status_text import print_events
 from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.timeline import concerning, last_fencing, sentence

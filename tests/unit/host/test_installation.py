@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from labctl import Cancellation, Context, Lab
-from labctl.api import doctor, images, server_code, up
+from labctl.api import doctor, images, up
+from labctl.api.common import server_code
 from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, OK, USAGE, ActionFailed, HostLacks
 from labctl.classroom import lifecycle, serve
 from labctl.cli.main import run

@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 from labctl import Context, Lab
-from labctl.api import host_user
+from labctl.api.common import host_user
 from labctl.base.packaged import data_file
 from labctl.base.wait import wait_until
 from labctl.host import doctor, needs, packages, peers, wsl, wsl_needs

@@ -16,8 +16,8 @@ from labctl.image.custom import CustomImageSpec, custom_image
 from labctl.image.inventory import removable, stored_images
 from labctl.image.store import ImageStore
 from labctl.lab.down import take_down
-from labctl.lab.node_images import NodeImages
 from labctl.lab.progress import UpProgress
+from labctl.lab.up.node_images import NodeImages
 from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
 from tests.rig.markers import needs_root

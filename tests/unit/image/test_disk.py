@@ -1,4 +1,4 @@
-"""Packing a folder into a file system in a file; what needs an image store is proved by ci/lio/vm.py."""
+"""Packing a folder into a file system in a file; what needs an image store is proved by ci/host_vm/vm.py."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ci.lio.folder_disk import pack_folder
+from ci.host_vm.folder_disk import pack_folder
 from labctl.base.errors import CommandFailed
 from labctl.base.run import run
 

@@ -7,7 +7,7 @@ from rich.console import Console
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Measured, Text
-from labctl.cli import console, streams
+from labctl.cli.output import console, streams
 from labctl.image import stages
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore

@@ -18,7 +18,8 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api import handle, images
+from labctl.api import images
+from labctl.api.common import handle
 from labctl.base.errors import ActionFailed, CommandFailed
 from labctl.base.run import RunResult, run
 from labctl.base.text import Measured
@@ -38,7 +39,7 @@ from labctl.image.vm import (
     stage_additions,
 )
 from labctl.image.vm_kernel import pvh_kernel
-from labctl.lab import machines
+from labctl.lab.up import vms
 from labctl.labfile.family import families, load_family, sources
 from labctl.nodes.engine.domain import FILES_SERIAL
 from tests.rig.errors import raises_code
@@ -243,7 +244,7 @@ def test_up_shows_the_kernels_installation_as_stages_and_keeps_a_log(store, monk
     monkeypatch.setattr(ImageStore, "build", build)
     said = []
     with raises_code("image.build_failed", ActionFailed, naming="qemu.deb") as caught:
-        machines.choose(None, None, image(), store=store, say=said.append)
+        vms.choose(None, None, image(), store=store, say=said.append)
     (log,) = store.root.glob("logs/*.log")
     assert set(APT).isdisjoint(said)
     assert [(line.done, line.total) for line in said if isinstance(line, Measured)] == [(1, 2)]

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 from labctl.base.errors import BadFile, UsageError
-from labctl.cli.status_text import cluster_lines, headline, node_table
+from labctl.cli.output.status_text import cluster_lines, headline, node_table
 from labctl.diagnose.checks.arbitration import qnetd
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.gather import request
-from labctl.lab.observe import ObservedLab
-from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until, plan
+from labctl.lab.up.observe import ObservedLab
+from labctl.lab.up.plan import ClusterSetup, Do, PlanAction, Until, plan
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import secrets

@@ -7,8 +7,8 @@ import pytest
 from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
 from labctl.lab.engine import engine_of
-from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.resolved import ResolvedLab
+from labctl.lab.up.request import UpRequest, asked_for
 from labctl.nodes.engine.hypervisors import hypervisor_of
 
 

@@ -9,9 +9,9 @@ import pytest
 
 from labctl.base.run import RunResult
 from labctl.lab import examine
-from labctl.lab.options import LabOptions
-from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
+from labctl.lab.up.options import LabOptions
+from labctl.lab.up.plan import Until
 from labctl.labfile.load import load_lab
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine

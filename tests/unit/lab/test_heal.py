@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from labctl.diagnose.checks.lab_checks import validate
-from labctl.lab.heal import repairs
-from labctl.lab.plan import Do
+from labctl.lab.up.heal import repairs
+from labctl.lab.up.plan import Do
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster.cib import fence_devices, first_cib

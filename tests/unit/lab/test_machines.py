@@ -12,10 +12,10 @@ from labctl.base.errors import HostLacks, UsageError
 from labctl.base.paths import LabPaths
 from labctl.host import acceleration, capacity, vm_needs
 from labctl.image import vm
-from labctl.lab import machines, resolve
-from labctl.lab.options import UpOptions
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest, asked_for
+from labctl.lab.up import resolve, vms
+from labctl.lab.up.options import UpOptions
+from labctl.lab.up.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster.cib import LOAD_THRESHOLD, cluster_properties
 from labctl.nodes.engine.domain import Hardware
@@ -45,33 +45,31 @@ def test_a_host_without_room_is_told_before_anything_is_built(
     lab = load_lab("x", nodes=2).with_mode("vm")
     a_host(monkeypatch, 1638 + 2 * 768 + 512 + 3 * capacity.OVERHEAD_MIB["kvm"])
     if kvm:
-        machines.require_host(lab, Hypervisor(paths))
+        vms.require_host(lab, Hypervisor(paths))
     else:
         with raises_code("host.not_enough_memory", HostLacks, naming="3 virtual machines"):
-            machines.require_host(lab, Hypervisor(paths))
+            vms.require_host(lab, Hypervisor(paths))
     a_host(monkeypatch, 3 * 1024)
     with raises_code("host.not_enough_memory", HostLacks, naming="3 virtual machines"):
-        machines.require_host(lab, Hypervisor(paths))
+        vms.require_host(lab, Hypervisor(paths))
 
 
 def test_only_machines_that_are_off_need_memory(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
-    lab = machines.fitted(load_lab("x", nodes=2).with_mode("vm"), 1.0, SIZES)
+    lab = vms.fitted(load_lab("x", nodes=2).with_mode("vm"), 1.0, SIZES)
     a_host(monkeypatch, 2800)
     engine = FakeEngine(on=["node1"])
     with raises_code("host.not_enough_memory", HostLacks, naming="start node2, target:"):
-        machines.require_memory(lab, HARDWARE, engine, Hypervisor(paths), runs=True)
+        vms.require_memory(lab, HARDWARE, engine, Hypervisor(paths), runs=True)
     with raises_code("host.not_enough_memory", HostLacks, naming="start node1, node2, target:"):
-        machines.require_memory(lab, HARDWARE, engine, Hypervisor(paths), runs=False)
+        vms.require_memory(lab, HARDWARE, engine, Hypervisor(paths), runs=False)
     a_host(monkeypatch, 0)
     without = lab.model_copy(update={"storage": lab.storage.model_copy(update={"driver": "none"})})
-    machines.require_memory(
-        without, HARDWARE, FakeEngine(on=["node1", "node2"]), Hypervisor(paths), runs=True
-    )
+    vms.require_memory(without, HARDWARE, FakeEngine(on=["node1", "node2"]), Hypervisor(paths), runs=True)
 
 
 def test_sizes_and_time_outs_follow_from_the_host() -> None:
     lab = load_lab("x", nodes=2).with_mode("vm")
-    fitted = machines.fitted(lab, HARDWARE.pace, SIZES)
+    fitted = vms.fitted(lab, HARDWARE.pace, SIZES)
     assert [(node.memory_mib, node.cpus) for node in fitted.nodes] == [(1024, 1), (1024, 1)]
     assert fitted.cluster.token_ms == 10_000
     assert fitted.cluster.op_timeout == "200s"
@@ -80,7 +78,7 @@ def test_sizes_and_time_outs_follow_from_the_host() -> None:
 
 
 def test_a_timeout_factor_does_not_lower_the_load_threshold_of_containers() -> None:
-    slow = machines.fitted(load_lab("x", nodes=2), 3.0, {})
+    slow = vms.fitted(load_lab("x", nodes=2), 3.0, {})
     assert slow.cluster.op_timeout
     assert cluster_properties(slow)["load-threshold"] == LOAD_THRESHOLD
 
@@ -91,15 +89,15 @@ def test_what_the_labs_file_says_stays() -> None:
     settings = {"token_ms": 5000, "op_timeout": "7s", "properties": properties}
     fencing = lab.fencing.model_copy(update={"monitor": "5min"})
     lab = lab.model_copy(update={"cluster": lab.cluster.model_copy(update=settings), "fencing": fencing})
-    cluster = machines.fitted(lab, HARDWARE.pace, SIZES).cluster
-    assert machines.fitted(lab, HARDWARE.pace, SIZES).fencing == fencing
+    cluster = vms.fitted(lab, HARDWARE.pace, SIZES).cluster
+    assert vms.fitted(lab, HARDWARE.pace, SIZES).fencing == fencing
     assert (cluster.token_ms, cluster.op_timeout) == (5000, "7s")
     assert cluster.properties == properties
 
 
 def test_under_kvm_the_cluster_keeps_its_own_time_outs() -> None:
     lab = load_lab("x", nodes=2).with_mode("vm")
-    fast = machines.fitted(lab, 1.0, SIZES)
+    fast = vms.fitted(lab, 1.0, SIZES)
     assert (fast.cluster, fast.fencing) == (lab.cluster, lab.fencing)
 
 
@@ -148,16 +146,16 @@ def test_vms_created_for_kvm_do_not_start_without_it(
 
 def test_a_lab_of_containers_has_no_machines() -> None:
     lab = load_lab("x", nodes=2)
-    assert machines.names(lab) == []
-    assert machines.names(lab.with_mode("vm")) == ["node1", "node2", "target"]
+    assert vms.names(lab) == []
+    assert vms.names(lab.with_mode("vm")) == ["node1", "node2", "target"]
 
 
 def test_a_base_disk_that_is_missing_is_told(tmp_path: Path) -> None:
-    machines.require_disk("x", None)
+    vms.require_disk("x", None)
     (tmp_path / "disk").touch()
-    machines.require_disk("x", replace(HARDWARE, disk=tmp_path / "disk"))
+    vms.require_disk("x", replace(HARDWARE, disk=tmp_path / "disk"))
     with raises_code("vm.base_disk_missing", HostLacks) as caught:
-        machines.require_disk("x", HARDWARE)
+        vms.require_disk("x", HARDWARE)
     assert "labctl down --lab x" in caught.value.fix
 
 

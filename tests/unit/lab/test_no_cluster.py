@@ -9,18 +9,18 @@ from dataclasses import replace
 import pytest
 
 from labctl import Lab
-from labctl.api import live
+from labctl.api.watching import live
 from labctl.base.errors import OK, USAGE, BadFile
 from labctl.bubble import start as bubble
 from labctl.cli.main import run
 from labctl.course import catalog, needs
 from labctl.diagnose.checks.lab_checks import OF_MACHINE, validate
 from labctl.lab import record, resolved
-from labctl.lab.observe import ObservedLab, ObservedStorage
-from labctl.lab.options import LabOptions, UpOptions
-from labctl.lab.plan import ClusterSetup, Do, Until, plan
-from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.status import lab_status
+from labctl.lab.up.observe import ObservedLab, ObservedStorage
+from labctl.lab.up.options import LabOptions, UpOptions
+from labctl.lab.up.plan import ClusterSetup, Do, Until, plan
+from labctl.lab.up.request import UpRequest, asked_for
 from labctl.lab.watch.observer import WatchedLab
 from labctl.labfile.load import load_lab, read_files
 from labctl.nodes.engine.base import ObservedMachine, State

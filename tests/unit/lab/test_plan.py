@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from labctl.lab.observe import ObservedLab, ObservedStorage
-from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until, plan
+from labctl.lab.up.observe import ObservedLab, ObservedStorage
+from labctl.lab.up.plan import ClusterSetup, Do, PlanAction, Until, plan
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import ObservedMachine, State

@@ -5,7 +5,7 @@ import tomllib
 import pytest
 
 from labctl.lab import bubble
-from labctl.lab.options import LabOptions, settled
+from labctl.lab.up.options import LabOptions, settled
 
 
 @pytest.mark.parametrize(("factor", "seconds"), [(1.0, 300), (10.0, 3000)])

@@ -8,9 +8,9 @@ import pytest
 
 from labctl.base.context import Context
 from labctl.base.run import run
-from labctl.cli.wrapping import cell_len
-from labctl.course.bilingual import HANGUL
-from labctl.lab import prompt_advice
+from labctl.cli.output.wrapping import cell_len
+from labctl.course.files.bilingual import HANGUL
+from labctl.lab.prompt import prompt_advice
 from labctl.labfile.family import families
 from labctl.labfile.load import load_lab
 

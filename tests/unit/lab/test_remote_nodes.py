@@ -8,8 +8,8 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.diagnose.checks.roster import ClusterMember, Roster
-from labctl.lab.plan import Do
-from labctl.lab.remotes import Remote, plan
+from labctl.lab.up.plan import Do
+from labctl.lab.up.remotes import Remote, plan
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import remote, secrets

@@ -12,14 +12,15 @@ import pytest
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.cli.main import run
-from labctl.course import progress
-from labctl.lab import lock, machines, migrate_v1, record, resolved
-from labctl.lab.changes import differences
-from labctl.lab.options import LabOptions, UpOptions, settled
-from labctl.lab.plan import Until
-from labctl.lab.request import UpRequest, asked_for, mode_of
+from labctl.course.records import progress
+from labctl.lab import lock, migrate_v1, record, resolved
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import restore, snapshot
+from labctl.lab.up import vms
+from labctl.lab.up.changes import differences
+from labctl.lab.up.options import LabOptions, UpOptions, settled
+from labctl.lab.up.plan import Until
+from labctl.lab.up.request import UpRequest, asked_for, mode_of
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.hypervisor_host import HostHypervisor
@@ -43,7 +44,7 @@ def of(options: LabOptions, **more: object) -> ResolvedLab:
 def virtual(**changes: object) -> ResolvedLab:
     """The same of emulated machines, which got less memory than they were to have."""
     made = of(LabOptions(mode="vm", nodes=2), machines=HARDWARE)
-    lab = machines.fitted(made.lab, HARDWARE.pace, {"node1": (1280, 1), "node2": (1280, 1)})
+    lab = vms.fitted(made.lab, HARDWARE.pace, {"node1": (1280, 1), "node2": (1280, 1)})
     return made.model_copy(update={"lab": lab, **changes})
 
 

@@ -25,14 +25,14 @@ from labctl.bubble.guard import guard
 from labctl.image.store import ImageStore
 from labctl.lab import lock, resolved, stored_state
 from labctl.lab.images import image_users
-from labctl.lab.options import LabOptions, settled
-from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest
-from labctl.lab.resolve import kept_image
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import before_up, capture, copying, entries, restore, snapshot, starts, swap
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
+from labctl.lab.up.options import LabOptions, settled
+from labctl.lab.up.plan import Until
+from labctl.lab.up.request import UpRequest
+from labctl.lab.up.resolve import kept_image
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.domain import Hardware

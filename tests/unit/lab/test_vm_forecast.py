@@ -3,8 +3,8 @@
 import pytest
 
 from labctl.host import acceleration, capacity
-from labctl.lab.options import LabOptions
-from labctl.lab.vm_forecast import forecast
+from labctl.lab.up.options import LabOptions
+from labctl.lab.up.vm_forecast import forecast
 
 
 @pytest.fixture

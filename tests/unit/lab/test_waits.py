@@ -13,8 +13,8 @@ import tenacity
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import RunResult, run
 from labctl.base.wait import pauses
-from labctl.lab.apply import UpContext
-from labctl.lab.waits import (
+from labctl.lab.up.apply import UpContext
+from labctl.lab.up.waits import (
     OFF_SECONDS,
     await_boot,
     await_cluster,
@@ -157,7 +157,7 @@ def test_a_long_wait_names_the_nodes_that_are_still_missing(monkeypatch):
     with pytest.raises(TimedOut):
         await_boot(here, lab.nodes[:2])
     assert said == []
-    monkeypatch.setattr("labctl.lab.waits.REPORT_SECONDS", 0.0)
+    monkeypatch.setattr("labctl.lab.up.waits.REPORT_SECONDS", 0.0)
     here.deadline = lambda _: 0.5
     with pytest.raises(TimedOut):
         await_boot(here, lab.nodes[:2])

@@ -9,7 +9,7 @@ import json
 import pytest
 
 from labctl.base.errors import BadFile
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from labctl.labfile.parser.form import NodeForm
 from labctl.labfile.sections import LabSections, Section
 

@@ -144,7 +144,7 @@ def test_no_module_knows_a_family_by_name():
         "host/packages.py",
         "image/base_image.py",
         "image/plain.py",
-        "lab/prompt_advice.py",
+        "lab/prompt/prompt_advice.py",
     }
     package, names = sources() / "labctl", families()
     naming = {

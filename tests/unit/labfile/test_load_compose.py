@@ -9,7 +9,7 @@ import pytest
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.packaged import data_file
 from labctl.base.text import Text
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from labctl.labfile.load import load_lab, read_files
 from labctl.labfile.parser.complete import completed
 from labctl.labfile.parser.dotenv import parse

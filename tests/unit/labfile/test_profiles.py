@@ -5,10 +5,10 @@ import json
 import pytest
 
 from labctl.base.errors import BadFile, UsageError
-from labctl.lab.changes import compare
-from labctl.lab.options import LabOptions
-from labctl.lab.plan import Until
-from labctl.lab.supported import reachable_stage, require_supported
+from labctl.lab.up.changes import compare
+from labctl.lab.up.options import LabOptions
+from labctl.lab.up.plan import Until
+from labctl.lab.up.supported import reachable_stage, require_supported
 from labctl.labfile.profile import Service
 from labctl.nodes.cluster.mixed_versions import older_members_first
 

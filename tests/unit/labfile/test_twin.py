@@ -12,14 +12,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from labctl.base.errors import BadFile, HostLacks, UsageError
-from labctl.lab.options import UpOptions
-from labctl.lab.request import UpRequest, asked_for
+from labctl.lab.up.options import UpOptions
+from labctl.lab.up.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
 from labctl.labfile.twin import output, passwords
 from labctl.labfile.twin.convert import convert
 from labctl.labfile.twin.limits import limits
 from labctl.labfile.twin.report import TwinReport
-from labctl.nodes.cluster import own_cib, stubs
+from labctl.nodes.cluster import lab_file_cib, stubs
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib.configuration import CibConfiguration
@@ -80,11 +80,11 @@ def test_everything_that_decides_placement_stays():
             [(e.tag, e.attrib) for top in root.iter(path) for e in top.iter()] for root in (original, twin)
         )
         assert before == after != []
-    state = own_cib.initial_state(twin)
+    state = lab_file_cib.initial_state(twin)
     assert state["shop-b"].roles == dict.fromkeys(
         ["gateway", "files", "address", "storefront"], "started"
     ) | {"db": "promoted"}
-    assert state["shop-a"] == own_cib.NodeState(
+    assert state["shop-a"] == lab_file_cib.NodeState(
         {"gateway": "started", "db": "started"}, {"master-db": "3600"}
     )
     assert len(twin.findall("configuration/nodes//nvpair[@name='pingd']")) == 3
@@ -92,7 +92,7 @@ def test_everything_that_decides_placement_stays():
 
 def test_promotion_scores_of_pacemaker_1_lose_their_instance_numbers():
     text = (EXAMPLE / "cib.xml").read_text().replace('name="master-db"', 'name="master-db:1"')
-    assert own_cib.initial_state(twin_of(text).cib)["shop-b"].attributes == {"master-db": "3601"}
+    assert lab_file_cib.initial_state(twin_of(text).cib)["shop-b"].attributes == {"master-db": "3601"}
 
 
 @pytest.mark.parametrize(
@@ -280,7 +280,7 @@ def test_stubs_maintain_the_attributes_of_common_agents(agent, given, attribute,
         parameters(twin, "db").get(f"labctl_{state}", "") for state in ("started", "promoted", "stopped")
     ]
     assert [dict(word.split("=") for word in text.split()).get(attribute) for text in lists] == values
-    assert own_cib.initial_state(twin.cib)["a"].attributes == {attribute: "now"}
+    assert lab_file_cib.initial_state(twin.cib)["a"].attributes == {attribute: "now"}
     assert warnings(twin) == (set() if agent == "SAPInstance" else {"import.replication"})
 
 
@@ -432,7 +432,7 @@ def test_the_lab_file_takes_precedence_over_the_cib_and_that_over_the_defaults(t
     twin = twin_of(cib(properties={"dc-deadtime": "20s", "batch-limit": "1", "dc-version": "1.1"}))
     (tmp_path / "more.yaml").write_text("x-lab: {cluster: {properties: {batch-limit: 2}}}")
     lab = lab_of(twin, tmp_path, overrides=[tmp_path / "more.yaml"])
-    found = CibConfiguration(own_cib.for_lab(twin.cib[0], lab, {"dc-version": "3.0"})).properties()
+    found = CibConfiguration(lab_file_cib.for_lab(twin.cib[0], lab, {"dc-version": "3.0"})).properties()
     assert [found[name] for name in ("dc-deadtime", "batch-limit", "dc-version")] == ["20s", "2", "3.0"]
     assert "load-threshold" in found
 

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from labctl.base.run import RunResult
-from labctl.lab.waits import has_settled
+from labctl.lab.up.waits import has_settled
 from labctl.nodes.cluster.state import ask, ask_until, membership
 from labctl.nodes.facts import TIMED_OUT
 from labctl.pacemaker.status import parse_crm_mon

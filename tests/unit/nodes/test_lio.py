@@ -16,7 +16,7 @@ from labctl.base import run
 from labctl.base.errors import ActionFailed
 from labctl.base.run import RunResult
 from labctl.guest.scripts import lio_target
-from labctl.lab.options import LabOptions, settled
+from labctl.lab.up.options import LabOptions, settled
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.storage import lio_host, lio_kernel, lio_node
 from labctl.nodes.storage.lio import Lio

@@ -15,21 +15,21 @@ from labctl.base.run import RunResult
 from labctl.bubble import loops
 from labctl.guest.initiator import protocol
 from labctl.lab import storage
-from labctl.lab.apply import UpContext, apply
-from labctl.lab.observe import observe
-from labctl.lab.options import LabOptions
-from labctl.lab.plan import Do, PlanAction
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.status import storage_status
+from labctl.lab.up.apply import UpContext, apply
+from labctl.lab.up.observe import observe
+from labctl.lab.up.options import LabOptions
+from labctl.lab.up.plan import Do, PlanAction
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import DiskFacts, NodeFacts, StorageFacts
 from labctl.nodes.storage import cut, disks, lio_host, saveconfig
 from labctl.nodes.storage.base import CONFIG, DriverChoice, NodeDisks
 from labctl.nodes.storage.choose import choose, choose_for_vms, userspace_lacks
-from labctl.nodes.storage.machines import VmLio
 from labctl.nodes.storage.mixed import Mixed
 from labctl.nodes.storage.userspace import Userspace
+from labctl.nodes.storage.vm_lio import VmLio
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 

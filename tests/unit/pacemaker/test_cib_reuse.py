@@ -6,7 +6,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from labctl.course.resource_names import resource_of
+from labctl.course.checks.resource_names import resource_of
 from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.policy import parse_cib, parse_configuration
 from labctl.pacemaker.membership import parse_connections

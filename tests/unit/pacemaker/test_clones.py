@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from labctl.api.status import ResourceStatus
-from labctl.cli.status_text import clone_line, resource_table
+from labctl.cli.output.status_text import clone_line, resource_table
 from labctl.lab.status import clone_statuses
 from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.cib.clones import Clone, parse_clones

@@ -12,7 +12,7 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.base.run import run
-from labctl.course import journal
+from labctl.course.checks import journal
 from labctl.diagnose.gather import request
 from labctl.guest import scripts
 from labctl.lab.channel import HostTerminal

@@ -68,21 +68,22 @@ def labctl_with(*arguments):
 
 ENTRY = {"cli", "cli.main"}
 VERSION = ENTRY | {
-    "base", "base.context", "base.errors", "base.events", "base.language", "base.revision", "base.run",
-    "base.commands", "base.text", "cli.console", "cli.encoding", "cli.outcome", "cli.resident",
-    "cli.wrapping", "rich",
+    "base", "base.commands", "base.context", "base.errors", "base.events", "base.language", "base.revision",
+    "base.run", "base.text", "cli.outcome", "cli.output", "cli.output.console", "cli.output.encoding",
+    "cli.output.wrapping", "cli.resident", "rich",
 }  # fmt: skip
 PARSER = VERSION | {
-    "annotated_doc", "api", "api.handle", "api.lab", "base.paths", "cli.app", "cli.help", "cli.language",
-    "cli.options", "cli.plain_values", "cli.usage", "shellingham", "typer",
+    "annotated_doc", "api", "api.common", "api.common.handle", "api.lab", "base.paths", "cli.app",
+    "cli.parsing", "cli.parsing.help", "cli.parsing.language", "cli.parsing.options",
+    "cli.parsing.plain_values", "cli.parsing.usage", "shellingham", "typer",
 }  # fmt: skip
 EXEC = PARSER | {
-    "api.terminal", "base.deadline", "base.files", "base.threads", "base.wait", "bubble", "bubble.apparmor",
-    "bubble.bmc", "bubble.bmc.spec", "bubble.loops", "bubble.settings", "bubble.start", "cli.execute",
-    "guest", "guest.scripts", "host", "base.callers", "host.cgroups", "host.namespaces", "host.processes",
-    "host.wsl", "host.boot", "base.advice",
-    "base.crashes", "cli.passed_command", "api.exam_rules", "api.full_disk", "base.times",
-    "host.udev", "lab", "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
+    "api.common.exam_rules", "api.common.full_disk", "api.terminal", "base.advice", "base.callers",
+    "base.crashes", "base.deadline", "base.files", "base.threads", "base.times", "base.wait", "bubble",
+    "bubble.apparmor", "bubble.bmc", "bubble.bmc.spec", "bubble.loops", "bubble.settings", "bubble.start",
+    "cli.lab_commands", "cli.lab_commands.execute", "cli.parsing.passed_command", "guest", "guest.scripts",
+    "host", "host.boot", "host.cgroups", "host.namespaces", "host.processes", "host.udev", "host.wsl", "lab",
+    "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
 }  # fmt: skip
 
 
@@ -99,9 +100,13 @@ def test_the_imports_of_version():
 @pytest.mark.parametrize(
     ("line", "offer", "expected"),
     [
-        ("labctl val", "validate", {"cli.validate", "cli.fault"}),
-        ("labctl up --nodes 3 --mode v", "vm", {"cli.up", "base.vm_memory"}),
-        ("labctl snapshot res", "restore", {"cli.snapshot", "cli.work_questions", "base.times"}),
+        ("labctl val", "validate", {"cli.lab_commands.validate", "cli.lab_commands.fault"}),
+        ("labctl up --nodes 3 --mode v", "vm", {"cli.lab_commands.up", "base.vm_memory"}),
+        (
+            "labctl snapshot res",
+            "restore",
+            {"cli.lab_commands.snapshot", "cli.output.work_questions", "base.times"},
+        ),
     ],
 )
 def test_the_imports_of_a_completion(line, offer, expected):

@@ -8,7 +8,7 @@ import re
 import pytest
 
 from labctl.base.language import from_locale
-from labctl.course.bilingual import HANGUL
+from labctl.course.files.bilingual import HANGUL
 from tests.unit.project import test_launcher
 from tests.unit.project.test_launcher import ROOT, Clone
 

@@ -10,7 +10,7 @@ from babel.messages.pofile import read_po
 from ci.generate import messages
 from labctl.base.language import load
 from labctl.base.text import InlineTranslation, Joined, Language, MappedText, Text, recognised, translate
-from labctl.course.bilingual import HANGUL
+from labctl.course.files.bilingual import HANGUL
 from tests.rig.source import source_nodes
 
 LABCTL = Path(__file__).parents[3] / "labctl"
@@ -92,7 +92,7 @@ def test_values_that_are_texts_are_told():
     ],
 )
 def test_a_librarys_words_are_recognised(words, korean):
-    from labctl.cli.usage import SENTENCES
+    from labctl.cli.parsing.usage import SENTENCES
 
     assert translate(recognised(words, SENTENCES), KOREAN) == korean
 

@@ -7,7 +7,7 @@ import pytest
 from labctl.base.errors import ActionFailed, HostLacks, TimedOut
 from labctl.base.paths import lab_paths
 from labctl.lab import resolved, verdicts
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
 from labctl.nodes.cluster import secrets
 from labctl.trials.acceptance.report import LOG_BYTES, bug_report

@@ -10,10 +10,11 @@ from labctl.base.errors import ActionFailed, HostLacks
 from labctl.image import auto_order, build
 from labctl.image.build import BuiltImage
 from labctl.image.store import ImageStore
-from labctl.lab import machines, storage, verdicts
-from labctl.lab.options import LabOptions
+from labctl.lab import storage, verdicts
 from labctl.lab.progress import UpProgress
-from labctl.lab.request import UpRequest
+from labctl.lab.up import vms
+from labctl.lab.up.options import LabOptions
+from labctl.lab.up.request import UpRequest
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
 from labctl.labfile.family import families, load_family
 from labctl.trials.acceptance import selection, steps, units
@@ -175,7 +176,7 @@ def test_a_failure_under_kvm_is_not_remembered_and_names_emulation(monkeypatch, 
     monkeypatch.delenv("LABCTL_ACCEPTANCE")
     monkeypatch.setattr(os, "getloadavg", lambda: (0, 0, 0))
     monkeypatch.setattr(selection.temporary_lab, "reserved", lambda _: contextlib.nullcontext())
-    monkeypatch.setattr(machines, "uses_kvm", lambda _: uses_kvm)
+    monkeypatch.setattr(vms, "uses_kvm", lambda _: uses_kvm)
     failure = steps.AcceptanceFailure("snapshot.create", ActionFailed("It fails."))
     monkeypatch.setattr(steps.AcceptanceTest, "run", lambda _: failure)
     with pytest.raises(ActionFailed) as caught:

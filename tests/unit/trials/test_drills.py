@@ -10,8 +10,8 @@ from types import SimpleNamespace
 import pytest
 from junitparser import JUnitXml
 
-from labctl.api.drill_result import DrillFault, DrillResult
-from labctl.cli.drill import table
+from labctl.api.trials.drill_result import DrillFault, DrillResult
+from labctl.cli.lab_commands.drill import table
 from labctl.diagnose import ledger
 from labctl.diagnose.checks.report import write_junit
 from labctl.diagnose.ledger import Gap, Run, ServiceReply

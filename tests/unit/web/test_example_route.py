@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from labctl import Context, Lab
-from labctl.course import progress
 from labctl.course.exam import open_exam
+from labctl.course.records import progress
 from labctl.lab import resolved
-from labctl.lab.options import LabOptions
+from labctl.lab.up.options import LabOptions
 from labctl.labfile.load import load_lab
 from labctl.web import instance
 from labctl.web.app import create_app

@@ -15,7 +15,8 @@ import pytest
 import uvicorn
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
-from labctl.api import host_user, shell
+from labctl.api import shell
+from labctl.api.common import host_user
 from labctl.api.lab import Lab
 from labctl.base.context import Context
 from labctl.base.paths import LabPaths

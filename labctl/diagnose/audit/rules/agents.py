@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 from labctl.base.text import Text
 from labctl.diagnose.audit import advice, remedies
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.reasons import fencing_disabled
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work, may_not_work
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.reasons import fencing_disabled
 from labctl.pacemaker.cib.changes import SetMeta
 from labctl.pacemaker.cib.configuration import META
 from labctl.pacemaker.cib.elements import DEFAULT_TIMEOUT, is_true

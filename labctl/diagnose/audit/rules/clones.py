@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.relations import LinkedPair, colocated, linked_pairs
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained, may_not_work
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.pacemaker.cib.changes import SetMeta
 from labctl.pacemaker.cib.elements import is_true

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from labctl.base.text import Joined, Text
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.loose_parts import late_storage, loose_parts
 from labctl.diagnose.audit.rules.relations import colocated, has_order, linked_pairs, started_before
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work, explained, may_not_work
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.why.links import Reach
 from labctl.pacemaker.cib.changes import AddColocation, AddOrder, CibChange
 from labctl.pacemaker.cib.elements import INFINITY

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping
 
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit import advice
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.bmc import bmc_devices
-from labctl.diagnose.audit.reasons import reason
 from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, explained, unreliable_device
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.reasons import reason
 from labctl.pacemaker.cib.policy import TARGET_PARAMETERS, fence_hosts, host_map
 from labctl.pacemaker.fencer import FenceAttempt
 

@@ -6,11 +6,11 @@ from collections.abc import Iterator
 
 from labctl.base.text import Text
 from labctl.diagnose.audit import advice, remedies
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.bmc import bmc_devices, depends_on_bmc, power_loss
-from labctl.diagnose.audit.reasons import FENCE_RACE, fencing_disabled
 from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, explained, unreliable_device
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.reasons import FENCE_RACE, fencing_disabled
 from labctl.pacemaker.cib.changes import SetDeviceOption, SetProperty
 from labctl.pacemaker.cib.elements import is_true
 from labctl.pacemaker.fence_methods import WATCHDOG

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.audit.baseline import AuditedService, Baseline
 from labctl.diagnose.audit.rules.relations import colocated, started_before
 from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, may_not_work
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
 from labctl.diagnose.why.links import Reach
 
 

@@ -7,9 +7,9 @@ from itertools import count
 from typing import Literal
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.pacemaker.cib.changes import AddMonitor, CibChange
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import is_true

@@ -7,12 +7,12 @@ from collections.abc import Iterator, Sequence
 from typing import Literal
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.audit.baseline import AuditedService, Baseline
-from labctl.diagnose.audit.partition import ClusterSide
 from labctl.diagnose.audit.rules.quorum import ONE_LINK
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList
 from labctl.diagnose.audit.run import AuditRun
-from labctl.diagnose.audit.settling import settle
+from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.simulation.partition import ClusterSide
+from labctl.diagnose.audit.simulation.settling import settle
 
 RULES = RuleList()
 NetworkSharing = Literal["shared", "separate", "unknown"]

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.reasons import reason
 from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, explained
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.reasons import reason
 from labctl.pacemaker.cib.changes import SetProperty
 
 RULES = RuleList()

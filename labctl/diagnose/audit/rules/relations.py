@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import product
 from typing import NamedTuple
 
-from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.why.links import DependencyStep, Reach
 from labctl.pacemaker.cib.constraints import ResourceLink
 from labctl.pacemaker.cib.elements import INFINITY

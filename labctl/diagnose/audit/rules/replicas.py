@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.relations import has_order
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, may_not_work
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.pacemaker.cib.changes import AddColocation, AddOrder
 
 RULES = RuleList()

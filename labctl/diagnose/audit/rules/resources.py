@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.audit import advice, remedies
-from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.why.resource import HELD
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.constraints import BY_COMMAND

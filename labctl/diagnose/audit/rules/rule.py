@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.failures import Failures
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.changes import CibChange
 

@@ -4,7 +4,7 @@ import { Notice } from "../ui/controls.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../ui/html.js";
 import { loadFile, open } from "./client.js";
 
-const MAX_BODY_BYTES = 2 * 1024 * 1024; // as in api/services.py
+const MAX_BODY_BYTES = 2 * 1024 * 1024; // as in api/watching/services.py
 const DISPLAYED_TYPES = /^(text\/|image\/|$)|json|xml|javascript/i;
 
 let pages = 0;

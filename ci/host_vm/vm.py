@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""Test labctl on a host like a user's, in an emulated virtual machine (docs/development/host-vm.md).
+
+    ci/host_vm/vm.py                 build what is missing, boot, run the whole proof, end the machine
+    ci/host_vm/vm.py make|boot|reboot|sync|pause|resume|stop
+    ci/host_vm/vm.py night           in the machine that runs: an exercise over a suspend and a reboot
+    ci/host_vm/vm.py ssh [WORD …]    in the machine that runs
+
+Needs root, qemu-utils and the means of `labctl build`.
+"""
+
+from __future__ import annotations
+
+import argparse
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent))
+
+from bed import CLONE, FAMILIES, Bed, LabError
+from system import KERNELS
+
+PROOF_SECONDS = 6 * 3600.0
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+    parser.add_argument("what", nargs="?", default="all",
+                        choices=("all", "make", "boot", "reboot", "sync", "pause", "resume", "stop",
+                                 "ssh", "proof", "night"))  # fmt: skip
+    parser.add_argument("words", nargs=argparse.REMAINDER)
+    parser.add_argument("--folder", type=Path, help="where to keep the machine (all: a temporary folder)")
+    parser.add_argument("--rebuild", action="store_true", help="build the disks again")
+    parser.add_argument("--family", action="append", choices=FAMILIES, help="build only this node image")
+    parser.add_argument("--selinux", action="store_true", help="boot with SELinux in place of AppArmor")
+    parser.add_argument("--kernel", choices=KERNELS, default=Bed.kernel, help="boot this release's kernel")
+    parser.add_argument("--cpus", type=int, default=Bed.processors, help="boot with this number of CPUs")
+    parser.add_argument("--timeout", type=float, default=600.0, help="seconds for ssh")
+    arguments = parser.parse_args()
+    try:
+        if arguments.folder is None and arguments.what == "all":
+            with tempfile.TemporaryDirectory(prefix="labctl-lio-") as passing:
+                return _whole(Bed(Path(passing), _say, arguments.kernel, arguments.cpus), arguments)
+        folder = (arguments.folder or Path(tempfile.gettempdir()) / "labctl-lio").resolve()
+        return _one(Bed(folder, _say, arguments.kernel, arguments.cpus), arguments)
+    except LabError as error:
+        _say(f"error: {error}")
+        return error.exit_code
+
+
+def _one(bed: Bed, arguments: argparse.Namespace) -> int:
+    match arguments.what:
+        case "all":
+            return _whole(bed, arguments)
+        case "make":
+            bed.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
+        case "boot":
+            bed.boot(selinux=arguments.selinux)
+        case "reboot":
+            bed.reboot(selinux=arguments.selinux)
+        case "night":
+            return _night(bed)
+        case "sync":
+            bed.sync()
+        case "pause" | "resume":
+            bed.set_paused(paused=arguments.what == "pause")
+        case "stop":
+            bed.stop()
+        case "ssh":
+            result = bed.ssh(arguments.words or ["uptime"], timeout=arguments.timeout, check=False)
+            sys.stdout.write(result.stdout)
+            sys.stderr.write(result.stderr)
+            return result.rc
+        case "proof":
+            return _proof(bed, arguments.words)
+    return 0
+
+
+def _whole(bed: Bed, arguments: argparse.Namespace) -> int:
+    try:
+        bed.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
+        if arguments.words:
+            bed.boot(selinux=arguments.selinux)
+            return _proof(bed, arguments.words)
+        bed.boot()
+        codes = [_night(bed)]
+        bed.stop()
+        for selinux in (False, True):
+            bed.boot(selinux=selinux)
+            codes.append(_proof(bed, []))
+            bed.stop()
+        return max(codes)
+    finally:
+        bed.stop()
+
+
+def _night(bed: Bed) -> int:
+    if code := _proof(bed, ["first_day", "suspend"]):
+        return code
+    bed.reboot()
+    return _proof(bed, ["next_morning"])
+
+
+def _proof(bed: Bed, words: list[str]) -> int:
+    return bed.stream(
+        [f"{CLONE}/.venv/bin/python", f"{CLONE}/ci/host_vm/proof.py", *words], timeout=PROOF_SECONDS
+    ).rc
+
+
+def _say(line: str) -> None:
+    print(line, file=sys.stderr, flush=True)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,61 @@
+"""What a lab refuses during an exam. Other commands import it, so it loads the course only then."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from labctl.api.common.handle import LabHandle
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
+from labctl.base.times import epoch
+
+if TYPE_CHECKING:
+    from labctl.course.exam.open_exam import OpenExam
+
+
+def in_exam(lab: LabHandle) -> bool:
+    return lab.paths.exam.exists()
+
+
+def refuse_during_exam(lab: LabHandle) -> None:
+    """For an operation that would help the student or discard their work. Raises UsageError."""
+    if in_exam(lab):
+        raise UsageError(
+            Text("This is not available during the exam in lab {lab}.", lab=lab.name),
+            details=Text("`{submit}` ends the exam.", submit=f"labctl exam submit{lab.flag}"),
+            fix=f"labctl exam status{lab.flag}",
+            code="exam.in_progress",
+        )
+
+
+def refuse_after_submission(lab: LabHandle) -> None:
+    """For an operation that could change work that is submitted, and not graded yet. Raises UsageError."""
+    if (exam := _open_exam(lab)) and exam.handed_in:
+        raise UsageError(
+            Text("The exam in lab {lab} is submitted, and waits to be graded.", lab=lab.name),
+            fix=f"labctl exam submit{lab.flag}",
+            code="exam.in_progress",
+        )
+
+
+def require_own_work(lab: LabHandle, snapshot_created: str | None) -> None:
+    """During an exam, only a snapshot of the same sitting may be restored. Raises UsageError."""
+    refuse_after_submission(lab)
+    if (exam := _open_exam(lab)) is None:
+        return
+    opened = int(epoch(exam.continued or exam.sitting.started))  # a snapshot's time has whole seconds
+    if snapshot_created is None or epoch(snapshot_created) < opened:
+        raise UsageError(
+            Text("During the exam, you can only restore a snapshot that you have created since its start."),
+            details=Text("`{list}` shows their ages.", list=f"labctl snapshot list{lab.flag}"),
+            fix=f"labctl exam status{lab.flag}",
+            code="exam.in_progress",
+        )
+
+
+def _open_exam(lab: LabHandle) -> OpenExam | None:
+    if not in_exam(lab):
+        return None
+    from labctl.course.exam import open_exam
+
+    return open_exam.load(lab.paths)

@@ -1,0 +1,145 @@
+"""Connects labctl.course to a lab on this host: its engine, snapshots, variables and capacity."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from functools import cache
+
+from labctl.api.common.handle import LabHandle
+from labctl.base.errors import BadFile
+from labctl.course import needs
+from labctl.course.environment import ExerciseEnv
+from labctl.course.files.variables import of_lab
+from labctl.lab import engine
+from labctl.lab.snapshots import snapshot, swap
+from labctl.labfile.family import families, load_family
+from labctl.labfile.model import LabSpec
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.engine.timeout_factor import EMULATED, ClusterTimeouts
+from labctl.nodes.storage import saveconfig
+
+
+class LocalLab:
+    """Implements labctl.course.environment.LabControl.
+
+    The methods import what changes a lab on first use, which keeps `labctl check` fast.
+    """
+
+    def __init__(self, lab: LabHandle, lock_timeout: float) -> None:
+        self._paths = lab.paths
+        self._say = lab.context.say
+        self._lock_timeout = lock_timeout
+
+    def engine(self) -> Engine:
+        return engine.engine_of(self._paths)
+
+    def snapshots(self) -> Mapping[str, float]:
+        return {name: self._age(name) for name in snapshot.names(self._paths)}
+
+    def _age(self, name: str) -> float:
+        try:
+            return snapshot.load(self._paths, name).age
+        except BadFile:
+            return 0.0  # it exists, but is damaged and cannot have been restored
+
+    def restored(self) -> tuple[str, float]:
+        return swap.last(self._paths)
+
+    def go_to(self, start: str, *, fencing: bool = True) -> None:
+        from labctl.lab.progress import UpProgress
+        from labctl.lab.snapshots import starts
+
+        starts.go_to(
+            self._paths, start, UpProgress(say=self._say), fencing=fencing, lock_timeout=self._lock_timeout
+        )
+
+    def create_snapshot(self, name: str, note: str = "") -> None:
+        from labctl.lab.snapshots import capture
+
+        capture.create(self._paths, name, note=note, say=self._say, lock_timeout=self._lock_timeout)
+
+    def restore_snapshot(self, name: str, *, discard_first: bool = False) -> None:
+        from labctl.lab.progress import UpProgress
+        from labctl.lab.snapshots.restore import restore
+
+        progress = UpProgress(say=self._say)
+        restore(self._paths, name, progress, discard_first=discard_first, lock_timeout=self._lock_timeout)
+
+    def delete_snapshot(self, name: str) -> None:
+        snapshot.delete(self._paths, [name], say=self._say, lock_timeout=self._lock_timeout)
+
+
+def environment_of(lab: LabHandle, *, lock_timeout: float = 0.0) -> ExerciseEnv:
+    """The lab as exercises see it. It connects to the engine on first use. Raises UsageError, BadFile."""
+    record = lab.resolved()
+    family = _family_variables(record.lab.family)
+    variables = of_lab(
+        record.lab, family, _machine_variables(record.lab, ClusterTimeouts(record.timeout_factor))
+    )
+    is_slow = record.timeout_factor > EMULATED
+    return ExerciseEnv(record.lab, LocalLab(lab, lock_timeout), variables, family["unit"], is_slow)
+
+
+@contextmanager
+def connected(lab: LabHandle, *, lock_timeout: float = 0.0) -> Iterator[ExerciseEnv]:
+    """environment_of(), disconnected after the block."""
+    env = environment_of(lab, lock_timeout=lock_timeout)
+    try:
+        yield env
+    finally:
+        env.disconnect()
+
+
+def refresh_advice(env: ExerciseEnv) -> None:
+    """Give the nodes' shells the advice for the slides' commands, in the context's language."""
+    from labctl.lab.prompt import prompt_advice
+
+    prompt_advice.refresh(env.lab, env.node)
+
+
+def variable_names() -> frozenset[str]:
+    """Every variable that an exercise may use in the built-in lab, over all families and scenarios."""
+    labs = _largest_labs()
+    machine = _machine_variables(labs[0], ClusterTimeouts())
+    by_family = [_family_variables(family) for family in families()]
+    return frozenset(name for lab in labs for family in by_family for name in of_lab(lab, family, machine))
+
+
+@cache
+def _largest_labs() -> tuple[LabSpec, ...]:
+    """Built-in labs that together have every machine. Each command of the course needs them."""
+    from labctl.labfile.load import load_lab
+    from labctl.labfile.sections import MAX_NODES
+
+    scenarios = [load_lab("default", scenario=name) for name in needs.NEED_SCENARIO]
+    return (load_lab("default", nodes=MAX_NODES), *scenarios)
+
+
+def printed_variables(family: str, scenario: str | None) -> dict[str, str]:
+    """The values that the built-in lab, with this scenario, has for a family."""
+    from labctl.labfile.load import load_lab
+
+    return described_variables(load_lab("default", scenario=scenario).model_copy(update={"family": family}))
+
+
+def described_variables(lab: LabSpec) -> dict[str, str]:
+    """The values for a lab that need not exist. Those of the family are missing while it is `auto`."""
+    family = {} if lab.family == "auto" else _family_variables(lab.family)
+    return of_lab(lab, family, _machine_variables(lab, ClusterTimeouts()))
+
+
+def _machine_variables(lab: LabSpec, timeouts: ClusterTimeouts) -> dict[str, str]:
+    return {
+        **{f"disk.{disk.name}": saveconfig.stable_path(lab, disk.name) for disk in lab.storage.disks},
+        "pace.operation": str(timeouts.operation_seconds(60)),
+        "pace.start": str(timeouts.operation_seconds(120)),
+        "pace.watchdog": str(timeouts.watchdog_seconds),
+        "pace.msgwait": str(2 * timeouts.watchdog_seconds),
+        "pace.grace": str(min(90, timeouts.operation_seconds(10))),
+    }
+
+
+def _family_variables(name: str) -> dict[str, dict[str, str]]:
+    family = load_family(name)
+    return {"unit": family.units, "path": family.paths, "value": family.values}

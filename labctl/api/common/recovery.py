@@ -1,0 +1,26 @@
+"""Puts back the work that a killed command was replacing. Every course command asks, so it imports little."""
+
+from __future__ import annotations
+
+import contextlib
+
+from labctl.api.common.handle import LabHandle
+from labctl.base.errors import Busy
+from labctl.base.text import Text
+
+
+def recover(lab: LabHandle, *, lock_timeout: float = 0) -> None:
+    """Leaves a transaction alone whose command is still running after lock_timeout seconds."""
+    if not lab.paths.undo.exists():
+        return
+    from labctl.lab import lock
+    from labctl.lab.snapshots import undo
+
+    if undo.is_running(lab.paths) or (lock.holder(lab.name) and not lock_timeout):
+        return
+    command = Text("labctl (recovery)")
+    with (
+        contextlib.suppress(Busy),
+        lock.held(lab.name, command, lock_timeout=lock_timeout, on_wait=lab.context.say),
+    ):
+        undo.recover(lab.paths, lab.context.note)

@@ -1,0 +1,124 @@
+"""Carries the open exercise or exam over a power-off of its lab, a crash of the host, or a restore."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Collection, Sequence
+from pathlib import Path
+
+from labctl.api.common.exercise_env import connected
+from labctl.api.common.handle import LabHandle
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.course import attempt, catalog, preparation
+from labctl.course.checks.quiescence import await_stable
+from labctl.course.environment import ExerciseEnv
+from labctl.course.exam import open_exam
+from labctl.course.files.exercise import Exercise, PrepareStep
+from labctl.course.grade import grade
+from labctl.course.records import progress
+from labctl.course.steps import StepFailed, run_step
+from labctl.lab import lock, power_cycle
+
+log = logging.getLogger(__name__)
+
+LOCK_SECONDS = 900.0
+
+
+def before_power_off(lab: LabHandle) -> None:
+    """Record what the student has solved. A failure does not keep the lab from being powered off."""
+    try:
+        exercise = _active_exercise(lab)
+        if exercise and preparation.is_volatile(exercise) and not lab.paths.boot.exists():
+            with connected(lab) as env:
+                preparation.record_grade(lab.paths, exercise, grade(env, exercise, proofs=False, wait=False))
+    except (LabError, OSError) as error:
+        log.info("cannot grade the exercise before the power-off: %s", error)
+
+
+def after_boot(lab: LabHandle, exercise: Exercise | None = None) -> None:
+    """Continue the open exercise or exam, if the lab has booted since the last call. Raises LabError.
+
+    exercise: the active one, if the caller has read it.
+    """
+    paths = lab.paths
+    if not paths.boot.exists():
+        return
+    # The lock also waits for a command that is still booting the lab.
+    with lock.held(lab.name, f"labctl up{lab.flag}", lock_timeout=LOCK_SECONDS, on_wait=lab.context.say):
+        boot = power_cycle.pending_boot(paths, lab.description())
+        if boot is None:  # another process was faster
+            return
+        exam = open_exam.load(paths)
+        exercise = exam.paper.as_exercise() if exam else exercise or _active_exercise(lab)
+        if exercise is not None:
+            with connected(lab) as env:
+                _continue(lab, env, exercise, boot.unsaved)
+        paths.boot.unlink(missing_ok=True)
+
+
+def _active_exercise(lab: LabHandle) -> Exercise | None:
+    """Raises UsageError or BadFile if its file is gone or invalid."""
+    record = progress.load(lab.paths)
+    if not record.active:
+        return None
+    course = catalog.load([Path(folder) for folder in record.folders], only=[record.active])
+    return course.find_started(record.active, record, lab.description())
+
+
+def _continue(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Collection[str]) -> None:
+    with attempt.resuming(env, exercise, lab.context.say):
+        # An exam is graded after a reboot, so nothing volatile counts there.
+        if not lab.paths.exam.exists():
+            _restore_preparation(lab, env, exercise, unsaved)
+    if unsaved:
+        note = Text(
+            "The nodes were rebooted and have kept only their disks. If you had mounted a disk, added an"
+            " address or started a service by hand, do that again."
+        )
+    else:
+        note = Text(
+            "The nodes were rebooted. If you had mounted a disk or added an address by hand, do that again."
+        )
+    lab.context.note(note)
+
+
+def _restore_preparation(
+    lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Collection[str]
+) -> None:
+    is_replaced = preparation.is_replaced(lab.paths, exercise)
+    if not is_replaced and not preparation.is_volatile(exercise):
+        return
+    state = preparation.load(lab.paths)
+
+    def solved_by_boot() -> bool:
+        results = grade(env, exercise, proofs=False)
+        lab.context.cancel.check()
+        return not preparation.solved_checks(exercise, results, state.solved).issubset(state.solved)
+
+    if is_replaced:
+        nodes: Collection[str] = exercise.nodes
+        has_unrepeated_steps = not all(step.volatile for step in exercise.prepare)
+    else:
+        # An orderly power-off does not save everything, but the grade before it shows what the boot changed.
+        nodes = unsaved or (exercise.nodes if solved_by_boot() else ())
+        has_unrepeated_steps = bool(preparation.suspected_steps(exercise))
+    if nodes and not state.lost:
+        is_repeated = _repeat(lab, env, exercise, preparation.steps_to_repeat(exercise, nodes, state.solved))
+        is_lost = not is_repeated or (has_unrepeated_steps and solved_by_boot())
+        preparation.save(lab.paths, state.model_copy(update={"lost": is_lost}))
+    if loss := preparation.loss(lab.paths, exercise):
+        lab.context.warn(Text("{reason} To start again: `{command}`", reason=loss.message, command=loss.fix))
+
+
+def _repeat(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, steps: Sequence[PrepareStep]) -> bool:
+    """Whether the steps have succeeded."""
+    try:
+        results = [result for step in steps for result in run_step(env, exercise, step)]
+    except StepFailed as error:
+        log.info("cannot repeat the preparation: %s\n%s", error.message, error.details)
+        return False
+    if not all(result.skipped for result in results):
+        await_stable(env, exercise)
+        lab.context.note(Text("The reboot had undone a part of the preparation, so it was repeated."))
+    return True

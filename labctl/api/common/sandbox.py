@@ -1,0 +1,205 @@
+"""Chooses the programs that read a saved cluster: those of a node image, or those of the host."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+from xml.etree import ElementTree as ET
+
+from labctl.api.common.handle import require_root
+from labctl.base.context import Context
+from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, NotPermitted, UsageError
+from labctl.base.paths import image_store
+from labctl.base.text import Text, printable
+from labctl.image.sandbox import (
+    HOST,
+    OLDEST_ON_HOST,
+    Sandbox,
+    host_sandbox,
+    image_record,
+    stored_sandbox,
+    version,
+)
+from labctl.image.store import ImageStore
+from labctl.labfile.family import AUTO, families, families_with, load_family
+from labctl.pacemaker import cibfile
+from labctl.pacemaker.cibfile import conversion, fragment, unpack
+from labctl.pacemaker.cibfile.crm_text import CrmSession
+from labctl.pacemaker.cibfile.pcs_text import PcsScript
+
+if TYPE_CHECKING:
+    from labctl.diagnose.why.saved import SavedCluster
+
+_OLDEST = ".".join(map(str, OLDEST_ON_HOST))
+
+
+def read_saved(
+    context: Context, file: Path, corosync_conf: Path | str | None = None, *, needs_nodes: bool = True
+) -> cibfile.CibFile:
+    """As cibfile.read(), but it also accepts text of pcs and crmsh. corosync_conf: replaces the file's own.
+
+    needs_nodes: refuse a text of pcs that names fewer than two nodes.
+    Raises BadFile, UsageError, HostLacks and NotPermitted.
+    """
+    unpack.require_stdin_once(file, corosync_conf)
+    conf = "" if corosync_conf is None else cibfile.read_text(Path(corosync_conf)) or "\n"
+
+    def convert(syntax: cibfile.InputSyntax, text: str, name: str) -> cibfile.CibFile:
+        script = PcsScript(text, name, conf) if syntax == "pcs" else CrmSession(text, name)
+        if isinstance(script, PcsScript) and (cib := script.without_pcs()):
+            return cib
+        sandbox = _pcs_sandbox(context) if syntax == "pcs" else _crmsh_sandbox(context)
+        with blaming_the_image(sandbox):
+            return script.converted(sandbox)
+
+    source = cibfile.read(file, convert)
+    if needs_nodes:
+        fragment.require_nodes(source, printable(str(file)))
+    return replace(source, corosync_conf=conf or source.corosync_conf)
+
+
+def pacemaker_sandbox(context: Context, family: str = AUTO, feature_set: str = "") -> Sandbox:
+    """A sandbox with the family's Pacemaker. Its image is pulled or built if it is missing.
+
+    With auto: among the stored images, the oldest Pacemaker that supports the CIB's crm_feature_set, and
+    otherwise the newest, including the host's. A user other than root always gets the host's.
+    Raises UsageError for an unknown family, NotPermitted, HostLacks and ActionFailed.
+    """
+    store = ImageStore(image_store())
+    names = families() if family == AUTO else [load_family(family).name]
+    if os.geteuid() != 0 and (host := host_sandbox()):
+        return host
+    _require_root_without(
+        Text("Pacemaker's tools {version} or later (pacemaker-cli or pacemaker-cli-utils)", version=_OLDEST)
+    )
+    stored = [sandbox for name in names if (sandbox := stored_sandbox(name, store))]
+    stored.sort(key=lambda sandbox: sandbox.feature_set)
+    if sufficient := [sandbox for sandbox in stored if sandbox.feature_set >= version(feature_set)]:
+        return sufficient[0]
+    if family == AUTO and (host := host_sandbox()):
+        stored.append(host)
+    return (
+        max(stored, key=lambda sandbox: sandbox.feature_set) if stored else _obtained(context, family, store)
+    )
+
+
+def lab_sandbox(context: Context, family: str, image_id: str) -> Sandbox:
+    """A sandbox of the image that a lab's nodes were made from; the family's may have been rebuilt since.
+
+    Without that image, as pacemaker_sandbox().
+    """
+    return stored_sandbox(family, ImageStore(image_store()), image_id) or pacemaker_sandbox(context, family)
+
+
+@contextmanager
+def blaming_the_image(sandbox: Sandbox) -> Iterator[None]:
+    """Report a failed command as a fault of the image. The tools' verdicts on a CIB are no failures."""
+    try:
+        yield
+    except CommandFailed as error:
+        if sandbox.family == HOST:
+            raise HostLacks(
+                Text("Cannot run Pacemaker's tools of this host."),
+                details=error.details,
+                fix=Text(
+                    "Repair their installation, or run labctl as root with --family to use a node image."
+                ),
+                code="host.sandbox_failed",
+            ) from None
+        raise HostLacks(
+            Text("A program of the {family} node image is missing or has failed.", family=sandbox.family),
+            details=error.details,
+            fix=f"labctl build --family {sandbox.family} --force",
+            code="host.sandbox_failed",
+        ) from None
+
+
+def saved_cluster(
+    cib: ET.Element, name: str, sandbox: Sandbox, family: str = AUTO, notes: Sequence[str] = ()
+) -> SavedCluster:
+    """Run the scheduler on a CIB. family: the one that the user has asked for. Raises BadFile, HostLacks."""
+    from labctl.diagnose.why.saved import SavedCluster  # slow to import
+
+    with blaming_the_image(sandbox):
+        saved = SavedCluster(cib, name, sandbox, sandbox.feature_set)
+    saved.notes[:0] = notes
+    if sandbox.family == HOST and family != AUTO:
+        saved.notes.append(Text("Without root, the host's Pacemaker is used in place of --family."))
+    return saved
+
+
+def _require_root_without(programs: str) -> None:
+    try:
+        require_root()
+    except NotPermitted as error:
+        error.details = Text(
+            "Root is not needed for this command if the host has {programs}.", programs=programs
+        )
+        raise
+
+
+def _pcs_sandbox(context: Context) -> Sandbox:
+    """A stored node image, because it has most agents. Otherwise the host, if it has pcs."""
+    if os.geteuid() != 0 and not host_sandbox():
+        _require_root_without("pcs")
+    sandbox = pacemaker_sandbox(context)
+    if sandbox.family != HOST or conversion.is_available(sandbox, "pcs"):
+        return sandbox
+    _require_root_without("pcs")
+    return _obtained(context, AUTO, ImageStore(image_store()))
+
+
+def _crmsh_sandbox(context: Context) -> Sandbox:
+    """The host, if it has crmsh. Otherwise a node image with that package added."""
+    from labctl.host.needs import require_podman
+    from labctl.image.build import node_tag, stored_image
+    from labctl.image.custom import CustomImageSpec, custom_image
+
+    host = host_sandbox()
+    if host and conversion.is_available(host, "crm"):
+        return host
+    _require_root_without(Text("crmsh, and Pacemaker's tools in version {version} or later", version=_OLDEST))
+    store = ImageStore(image_store())
+    names = families_with("crmsh")
+    stored = filter(None, (stored_sandbox(name, store) for name in reversed(names)))
+    plain = next(stored, None) or _obtained(context, names[0], store)
+    if conversion.is_available(plain, "crm"):
+        return plain
+    require_podman()
+    base = stored_image(
+        (image_record(node_tag(plain.family), store) or {}).get("id", ""), plain.family, store=store
+    )
+    try:
+        image = base and custom_image(CustomImageSpec(packages=("crmsh",)), base, store, context.say)
+    except ActionFailed as error:
+        error.fix = Text("Make sure that a Debian mirror is reachable, or install crmsh on this host.")
+        raise
+    if image and (sandbox := stored_sandbox(plain.family, store, image)):
+        return sandbox
+    raise _no_image(plain.family)
+
+
+def _obtained(context: Context, family: str, store: ImageStore) -> Sandbox:
+    # These take long to import, and are rarely needed.
+    from labctl.host.needs import require_podman
+    from labctl.lab.progress import UpProgress
+    from labctl.lab.up.node_images import node_image
+    from labctl.trials.acceptance.selection import preferred_family
+
+    require_podman()
+    image = node_image(preferred_family(family), store, UpProgress(context.say))
+    if sandbox := stored_sandbox(image.family, store):
+        return sandbox
+    raise _no_image(image.family)
+
+
+def _no_image(family: str) -> UsageError:
+    return UsageError(
+        Text("There is no up-to-date node image for --family {family}.", family=family),
+        fix=f"labctl build --family {family}",
+        code="image.not_found",
+    )

@@ -1,0 +1,130 @@
+"""The copy of labctl from which the web server and the gateway run, so that `git pull` does not reach them.
+
+A copy is in the state directory, because the labs that a server starts cannot see the host's /run. All
+servers of one version share it, and hold a shared lock on it. The next start of a server removes the copies
+that have no lock.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import hashlib
+import os
+import re
+import shutil
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+from labctl.api.common.handle import operation, require_root
+from labctl.base import files, packaged, revision, run
+from labctl.base.context import Context
+from labctl.base.errors import CommandFailed, TimedOut
+from labctl.base.paths import state_root
+from labctl.base.text import Text
+from labctl.bubble import code
+from labctl.host.boot import boot_id
+from labctl.image import origin
+
+DIRECTORY = "server-code"
+COPY_NAME = re.compile(r"[0-9a-f]{12}(\.partial|\.unused)?")
+
+
+@operation
+def restart_from_copy(context: Context, arguments: Sequence[str]) -> None:
+    """Replace this process by `labctl ARGUMENTS` of a copy.
+
+    It returns if this process runs from a copy already, or with a warning if none can be made, e.g. on a
+    full disk. Raises NotPermitted.
+    """
+    require_root()
+    copies = state_root() / DIRECTORY
+    if code.PACKAGE.is_relative_to(copies.resolve()):
+        return
+    try:
+        copy = _reserve(copies)
+    except (OSError, CommandFailed, TimedOut) as error:
+        reason = error.strerror if isinstance(error, OSError) else error.details or error.message
+        context.warn(_without_copy(copies, str(reason).splitlines()[-1]))
+        return
+    inherited = os.environ.get("PYTHONPATH", "")
+    if inherited.startswith(str(copy)):  # the restart had no effect, e.g. the path has a colon
+        context.warn(_without_copy(copies, f"PYTHONPATH={inherited}"))
+        return
+    search_path = os.pathsep.join(filter(None, (str(copy), inherited)))
+    argv = run.python_module("labctl", *arguments)
+    sys.stdout.flush()
+    sys.stderr.flush()
+    os.execve(argv[0], argv, {**os.environ, "PYTHONPATH": search_path})  # noqa: S606 (no shell is wanted)
+
+
+def _without_copy(copies: Path, reason: str) -> Text:
+    return Text(
+        "Cannot run from a copy of labctl in {path}, so restart this server after an update: {reason}",
+        path=copies,
+        reason=reason,
+    )
+
+
+def _reserve(copies: Path) -> Path:
+    """The copy of this labctl, which is made if necessary, and stays locked until this process ends."""
+    copies.mkdir(mode=0o700, parents=True, exist_ok=True)
+    with files.locked(copies, Text("exclusive access to {path}", path=copies), timeout=2 * code.COPY_SECONDS):
+        stamps = {revision.STAMP: revision.commit(), origin.STAMP: origin.public_url()}
+        copy = copies / _fingerprint(repr(stamps))
+        for other in list(copies.iterdir()):
+            if other != copy and COPY_NAME.fullmatch(other.name):
+                _remove_if_unused(other)
+        if not copy.exists():
+            _create(copy, stamps)
+        lock = os.open(copy, os.O_RDONLY)
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        os.set_inheritable(lock, True)
+    return copy
+
+
+def _fingerprint(stamps: str) -> str:
+    """A name that differs for another installation, and after any change of its files.
+
+    It also differs after a reboot, because a crash may have left a copy with empty files.
+    """
+    digest = hashlib.sha256(f"{boot_id()} {stamps}".encode())
+    for top in (code.PACKAGE, *map(packaged.data_file, packaged.NAMES)):
+        for path in sorted((top, *top.rglob("*"))):
+            if "__pycache__" not in path.parts and path.is_file():
+                status = path.stat()
+                digest.update(os.fsencode(f"{path} {status.st_size} {status.st_mtime_ns}\n"))
+    return digest.hexdigest()[:12]
+
+
+def _create(copy: Path, stamps: dict[str, str | None]) -> None:
+    """The copy appears complete, or not at all. stamps: the files in which a wheel records its source."""
+    partial = copy.with_suffix(".partial")
+    try:
+        code.copy_all(partial)
+        for name, value in stamps.items():
+            if value:
+                (partial / "labctl" / name).write_text(f"{value}\n")
+        for library in _libraries_beside():
+            (partial / library.name).symlink_to(library)
+        partial.rename(copy)
+    finally:
+        shutil.rmtree(partial, ignore_errors=True)
+
+
+def _libraries_beside() -> list[Path]:
+    """Those next to the package, as after `pip install --target`. A lab's services look for them there."""
+    directory = code.PACKAGE.parent
+    if code.PACKAGE.is_relative_to(sys.prefix) or (directory / "pyproject.toml").exists():
+        return []
+    return [path for path in directory.iterdir() if path != code.PACKAGE]
+
+
+def _remove_if_unused(copy: Path) -> None:
+    with (
+        contextlib.suppress(TimedOut),
+        files.locked(copy, Text("exclusive access to {path}", path=copy), timeout=0),
+    ):
+        # Renamed first, so that half of it is never taken for a complete copy.
+        shutil.rmtree(copy if copy.suffix else copy.rename(copy.with_suffix(".unused")))

@@ -1,0 +1,161 @@
+"""Makes room for the lab of an exercise, by powering off the student's other labs if memory is short.
+
+A lab that is powered off keeps its disks, its snapshots, its active exercise and its volatile state.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from labctl.api.common import resuming
+from labctl.api.common.handle import LabHandle
+from labctl.api.course import other_labs
+from labctl.api.down import down
+from labctl.base.errors import Cancelled, HostLacks, LabError
+from labctl.base.text import Joined, Text
+from labctl.course import needs
+from labctl.course.files.exercise import Exercise
+from labctl.lab import memory_use
+from labctl.lab.up.options import LabOptions
+from labctl.lab.up.vm_forecast import forecast
+from labctl.labfile.kernel_features import all_limits
+from labctl.labfile.other_lab import second_lab_name
+
+NO_MEMORY = "host.not_enough_memory"
+
+
+@dataclass(frozen=True)
+class Room:
+    """power_off: the labs that must be powered off first.
+
+    forecast: why a new lab has virtual machines, and what they take; "" for other labs.
+    """
+
+    power_off: tuple[str, ...] = ()
+    forecast: str = ""
+
+
+def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.OtherLab) -> Room:
+    """What it takes to create or start a lab. Raises HostLacks if its VMs cannot run or fit in any way."""
+    if reason := needs.beyond_host(exercise):
+        raise HostLacks(
+            Text("Exercise {id} needs virtual machines, which this host cannot run.", id=exercise.id),
+            details=reason,
+            fix=Text(
+                "choose another exercise from `{exercises}`, or read this one with `{show}`",
+                exercises=f"labctl exercise{home.flag}",
+                show=f"labctl exercise show {exercise.id}",
+            ),
+            code="vm.unsupported",
+        )
+    lab = LabHandle(plan.name, home.context)
+    if lab.running or lab.paths.libvirt_uri_file.exists():  # another libvirt may be on another host
+        return Room()
+    if plan.options and plan.options.get("mode") != "vm":
+        return Room()
+    estimate = partial(_new_machines, home, plan) if plan.options else partial(_existing_lab, lab)
+    running = _running_labs(home, student, but=lab.name)
+    try:
+        return _least_room(estimate, running)
+    except HostLacks as error:
+        if not plan.options and not lab.description().has_vms:
+            # The memory of containers is only estimated, so they get what can be freed.
+            return Room(tuple(other.name for other in running))
+        fix = Text("close other programs, or power off labs that `labctl ls` lists, and try again")
+        details = Joined(" ", filter(None, [error.message, error.details]))
+        raise _no_capacity(exercise, details, fix if error.code == NO_MEMORY else error.fix) from None
+
+
+def refusal(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, room: Room) -> HostLacks:
+    """The error for a caller that has not agreed to power off the labs of the room."""
+    details = Text(
+        "They fit if these labs are powered off: {labs}. Their disks and exercises are kept.",
+        labs=", ".join(room.power_off),
+    )
+    fix = f"labctl exercise {exercise.id} --other-lab {plan.name} --power-off{home.flag}"
+    return _no_capacity(exercise, details, fix)
+
+
+def _no_capacity(exercise: Exercise, details: str, fix: str) -> HostLacks:
+    message = Text(
+        "Exercise {id} needs virtual machines, but this host lacks the free resources for them.",
+        id=exercise.id,
+    )
+    return HostLacks(message, details=details, fix=fix, code="exercise.no_capacity")
+
+
+def _new_machines(home: LabHandle, plan: needs.OtherLab, freed_mib: int) -> str:
+    lab = LabOptions.checked(**plan.options).describe(plan.name)
+    return Joined(" ", [all_limits(), forecast(lab, home.paths.root, freed_mib).text])
+
+
+def _existing_lab(lab: LabHandle, freed_mib: int) -> str:
+    memory_use.require_free_memory(lab.resolved(), lab.paths.root, freed_mib)
+    return ""
+
+
+def _least_room(estimate: Callable[[int], str], running: Sequence[LabHandle]) -> Room:
+    """Count in one running lab after the other, until the estimate stops raising HostLacks."""
+    names: list[str] = []
+    freed_mib = 0
+    for lab in running:
+        try:
+            return Room(tuple(names), estimate(freed_mib))
+        except HostLacks as error:
+            if error.code != NO_MEMORY:
+                raise
+        names.append(lab.name)
+        freed_mib += memory_use.held_mib(lab.paths)
+    return Room(tuple(names), estimate(freed_mib))
+
+
+def _running_labs(home: LabHandle, student: str, *, but: str) -> list[LabHandle]:
+    """The labs of this student's course that may be powered off; the home lab comes last."""
+    # `finish` removes a second lab's link to its home, so labs of VMs are also recognized by their names.
+    offered_name = re.compile(rf"{second_lab_name(home.name, 'vm')}(-\d+)?")
+    labs = []
+    for other, state in other_labs.states(home):
+        was_offered = state.owner and not state.home and offered_name.fullmatch(other.name)
+        if state.belongs_to(student) and (state.home == home.name or was_offered):
+            labs.append(other)
+    return [lab for lab in (*labs, home) if lab.name != but and lab.running and not lab.paths.exam.exists()]
+
+
+@contextlib.contextmanager
+def made(home: LabHandle, room: Room, lock_timeout: float) -> Iterator[None]:
+    """Power off the room's labs for the block, which starts another. If that fails, start them again."""
+    stopped: list[LabHandle] = []
+    try:
+        for name in room.power_off:
+            lab = LabHandle(name, home.context)
+            home.context.say(Text("powering off lab {lab}", lab=name))
+            down(lab, keep=True, lock_timeout=lock_timeout)
+            stopped.append(lab)
+        yield
+    except Cancelled:
+        raise
+    except LabError:
+        for lab in stopped:
+            try:
+                power_on(lab, lock_timeout)
+            except LabError as error:  # the first error is the one to raise
+                home.context.warn(error.text)
+        raise
+
+
+def power_on(lab: LabHandle, lock_timeout: float) -> None:
+    """Start a lab as it was. Unlike `up`, this does not reread its file."""
+    from labctl.api.up import bring_up
+    from labctl.lab.progress import UpProgress
+    from labctl.lab.up.options import UpOptions
+    from labctl.lab.up.request import UpRequest
+
+    lab.context.say(Text("starting lab {lab} again", lab=lab.name))
+    options = UpOptions(lock_timeout=lock_timeout)
+    request = UpRequest(lab.name, options, reread=False, until=lab.resolved().until, boot_only=True)
+    bring_up(request, UpProgress(lab.context.say, lab.context.stage))
+    resuming.after_boot(lab)

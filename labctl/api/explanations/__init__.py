@@ -1,0 +1,1 @@
+"""The results of `why`, and their text and HTML forms."""

@@ -1,0 +1,1 @@
+"""Running drills on a lab, and their results."""

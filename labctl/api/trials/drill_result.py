@@ -1,0 +1,186 @@
+"""The result of a drill. Times are seconds after the fault, or null if the event did not occur."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from statistics import median_high
+from typing import Self, TypeVar
+
+from pydantic import Field
+
+from labctl.api.common.result import CheckReport, Message, Result
+from labctl.base.events import Event
+from labctl.labfile.twin.limits import KDUMP
+from labctl.labfile.twin.report import DrillFigure as DrillFigure  # noqa: PLC0414 (for the front ends)
+from labctl.labfile.twin.report import TwinWarning
+from labctl.trials.drills.instances import Promotion, PromotionExcess
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.verdict import DrillOutcome, verdict
+from labctl.trials.drills.watchlist import resource_of
+
+Timed = TypeVar("Timed", Promotion, PromotionExcess)
+
+
+class Statistic(Result):
+    """One measurement over all faults, in seconds."""
+
+    median: float
+    max: float
+    count: int
+
+
+class DrillFigures(Result):
+    """A statistic per measurement; null if the event never occurred."""
+
+    notice: Statistic | None
+    fence: Statistic | None
+    promote: Statistic | None
+    recover: Statistic | None
+    gap: Statistic | None
+    whole: Statistic | None
+
+
+class ResourceOverlap(Result):
+    """A resource that was active on two nodes at the same time."""
+
+    resource: str
+    nodes: list[str]
+    seconds: float
+
+
+class DrillFault(Result):
+    """One fault of a drill. Times are seconds after the fault, or null if the event did not occur."""
+
+    number: int
+    test: str
+    where: str
+    noticed: float | None = Field(description="Pacemaker detected a lost node or a failed resource.")
+    fenced: list[str]
+    fencing: float | None = Field(description="The first node was fenced.")
+    promoted: float | None = Field(
+        description="The tested clone had a new promoted instance; for another service, all affected clones."
+    )
+    promotions: list[Promotion]
+    gap: float = Field(description="Duration of the longest service outage.")
+    recovered: float | None = Field(description="The end of that outage.")
+    whole: float | None = Field(description="All nodes and resources were back.")
+    lost: list[int] = Field(description="Acknowledged writes that are not on the disk.")
+    twice: list[ResourceOverlap]
+    overpromoted: list[PromotionExcess]
+    missing: list[str] = Field(description="Nodes that did not rejoin.")
+    switched_on: list[str] = Field(description="Nodes that the drill powered on after fencing left them off.")
+    stopped: list[str] = Field(description="Resources that did not recover.")
+    silent: bool = Field(description="The service was running again but did not respond.")
+    trouble: Message = Field(description="Why the fault could not be injected or healed.")
+    warnings: dict[DrillFigure, list[str]] = Field(
+        default_factory=dict,
+        description="In a twin: for each figure, the codes of the warnings that affect it.",
+    )
+
+    @classmethod
+    def of(cls, measured: Round, warnings: Sequence[TwinWarning] = ()) -> Self:
+        return cls(
+            number=measured.step.number,
+            test=measured.step.test,
+            where=measured.step.where,
+            noticed=_rounded(measured.noticed),
+            fenced=list(measured.fenced),
+            fencing=_rounded(measured.fencing),
+            promoted=_rounded(measured.promoted),
+            promotions=_with_rounded_seconds(measured.promotions),
+            gap=round(measured.gap, 1),  # as every other view of this outage shows it
+            recovered=_rounded(measured.recovered),
+            whole=_rounded(measured.healthy_after),
+            lost=list(measured.lost),
+            twice=[
+                ResourceOverlap(
+                    resource=overlap.resource, nodes=list(overlap.nodes), seconds=round(overlap.seconds, 2)
+                )
+                for overlap in measured.overlaps
+            ],
+            overpromoted=_with_rounded_seconds(measured.excesses),
+            missing=list(measured.missing),
+            switched_on=list(measured.switched_on),
+            stopped=list(dict.fromkeys(map(resource_of, measured.stopped))),
+            silent=measured.unresponsive,
+            trouble=measured.error,
+            warnings=_affected(measured, warnings),
+        )
+
+
+def _affected(measured: Round, warnings: Sequence[TwinWarning]) -> dict[DrillFigure, list[str]]:
+    times = {"noticed": measured.noticed, "fencing": measured.fencing, "promoted": measured.promoted}
+    times |= {"gap": measured.gap, "whole": measured.healthy_after}
+    codes: dict[DrillFigure, list[str]] = {}
+    for warning in warnings:
+        is_unused = warning.affects[:1] == ["fencing"] and measured.fencing is None
+        if is_unused or (warning.code == KDUMP and measured.step.test != "crash"):
+            continue
+        for figure in warning.affects:
+            if times[figure] is not None and warning.code not in codes.setdefault(figure, []):
+                codes[figure].append(warning.code)
+    return codes
+
+
+@dataclass(frozen=True)
+class FaultMeasured(Event):
+    """A fault of a running drill is over; the message is a summary."""
+
+    fault: DrillFault
+
+
+class DrillResult(CheckReport):
+    """The measurements and the verdict of a drill."""
+
+    lab: str
+    drill: str
+    seed: int | None
+    interrupted: bool
+    figures: DrillFigures
+    acknowledged: int = Field(description="Acknowledged writes, or successful probes.")
+    lost: int
+    faults: list[DrillFault]
+    warnings: list[TwinWarning] = Field(
+        default_factory=list, description="In a twin: the warnings of `import` that affect a figure."
+    )
+
+    @classmethod
+    def of_outcome(
+        cls, outcome: DrillOutcome, *, drill: str, seed: int | None, warnings: Sequence[TwinWarning] = ()
+    ) -> Self:
+        faults = [DrillFault.of(measured, warnings) for measured in outcome.rounds]
+        used = {code for fault in faults for codes in fault.warnings.values() for code in codes}
+        figures = DrillFigures(
+            notice=_statistic(fault.noticed for fault in faults),
+            fence=_statistic(fault.fencing for fault in faults),
+            promote=_statistic(fault.promoted for fault in faults),
+            recover=_statistic(fault.recovered for fault in faults),
+            gap=_statistic(fault.gap for fault in faults),
+            whole=_statistic(fault.whole for fault in faults),
+        )
+        return cls.of(
+            verdict(outcome),
+            lab=outcome.lab,
+            drill=drill,
+            seed=seed,
+            interrupted=outcome.interrupted,
+            figures=figures,
+            acknowledged=outcome.answered,
+            lost=len(outcome.lost),
+            faults=faults,
+            warnings=[warning for warning in warnings if warning.code in used],
+        )
+
+
+def _statistic(times: Iterable[float | None]) -> Statistic | None:
+    values = [value for value in times if value is not None]
+    return Statistic(median=median_high(values), max=max(values), count=len(values)) if values else None
+
+
+def _rounded(seconds: float | None) -> float | None:
+    return None if seconds is None else round(seconds, 2)
+
+
+def _with_rounded_seconds(results: Iterable[Timed]) -> list[Timed]:
+    return [result.model_copy(update={"seconds": round(result.seconds, 2)}) for result in results]

@@ -1,0 +1,1 @@
+"""Following a running lab and its web services, as the web page does."""

@@ -1,0 +1,103 @@
+"""Watching a lab (docs/how-to/web.md)."""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from collections.abc import Callable
+
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.watching import live_result as results
+from labctl.api.watching.live_state import live_state
+from labctl.base.context import cancellation
+from labctl.base.deadline import Deadline
+from labctl.diagnose.checks.failovers import KnownResources, describe, failovers
+from labctl.lab.watch.observer import Observer, WatchedLab
+from labctl.nodes.engine.base import State
+
+TICK_SECONDS = 0.5  # for the lab's files on the host; nodes announce their changes
+MIN_PAUSE_SECONDS = 0.05
+FIRST_ANSWER_SECONDS = 15.0
+MAX_EVENTS, MAX_FAILOVERS = 200, 20
+
+
+@operation
+def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None:
+    """Report the lab's state at once and after every change, until it raises Cancelled.
+
+    The lab need not exist, and may be stopped, restored or removed meanwhile.
+    """
+    cancel = cancellation()
+    last: WatchedLab | None = None
+    timeline: results.Timeline | None = None
+    last_flags: dict[str, bool] = {}
+    first_answers = _FirstAnswers()
+    with contextlib.closing(Observer(lab.paths)) as observer, cancel.on_cancel(observer.changed.set):
+        while True:
+            seen = observer.observe()
+            flags = {"connecting": first_answers.are_due(seen), "concealed": lab.paths.concealed.exists()}
+            changed = (seen, flags) != (last, last_flags)
+            # An unfinished failover also ends by the passing of time.
+            if changed or (timeline and not all(failover.done for failover in timeline.failovers)):
+                before, timeline = timeline, _timeline(seen)
+                if flags["connecting"]:  # split brain would look like a failover
+                    timeline = timeline.model_copy(update={"failovers": []})
+                if changed or timeline != before:
+                    state = live_state(lab.name, seen).model_copy(update=flags)
+                    on_update(results.Update(state=state, timeline=timeline))
+                last, last_flags = seen, flags
+                cancel.sleep(MIN_PAUSE_SECONDS)
+            cancel.check()
+            observer.changed.wait(TICK_SECONDS)
+
+
+class _FirstAnswers:
+    """The nodes answer a new observer one by one. Until then, one side of a split looks like the cluster."""
+
+    def __init__(self) -> None:
+        self._deadline: Deadline | None = None
+
+    def are_due(self, seen: WatchedLab) -> bool:
+        if self._deadline is None:
+            self._deadline = Deadline(FIRST_ANSWER_SECONDS, seen.known.timeout_factor if seen.known else 1.0)
+        if all(name in seen.reports for name, machine in seen.machines.items() if machine.state is State.ON):
+            self._deadline = Deadline.fixed(0)
+        return not self._deadline.expired
+
+
+def unobservable(name: str, problem: str) -> results.Update:
+    """An update for the time after watch() has failed."""
+    seen = WatchedLab(exists=True, problem=problem)
+    return results.Update(state=live_state(name, seen), timeline=_timeline(seen))
+
+
+def _timeline(seen: WatchedLab) -> results.Timeline:
+    views = [side.view for _, sides in seen.clusters for side in sides]
+    resources = KnownResources(
+        devices={resource.id for view in views for resource in view.resources if resource.fences},
+        clones={resource.id for view in views for resource in view.resources if view.is_cloned(resource)},
+        outages=seen.history.outages,
+    )
+    outside = seen.machines.keys() - {
+        name for roster, _ in seen.clusters if roster.found for name in roster.machines
+    }
+    events = [event for event in (*seen.history.events, *seen.events) if event.node not in outside]
+    events.sort(key=lambda event: event.at)
+    timeout_factor = seen.known.timeout_factor if seen.known else 1.0
+    found = failovers(events, time.time(), resources, timeout_factor=timeout_factor)
+    if seen.known and not seen.known.lab.cluster.enabled:  # no log would end the first phase
+        found = []
+    shown = [event for event in seen.events if event.kind not in ("busy", "idle")]
+    return results.Timeline(
+        events=[
+            results.TimelineEvent(
+                at=event.at,
+                kind=event.kind,
+                about=event.about,
+                node=event.node or None,
+                message=describe(event),
+            )
+            for event in shown[-MAX_EVENTS:]
+        ],
+        failovers=found[-MAX_FAILOVERS:],
+    )

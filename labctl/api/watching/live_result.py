@@ -1,0 +1,166 @@
+"""What `live.watch` yields. Nodes have the lab's short names; times are seconds since the epoch."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from labctl.api.common.result import Message, Result
+from labctl.api.faults import FaultInfo
+from labctl.bubble.faults.base import BrokenPart
+from labctl.diagnose.checks.duplicates import Duplicate
+from labctl.diagnose.checks.failovers import Failover
+from labctl.lab.status_result import FailedAction, LabState, ResourceStatus
+
+Power = Literal["on", "off", "frozen", "missing"]
+
+
+class LockHolder(Result):
+    """The command that is changing the lab."""
+
+    command: str
+    since: float
+
+
+class LiveNode(Result):
+    name: str
+    hostname: str
+    mode: str
+    role: str
+    power: Power
+    responding: bool
+    addresses: dict[str, str] = Field(description="By network, as the lab file assigns them.")
+    cluster: str | None
+    member_name: str | None
+    member_kind: str | None
+    corosync: bool
+    pacemaker: bool
+
+
+class LiveNetwork(Result):
+    name: str
+    subnet: str
+    interfaces: dict[str, Literal["up", "down", "unknown"]] = Field(
+        description="By node. An interface is up if it has a carrier and an IPv4 address."
+    )
+
+
+class Link(Result):
+    """A corosync link."""
+
+    number: int
+    network: str | None
+    down: list[tuple[str, str]] = Field(description="Pairs of a node and a peer that it cannot reach.")
+
+
+class Votes(Result):
+    total: int
+    expected: int
+    needed: int
+    device: bool = Field(description="Whether a quorum device is configured.")
+
+
+class LiveResource(ResourceStatus):
+    """A primitive, or one instance of a clone."""
+
+    group: str | None
+    clone: str | None
+    pending: str
+    fence_device: bool
+
+
+class FenceAction(Result):
+    target: str
+    action: str
+    status: str
+    by: str
+    at: float
+
+
+class Side(Result):
+    """The view of one partition, which may be wrong about the nodes outside it."""
+
+    observers: list[str]
+    quorate: bool
+    votes: Votes | None
+    dc: str | None
+    fencing_enabled: bool
+    maintenance: bool
+    nodes: dict[str, str]
+    resources: list[LiveResource]
+    failures: list[FailedAction]
+    fencing: list[FenceAction]
+    tickets: list[str]
+
+
+class LiveCluster(Result):
+    name: str
+    configured: bool
+    nodes: list[str]
+    links: list[Link]
+    sides: list[Side] = Field(description="The partitions that run Pacemaker, the authoritative one first.")
+    duplicates: list[Duplicate] = Field(default=[], description="The resources that run twice.")
+
+
+class LiveDisk(Result):
+    name: str
+    size: int = Field(description="Bytes.")
+    nodes: list[str]
+    mounts: dict[str, list[str]]
+
+
+class LiveStorage(Result):
+    driver: str
+    target: Power
+    portal: str
+    disks: list[LiveDisk]
+
+
+class LiveFault(FaultInfo):
+    """`until` takes the place of `seconds_left`, which is always null. `breaks`: see FaultType."""
+
+    until: float | None = None
+    breaks: BrokenPart | None = None
+
+
+class LiveState(Result):
+    lab: str
+    phase: Literal["absent", "stopped", "running"]
+    busy: LockHolder | None
+    health: LabState
+    family: str
+    problem: Message | None = Field(description="Why the lab cannot be observed.")
+    connecting: bool = Field(default=False, description="Some nodes have had no time to answer yet.")
+    concealed: bool = Field(default=False, description="An exercise asks the learner to find out the state.")
+    intended_standby: list[str] = Field(default=[], description="The nodes that are meant to be in standby.")
+    intended_maintenance: list[str] = Field(default=[], description="The same for maintenance.")
+    snapshots: list[str]
+    nodes: list[LiveNode]
+    networks: list[LiveNetwork]
+    has_cluster: bool = Field(default=True, description="False if the lab file disables the cluster.")
+    clusters: list[LiveCluster]
+    storage: LiveStorage | None
+    faults: list[LiveFault]
+
+
+class TimelineEvent(Result):
+    at: float
+    kind: str
+    about: str
+    node: str | None
+    message: Message
+
+
+class Timeline(Result):
+    """Oldest first."""
+
+    events: list[TimelineEvent]
+    failovers: list[Failover]
+
+
+class Update(Result):
+    """Sent after a change, also one that it does not show, e.g. of the cluster's configuration."""
+
+    state: LiveState
+    timeline: Timeline

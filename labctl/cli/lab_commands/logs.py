@@ -1,0 +1,66 @@
+"""labctl logs."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import typer
+
+from labctl import api
+from labctl.base.errors import FAILED, OK, UsageError
+from labctl.base.paths import DEFAULT_LAB
+from labctl.base.text import Text
+from labctl.cli.output import console
+from labctl.cli.parsing.help import add
+from labctl.cli.parsing.options import JsonOption, LabOption, open_lab
+
+
+def register(app: typer.Typer) -> None:
+    examples = ["labctl logs node1 --unit pacemaker", "labctl logs node1 --follow"]
+    add(app, "logs", logs, result="labctl.api.logs:Logs", examples=examples)
+
+
+def logs(
+    node: Annotated[
+        str | None,
+        typer.Argument(
+            metavar="[NODE]", help="Node name, or `target` for the iSCSI target. Default: all nodes."
+        ),
+    ] = None,
+    lab: LabOption = DEFAULT_LAB,
+    follow: Annotated[
+        bool, typer.Option("--follow", "-F", help="Keep printing until Ctrl-C. One node only.")
+    ] = False,
+    lines: Annotated[int, typer.Option("--lines", min=1, max=100_000, help="Number of lines to show.")] = 100,
+    unit: Annotated[
+        str | None, typer.Option("--unit", "-u", metavar="UNIT", help="Show only this systemd unit.")
+    ] = None,
+    as_json: JsonOption = False,
+) -> int:
+    """Show the journal of a node, or of all nodes together with labctl's own logs.
+
+    For a node that is off, its console output is shown instead.
+    """
+    if follow and as_json:
+        raise UsageError(Text("--follow cannot be combined with --json."), code="logs.follow_with_json")
+    if follow:
+        return api.logs.follow(open_lab(lab), node, unit=unit, lines=lines)
+    result = api.logs.logs(open_lab(lab), node, unit=unit, lines=lines)
+    if as_json:
+        console.document(result.document())
+    for log in () if as_json else result.logs:
+        if not node:
+            console.heading(f"== {log.name}")
+        if log.source == "unavailable":
+            console.line(Text("(the lab is not running)"))
+            continue
+        if log.error:
+            console.warning(
+                Text(
+                    "{node} does not answer ({reason}). Showing its console output.",
+                    node=log.name,
+                    reason=log.error,
+                )
+            )
+        console.line(log.text)
+    return FAILED if node and result.logs[0].error else OK

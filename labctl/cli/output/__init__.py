@@ -1,0 +1,1 @@
+"""What the terminal shows: the console, panes, questions, and the tables of long results."""

@@ -1,0 +1,235 @@
+"""The tables of the `class` commands."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from labctl.base.errors import FAILED, OK, LabError
+from labctl.base.paths import class_flag
+from labctl.base.text import Joined, Text
+from labctl.cli.output import console, exam_output
+
+if TYPE_CHECKING:
+    from labctl.classroom.results import (
+        ClassGrades,
+        ClassStarted,
+        ClassStatus,
+        Outcomes,
+        Person,
+        StudentLinks,
+        StudentStatus,
+    )
+
+STEPS = {
+    "none": Text("no change"),
+    "start": Text("start the lab"),
+    "recover": Text("start the lab on another host"),
+    "copy": Text("copy the lab to another host"),
+    "exercise": Text("start the exercise"),
+    "exam": Text("start the exam"),
+    "submit": Text("grade the exam"),
+    "fault": Text("inject the fault"),
+    "heal": Text("heal all faults"),
+    "reset": Text("reset the lab"),
+    "remove": Text("remove the lab and revoke the link"),
+    "stop": Text("power the lab off"),
+}
+STATES = {
+    "running": Text("running"),
+    "starting": Text("starting"),
+    "stopped": Text("stopped"),
+    "absent": Text("missing"),
+    "lost": Text("host lost"),
+    "unknown": Text("unknown"),
+}
+PROGRESS = {
+    "unopened": Text("exercise not opened"),
+    "ready": Text("ready to check"),
+    "passed": Text("passed"),
+}
+LAST_GRADINGS = {
+    "passed": Text("Passed at the last grading"),
+    "unfinished": Text("Not finished"),
+    "not_judged": Text("Could not be graded"),
+}
+GIB = 1024**3
+
+
+def outcomes(result: Outcomes, *, as_json: bool) -> int:
+    """Returns the exit code."""
+    if as_json:
+        console.document(result.document())
+        return FAILED if result.failed else OK
+    if result.dry_run:
+        rows = [[student.id, _who(student), student.lab, STEPS[student.step]] for student in result.students]
+        console.table([Text("id"), Text("student"), Text("lab"), Text("planned action")], rows)
+        recoveries(result)
+        return OK
+    done = len(result.students) - len(result.failed)
+    console.line(Text("Done for {done} of {total} students.", done=done, total=len(result.students)))
+    _last_gradings(result)
+    return failures(result)
+
+
+def _last_gradings(result: Outcomes) -> None:
+    """Say whose exercise was still open, and with which result it has ended."""
+    for verdict, heading in LAST_GRADINGS.items():
+        students = [
+            f"{student.id} {student.name} ({student.graded.exercise})"
+            for student in result.students
+            if student.graded and student.graded.result == verdict
+        ]
+        if students:
+            console.line(Joined(": ", [heading, ", ".join(students)]))
+
+
+def recoveries(result: Outcomes) -> None:
+    """Say how much work each student of a lost host has to repeat."""
+    for student in result.students:
+        if student.step == "recover" and not student.error:
+            state = (
+                Text(
+                    "the host was lost; the lab continues from a copy that is {minutes:.0f} min old",
+                    minutes=_minutes(student.copied, time.time()),
+                )
+                if student.copied
+                else Text(
+                    "the host was lost, and there is no copy; the lab is recreated, and the grades are kept"
+                )
+            )
+            console.warning(Text("{id} {name}: {state}", id=student.id, name=student.name, state=state))
+
+
+def failures(result: Outcomes) -> int:
+    """Print each student's error. Returns the exit code."""
+    for student in result.students:
+        if error := student.error:
+            message = Text("{id} {name}: {state}", id=student.id, name=student.name, state=error.message)
+            console.error(LabError(message, details=error.details, fix=error.fix, code=error.code))
+    return FAILED if result.failed else OK
+
+
+def links(result: StudentLinks, *, with_teacher: bool = True) -> None:
+    """Not a table, which would break a link across lines. Standard output gets only the students' rows."""
+    from labctl.classroom.spreadsheet import to_tabs
+
+    for student in result.students:
+        console.line(to_tabs([student.id, _who(student), student.url]))
+    if with_teacher:
+        console.aside(
+            Text("The teacher's link opens every lab; do not hand it out:\n{url}", url=result.teacher)
+        )
+
+
+def limits(result: ClassStarted) -> None:
+    """Say which exercises the labs can run, and what students can do to this host."""
+    unfit: dict[str, list[str]] = {}
+    for exercise in result.exercises:
+        if exercise.needs:
+            unfit.setdefault(exercise.needs, []).append(exercise.id)
+    fit = [fit.id for fit in result.exercises if not fit.needs]
+    console.note(
+        Text("The labs can run {count} of {total} exercises.", count=len(fit), total=len(result.exercises))
+    )
+    if unfit:
+        console.note(
+            Text(
+                "Each of the others needs a second lab per student, which the capacity check does not count:"
+            )
+        )
+    for needs, names in unfit.items():
+        console.note(Joined("", ["  ", needs, ": ", ", ".join(names)]))
+    if core := [fit for fit in result.exercises if fit.core and fit.needs]:
+        console.warning(
+            Text(
+                "The labs cannot run {count} core exercises of the timetable. Those need the built-in lab"
+                " with four nodes and shared disks; see `lab` in the class file.",
+                count=len(core),
+            )
+        )
+    if result.on_this_host:
+        console.warning(
+            Text("A student can become root on this host. For students whom you do not trust, use --incus.")
+        )
+
+
+def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
+    has_hosts = any(student.host for student in result.students)
+    rows = [
+        [
+            student.id,
+            _who(student),
+            STATES[student.state],
+            Text("opened") if student.opened else "",
+            Text("exam") if student.exam else student.exercise or "",
+            _progress(student, result.time),
+            str(student.all_hints or ""),
+            Text("used") if student.ever_solved else "",
+            str(student.done),
+            *([student.host or "", _copy(student, result.time)] if has_hosts else []),
+        ]
+        for student in result.students
+    ]
+    headings = [Text("id"), Text("student"), Text("lab"), Text("link"), Text("exercise")]
+    is_exam = all(student.exam for student in result.students) and bool(result.students)
+    headings += [
+        Text("result") if is_exam else Text("failing check"),
+        Text("hints"),
+        Text("solution"),
+        Text("passed"),
+    ]
+    return [*headings, *([Text("host"), Text("age of copy")] if has_hosts else [])], rows
+
+
+def status_warnings(result: ClassStatus) -> Iterator[str]:
+    if result.problem:
+        yield result.problem.message
+    if result.free and "memory" in result.free.low:
+        yield Text("This host has only {size:.1f} GiB of free memory.", size=result.free.memory / GIB)
+    if result.free and "disk" in result.free.low:
+        yield Text("This host has only {size:.1f} GiB of free disk space.", size=result.free.disk / GIB)
+    if any(student.state == "lost" for student in result.students):
+        yield Text("Run `labctl class up` again to start the labs of the lost host elsewhere.")
+    if result.students and not result.gateway:
+        command = f"labctl class up{class_flag(result.name)}"
+        yield Text("The gateway is not running, so no link works: {command}", command=command)
+
+
+def grades(result: ClassGrades) -> None:
+    rows = [
+        [student.id, _who(student), str(student.done), str(student.hints), ", ".join(student.solved)]
+        for student in result.students
+    ]
+    headings = [Text("id"), Text("student"), Text("passed"), Text("hints"), Text("solutions used")]
+    if any(student.exam for student in result.students):
+        headings.append(Text("exam"))
+        for row, student in zip(rows, result.students, strict=True):
+            row.append(exam_output.summary(student.exam, time.time()))
+    console.table(headings, rows)
+
+
+def _who(person: Person) -> str:
+    return f"{person.name} ({person.number})" if person.number else person.name
+
+
+def _progress(student: StudentStatus, now: float) -> str:
+    if student.exam:
+        return exam_output.summary(student.exam, now)
+    if not student.failing:
+        return PROGRESS.get(student.progress or "", "")
+    first = student.failing[0]
+    return Text(
+        "{check}, for {minutes:.0f} min", check=first.expected or first.id, minutes=_minutes(first.since, now)
+    )
+
+
+def _copy(student: StudentStatus, now: float) -> str:
+    return (
+        Text("{minutes:.0f} min", minutes=_minutes(student.copied, now)) if student.copied else Text("none")
+    )
+
+
+def _minutes(since: float, now: float) -> float:
+    return max(0, now - since) / 60

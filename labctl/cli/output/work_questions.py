@@ -1,0 +1,90 @@
+"""The questions about unfinished work: before it is lost, and when it can be continued.
+
+None is asked without a terminal. Scripts may have one, so the frequent questions end after a minute.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable, Sequence
+from typing import TYPE_CHECKING, Annotated, TypeVar
+
+import typer
+
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.base.times import epoch
+from labctl.cli.output import console
+
+if TYPE_CHECKING:
+    from labctl.api.course.results import SavedWork
+
+T = TypeVar("T")
+ANSWER_SECONDS = 60.0
+
+YesOption = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask for confirmation.")]
+NoSaveOption = Annotated[
+    bool, typer.Option("--no-save", help="Discard unfinished work instead of saving it as a snapshot.")
+]
+
+
+def may_restart_exam(lab: str) -> bool:
+    from labctl.api.common.exam_rules import in_exam
+    from labctl.api.common.handle import LabHandle, require_root
+
+    if not console.can_ask():
+        return True
+    require_root()
+    question = Text("An exam is open in lab {lab}. Start its tasks again?", lab=lab)
+    return not in_exam(LabHandle(lab)) or console.confirm(question, default=False)
+
+
+def unfinished_in(labs: Iterable[str]) -> list[str]:
+    """A sentence for each exercise or exam that the removal of these labs would delete."""
+    from labctl.api.common.handle import LabHandle
+    from labctl.api.course.unfinished import unfinished_work
+
+    return [sentence for name in labs for sentence in unfinished_work(LabHandle(name))]
+
+
+def may_remove(unfinished: Sequence[str], keep_command: str) -> bool:
+    """unfinished: as from unfinished_in().  keep_command: only powers off."""
+    if not unfinished:
+        return True
+    for sentence in unfinished:
+        console.warning(sentence)
+    question = Text(
+        "`{keep}` would keep this work. Without an answer in a minute, it is deleted. Delete it?",
+        keep=keep_command,
+    )
+    is_agreed = console.confirm_within(question, ANSWER_SECONDS, default=False)
+    if is_agreed is False:
+        console.note(Text("Nothing was changed."))
+    return is_agreed is not False
+
+
+def wants_to_continue(work: SavedWork) -> bool:
+    question = Text(
+        "Your unfinished work on {id} was saved at {time}. Without an answer in a minute, the exercise starts"
+        " from the beginning. Continue that work?",
+        id=work.exercise,
+        time=time.strftime("%Y-%m-%d %H:%M", time.localtime(epoch(work.created))),
+    )
+    return bool(console.confirm_within(question, ANSWER_SECONDS, default=True))
+
+
+def replacing_work(command: Callable[[bool | None], T], *, no_save: bool, can_ask: bool) -> T:
+    """Run a command with its argument `save`. If there is no space to save, ask whether to do without."""
+    if no_save or not can_ask:
+        return command(False if no_save else None)
+    try:
+        return command(True)
+    except LabError as error:
+        from labctl.api.common.full_disk import NO_SPACE_FOR_COPY
+
+        if error.code not in NO_SPACE_FOR_COPY:
+            raise
+        console.warning(error.message)
+        if not console.confirm(Text("Discard the lab's current state to make room?"), default=False):
+            raise
+    return command(False)

@@ -1,0 +1,170 @@
+"""Checks of what has happened since the exercise's start."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from xml.etree import ElementTree as ET
+
+from labctl.base.errors import LabError
+from labctl.base.text import Joined, Text
+from labctl.base.threads import in_parallel
+from labctl.course.checks import journal
+from labctl.course.checks.fact_checks import ExerciseFacts, silent, unanswered
+from labctl.course.checks.journal import ExerciseEvent
+from labctl.course.checks.resource_names import primitives_of
+from labctl.course.environment import ExerciseEnv
+from labctl.course.files.check_types import EventPattern, EventsCheck
+from labctl.diagnose.checks.timeline import sentence
+
+SIMILAR = 2  # how many events of the missing kind a failure names
+Resolver = Callable[[str], frozenset[str]]  # from an exercise's name of a resource to the ids in the journal
+
+
+def problems(
+    env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck, members: Sequence[str]
+) -> list[str]:
+    """members: the nodes that can be asked for the CIB."""
+    programs = frozenset(event.program for event in (*check.happened, *check.never) if event.program)
+    journals: dict[str, list[str]] = {}
+
+    def read(name: str) -> str:
+        if reason := silent(observed, name):
+            return reason
+        try:
+            journals[name] = observed.journals.get(
+                (name, programs), lambda: journal.lines_of(env, name, programs)
+            )
+        except LabError as error:
+            return unanswered(name, error)
+        return ""
+
+    unread = list(filter(None, in_parallel(read, observed.targets(check))))
+    records = journal.records(journals, {name: _node_names(observed, name) for name in journals}, programs)
+    patterns = {
+        key: [_filled(env, pattern) for pattern in getattr(check, key)] for key in ("happened", "never")
+    }
+    found = list(differences(records, resolve=_resolver(env, observed, check, members), **patterns))
+    if found and check.found is not None:
+        found = [check.found.text]
+    # The other journals can prove that something happened, but not that it did not.
+    return [*unread, *found] if found or check.never else []
+
+
+def _filled(env: ExerciseEnv, pattern: EventPattern) -> EventPattern:
+    texts = {key: getattr(pattern, key) for key in ("resource", "running", "matches")}
+    return pattern.model_copy(
+        update={key: env.fill(text, shell=False) for key, text in texts.items() if text}
+    )
+
+
+def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
+    """Names by corosync's id: as configured on the node, and for removed nodes as the lab has them."""
+    facts = observed.answered.get(node)
+    nodelist = facts.corosync.nodelist if facts and facts.corosync else {}
+    configured = {number: name for number, (name, _) in nodelist.items()}
+    return {node.node_id or node.index: node.hostname for node in observed.lab.nodes} | configured
+
+
+def _resolver(
+    env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck, members: Sequence[str]
+) -> Resolver:
+    cib = ET.Element("cib")  # without a cluster, a name can only be an id
+    if members and any(pattern.resource or pattern.running for pattern in (*check.happened, *check.never)):
+        with contextlib.suppress(LabError):
+            cib = observed.cib(env.node(members[0]))
+    return lambda name: primitives_of(cib, name) or frozenset({name})
+
+
+def differences(
+    records: Sequence[ExerciseEvent],
+    happened: Sequence[EventPattern],
+    never: Sequence[EventPattern],
+    resolve: Resolver,
+) -> Iterator[str]:
+    """The first event of `happened` that is missing, or else the events of `never` that occurred."""
+    position = 0
+    for number, pattern in enumerate(happened):
+        later = range(position, len(records))
+        index = next((index for index in later if _fits(records[index], pattern, resolve)), None)
+        if index is None:
+            yield _missing(records[position:], pattern, happened[number - 1] if number else None, resolve)
+            return
+        position = index + 1
+    # The latest occurrence counts, so that a learner can try again.
+    since = len(records) if happened else 0
+    for pattern in reversed(happened):
+        since = max(index for index in range(since) if _fits(records[index], pattern, resolve))
+    for pattern in never:
+        if forbidden := [record for record in records[since:] if _fits(record, pattern, resolve)]:
+            yield _sentence(forbidden[0])
+
+
+def _fits(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bool:
+    return (
+        _same_kind(record, pattern, resolve)
+        and (not pattern.node or record.node in pattern.node)
+        and (pattern.running is None or not record.running.isdisjoint(resolve(pattern.running)))
+        and (pattern.matches is None or re.search(pattern.matches, record.event.reason) is not None)
+    )
+
+
+def _same_kind(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bool:
+    event = record.event
+    return (
+        event.kind == pattern.event
+        and (pattern.resource is None or event.about in resolve(pattern.resource))
+        and (pattern.program is None or event.about == pattern.program)
+    )
+
+
+def _missing(
+    records: Sequence[ExerciseEvent], pattern: EventPattern, previous: EventPattern | None, resolve: Resolver
+) -> str:
+    text = (
+        Text("no {event} after the {previous}", event=_noun(pattern), previous=_noun(previous))
+        if previous
+        else Text("no {event} since the exercise started", event=_noun(pattern))
+    )
+    similar = [
+        record for record in records if pattern.event != "logged" and _same_kind(record, pattern, resolve)
+    ]
+    if not similar:
+        return text
+    events = Joined(", ", dict.fromkeys(map(_sentence, similar[-SIMILAR:])))
+    return Text("{missing} (only: {events})", missing=text, events=events)
+
+
+def _noun(pattern: EventPattern) -> str:
+    nodes = "/".join(pattern.node)
+    words = {"resource": pattern.resource or Text("a resource"), "node": nodes or Text("a node")}
+    of_resources = {
+        "started": Text("start of {resource}", **words),
+        "stopped": Text("stop of {resource}", **words),
+        "promoted": Text("promotion of {resource}", **words),
+        "demoted": Text("demotion of {resource}", **words),
+        "failed": Text("failure of {resource}", **words),
+        "logged": Text("matching message from {program}", program=pattern.program),
+    }
+    of_nodes = {
+        "fenced": Text("fencing of {node}", **words),
+        "left": Text("departure of {node} from the cluster", **words),
+        "joined": Text("entry of {node} into the cluster", **words),
+        "quorum-lost": Text("loss of quorum on {node}", **words),
+    }
+    text = (of_resources | of_nodes)[pattern.event]
+    if nodes and pattern.event in of_resources:
+        text = Text("{event} on {node}", event=text, node=nodes)
+    if pattern.running:
+        text = Text("{event} while {resource} was running there", event=text, resource=pattern.running)
+    return text
+
+
+def _sentence(record: ExerciseEvent) -> str:
+    event = record.event
+    if event.kind != "logged":
+        return sentence(event)
+    return Text(
+        "{program} on {node} logged: {line}", program=event.about, node=record.node, line=event.reason
+    )

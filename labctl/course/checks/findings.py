@@ -1,0 +1,35 @@
+"""Merges what one check has found on several nodes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from labctl.base.text import Joined
+from labctl.course.checks.fact_checks import PointResult
+
+# A script reports a fault of another node as "node2: ...". The nodes that noticed it are not at fault.
+NAMES_ITS_NODE = re.compile(r"node\d+: ")
+
+
+def causes(failures: Sequence[PointResult]) -> list[str]:
+    """Each cause once. They name their nodes themselves."""
+    return list(dict.fromkeys(cause for failure in failures for cause in failure.found[: failure.causes]))
+
+
+def merged(failures: Sequence[PointResult]) -> list[str]:
+    """Each finding once, after the nodes to which it applies."""
+    nodes: dict[str, list[str]] = {}
+    for failure in failures:
+        for finding in failure.found[failure.causes :]:
+            nodes.setdefault(finding, []).extend(filter(None, [failure.node]))
+    return [
+        Joined(": ", [", ".join(names), finding]) if _needs_prefix(finding, names) else finding
+        for finding, names in nodes.items()
+    ]
+
+
+def _needs_prefix(finding: str, nodes: Sequence[str]) -> bool:
+    if not nodes or NAMES_ITS_NODE.match(finding):
+        return False
+    return len(nodes) > 1 or not finding.startswith((f"{nodes[0]} ", f"{nodes[0]}:"))

@@ -1,0 +1,76 @@
+"""The guarantees that rest on files which the probe does not read. Most show only at a later restart."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from labctl.base.text import Text
+from labctl.base.threads import in_parallel
+from labctl.course.attempt_notes import Guarantee
+from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.guarantees import Assessment
+from labctl.course.checks.guarantees.nodes import of_keys
+from labctl.course.environment import ExerciseEnv
+from labctl.diagnose.checks.resource_state import names_of
+from labctl.diagnose.checks.roster import Roster, roster_of
+from labctl.nodes.facts import NodeFacts
+from labctl.pacemaker.cib.elements import INFINITY
+
+SECONDS: Final = 20.0
+# Prints lines of KEY=VALUE. Arguments: programs.
+READ: Final = r"""
+for program; do [ -x "$(PATH=$PATH:/usr/sbin command -v "$program")" ] || echo "$program=missing"; done
+echo "authkey=$(sha256sum /etc/corosync/authkey)"
+echo "disks=$(ls /dev/disk/by-id | grep -c '^wwn-[^-]*$')"
+grep '^\s*InitiatorName=' /etc/iscsi/initiatorname.iscsi || true
+"""
+
+
+def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roster]) -> Iterator[Assessment]:
+    """Raises LabError."""
+    programs = {
+        name: sorted(set(_programs(roster_of(clusters, name), name, facts)))
+        for name, facts in observed.answered.items()
+    }
+
+    def read(name: str) -> dict[str, str]:
+        lines = env.node(name).run(["sh", "-c", READ, "sh", *programs[name]], timeout=SECONDS).stdout
+        return dict(line.strip().partition("=")[::2] for line in lines.splitlines())
+
+    answers = dict(zip(programs, in_parallel(read, list(programs)), strict=True))
+    for name, answer in answers.items():
+        for program in programs[name]:
+            text = Text("{program} on {name} is missing or not executable", program=program, name=name)
+            yield Guarantee("agents", name, program), text if program in answer else ""
+        if disks := int(answer.get("disks", 0)):
+            yield from ((Guarantee("disks", name, str(count + 1)), "") for count in range(disks))
+            right = observed.lab.node(name).initiator
+            text = Text(
+                "the initiator name of {name} is not {right}, so its next iSCSI login would fail",
+                name=name,
+                right=right,
+            )
+            yield Guarantee("initiator", name), "" if answer.get("InitiatorName") == right else text
+    for roster in clusters:
+        members = [node.name for node in roster.lab.nodes if node.name in answers]
+        yield from of_keys({name: answers[name].get("authkey", "") for name in members})
+
+
+def _programs(roster: Roster | None, machine: str, facts: NodeFacts) -> Iterator[str]:
+    """The agents of the enabled resources and fence devices from which the node is not banned."""
+    if not (roster and roster.view and facts.configuration):
+        return
+    banned = {
+        rule.resource
+        for rule in facts.configuration.locations
+        if rule.node == roster.name_of(machine) and rule.score <= -INFINITY and not rule.conditional
+    }
+    for resource in roster.view.resources:
+        if resource.disabled or banned.intersection(names_of(resource)):
+            continue
+        standard, *path = filter(None, resource.agent.split(":"))
+        if standard == "ocf" and path != ["pacemaker", "remote"]:
+            yield "/".join(["/usr/lib/ocf/resource.d", *path])
+        elif path == ["fence_ipmilan"]:
+            yield from ("fence_ipmilan", "ipmitool")

@@ -1,0 +1,92 @@
+"""The guarantees of nodes, mostly by the checks of `validate`."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from typing import Final
+
+from labctl.base.host_names import short
+from labctl.base.text import Joined, Text
+from labctl.course.attempt_notes import Guarantee
+from labctl.course.checks.fact_checks import ExerciseFacts, silent
+from labctl.course.checks.guarantees import Assessment
+from labctl.diagnose.checks import corosync, network, nodes, pcs, settings
+from labctl.diagnose.checks.cluster import trouble
+from labctl.diagnose.checks.result import CheckResult
+from labctl.diagnose.checks.roster import Roster
+from labctl.nodes.facts import NodeFacts
+from labctl.pacemaker.corosync_conf import significant_lines
+
+# By logical name. A task may hand any other service over to the cluster.
+SERVICES: Final = ("pcsd", "ssh", "chrony", "firewalld", "qnetd", "qdevice", "sbd", "target")
+
+
+def of_machines(observed: ExerciseFacts) -> Iterator[Assessment]:
+    lab = observed.lab
+    for name in observed.facts:
+        yield Guarantee("responds", name), silent(observed, name)
+    for name, facts in observed.answered.items():
+        node = lab.node(name)
+        yield _of_check("addresses", name, network.addresses(lab, node, facts))
+        yield _of_check("peers", name, network.reachable(observed.facts, lab, node, facts))
+        yield _of_check("hostname", name, nodes.hostname(node, facts, None, lab.nodes))
+        yield _of_check("names", name, nodes.resolve(lab, node, facts))
+        yield from _services(name, facts, observed.units)
+
+
+def _of_check(aspect: str, node: str, result: CheckResult) -> Assessment:
+    return Guarantee(aspect, node), Joined(": ", [node, result.problems[0].text]) if result.failed else ""
+
+
+def _services(node: str, facts: NodeFacts, units: Mapping[str, str]) -> Iterator[Assessment]:
+    for service in SERVICES:
+        if unit := facts.unit(units.get(service, service).removesuffix(".service")):
+            works = unit.enabled in nodes.ENABLED and (facts.runs(unit.name) or facts.is_starting(unit.name))
+            text = Text("{unit} on {name} is stopped or disabled", unit=unit.name, name=node)
+            yield Guarantee(service, node), "" if works else text
+    if facts.corosync_conf and (pacemaker := facts.unit("pacemaker")):
+        required = facts.unit("corosync")
+        starts = pacemaker.enabled in nodes.ENABLED and not (required and required.enabled == "masked")
+        text = Text("{name} no longer starts the cluster at boot", name=node)
+        yield Guarantee("boot", node), "" if starts else text
+
+
+def of_members(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
+    for member in roster.view.nodes if roster.view else ():
+        name = roster.machine_of(member.name) or short(member.name)
+        state = trouble(member)
+        yield (
+            Guarantee("online", name),
+            state and Text("{name} is {found}, not online", name=name, found=state),
+        )
+    members = [node for node in roster.lab.nodes if node.name in observed.answered]
+    # A learner who edits each copy by hand may put a line in different places.
+    unordered = {
+        name: replace(facts, conf="\n".join(sorted(significant_lines(facts.conf))))
+        for name, facts in observed.answered.items()
+    }
+    hosts = pcs.wanted_hosts(observed.lab, roster, labs_own=False)
+    for node in members:
+        facts = observed.answered[node.name]
+        yield _of_check("tokens", node.name, pcs.hosts(observed.lab, node, facts, hosts))
+        yield _of_check("configuration", node.name, settings.corosync_conf(roster.lab, unordered, node))
+        if not facts.corosync_conf:
+            yield Guarantee("configuration", node.name), Text("{name} has no corosync.conf", name=node.name)
+        if facts.corosync and len(facts.corosync.members) == len(roster.members):
+            links = corosync.links(roster, observed.facts, node, facts, labs_own=False)
+            yield _of_check("links", node.name, links)
+
+
+def of_keys(digests: Mapping[str, str]) -> Iterator[Assessment]:
+    """digests: of corosync's authkey, for each member of one cluster."""
+    for usual, _ in Counter(digests.values()).most_common(1):
+        peers = ", ".join(name for name in digests if digests[name] == usual)
+        for name, digest in digests.items():
+            text = Text(
+                "corosync's authkey on {name} differs from that on {nodes}, so the node could not rejoin",
+                name=name,
+                nodes=peers,
+            )
+            yield Guarantee("authkey", name), "" if digest == usual else text

@@ -1,0 +1,123 @@
+"""The closing check: compares what a lab guarantees with what it did at the exercise's start.
+
+It compares effects, not settings, so a learner may rename a fence device or replace constraints by a group.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from typing import Final
+
+from labctl.base.errors import LabError
+from labctl.base.paths import lab_paths
+from labctl.base.text import Text
+from labctl.course import attempt_notes
+from labctl.course.attempt_notes import Guarantee
+from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.guarantees import Assessment, fencing, files, nodes, resources
+from labctl.course.checks.quiescence import await_stable
+from labctl.course.environment import ExerciseEnv
+from labctl.course.files.check_types import IntactCheck
+from labctl.course.files.exercise import Exercise
+from labctl.diagnose.checks.cluster import views
+from labctl.diagnose.checks.roster import rosters
+from labctl.pacemaker.cib.configuration import CibConfiguration
+
+OF_RUNNING: Final = ("instances", "promoted", "address")
+# Causes before their consequences.
+ASPECTS: Final = (
+    "responds", "fencing", "quorum", "startup", "addresses", "online", "peers", "hostname", "names", "links",
+    "boot", "configuration", "authkey", *nodes.SERVICES, "tokens", "disks", "initiator", "agents",
+    "fenceable", "running", *OF_RUNNING, "managed", "monitored", "timeouts", "protected", "movable",
+    "lasting", "ordered", "together", "apart",
+)  # fmt: skip
+# These are also lost if their subject is gone. Any other aspect is then unknown, or a consequence.
+GONE: Final = {
+    "online": Text("{name} is not in the cluster"),
+    "disks": Text("{name} has lost a shared disk"),
+    "fenceable": Text("{name} no longer has a working fence device"),
+    "running": Text("{name} no longer runs"),
+    "instances": Text("{name} runs on fewer nodes than at the start"),
+    "promoted": Text("{name} is no longer promoted"),
+    "address": Text("{name} no longer has the address {other}"),
+    "ordered": resources.UNORDERED,
+    "together": resources.SEPARABLE,
+    "apart": Text("{name} and {other} may now run on the same node"),
+}
+# With `strict`, these count even if they did not hold at the start.
+STRICT: Final = frozenset({
+    "fencing", "quorum", "startup", "links", "configuration", "authkey", "initiator", "agents", "fenceable",
+    "managed", "monitored", "timeouts", "protected", "movable", "lasting", "ordered", "together",
+})  # fmt: skip
+# An attempt that an older version has started has no record of its start.
+ASSUMED: Final = (Guarantee("fencing"), Guarantee("quorum"))
+
+
+def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
+    """Waits for the resources, which may still be starting after a restore. Raises LabError."""
+    if not exercise.has_closing_check:
+        return
+    observed = await_stable(env, exercise)
+    held = [guarantee for guarantee, problem in assess(env, observed).items() if not problem]
+    attempt_notes.update(lab_paths(env.lab.name), guarantees=tuple(sorted(held)))
+
+
+def problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> list[str]:
+    before = attempt_notes.load(lab_paths(env.lab.name)).guarantees or ASSUMED
+    members = [held.name for held in before if held.aspect == "online" and _counts(held, check)]
+    if members and not views(observed.lab, observed.facts):
+        return [Text("no cluster is running on {names}", names=", ".join(members))]
+    try:
+        return losses(before, observed.guarantees.get(None, lambda: assess(env, observed)), check)
+    except LabError as error:
+        return [Text("the nodes cannot be examined: {found}", found=error.message)]
+
+
+def has_stranded_resource(observed: ExerciseFacts) -> bool:
+    """Whether problems() has found a resource without another node to move to."""
+    assessed = observed.guarantees.get(None, dict)
+    return any(problem for guarantee, problem in assessed.items() if guarantee.aspect == "movable")
+
+
+def losses(before: Collection[Guarantee], now: Mapping[Guarantee, str], check: IntactCheck) -> list[str]:
+    """The first loss of each node and resource. now: from assess()."""
+    lost = {
+        guarantee: problem
+        for guarantee, problem in now.items()
+        if problem and (guarantee in before or (check.strict and guarantee.aspect in STRICT))
+    }
+    for guarantee in before:
+        is_consequence = guarantee.aspect in OF_RUNNING and Guarantee("running", guarantee.name) not in now
+        if guarantee not in now and guarantee.aspect in GONE and not is_consequence:
+            lost[guarantee] = GONE[guarantee.aspect].with_values(name=guarantee.name, other=guarantee.other)
+    first: dict[str, str] = {}
+    for guarantee in sorted(lost, key=lambda loss: (ASPECTS.index(loss.aspect), loss)):
+        if _counts(guarantee, check):
+            first.setdefault(guarantee.name or guarantee.aspect, lost[guarantee])
+    return list(first.values())
+
+
+def _counts(guarantee: Guarantee, check: IntactCheck) -> bool:
+    words = {*guarantee, f"{guarantee.aspect} {guarantee.name}"}
+    return words.isdisjoint(check.ignore) and not (check.only and words.isdisjoint(check.only))
+
+
+def assess(env: ExerciseEnv, observed: ExerciseFacts) -> dict[Guarantee, str]:
+    """Each guarantee that applies to the lab, with its problem or "". Raises LabError."""
+    # Two clusters may use one name. A problem in either counts.
+    return dict(sorted(_assessments(env, observed), key=lambda assessment: bool(assessment[1])))
+
+
+def _assessments(env: ExerciseEnv, observed: ExerciseFacts) -> Iterator[Assessment]:
+    clusters = [roster for roster in rosters(observed.lab, observed.facts) if roster.reference]
+    yield from nodes.of_machines(observed)
+    yield from files.of_files(env, observed, clusters)
+    for roster in clusters:
+        yield from nodes.of_members(observed, roster)
+        yield from fencing.of_fencing(observed, roster)
+        if roster.reference and roster.view:
+            node = env.node(roster.reference)
+            cib = CibConfiguration(observed.cib(node))
+            yield from resources.of_primitives(roster.view, cib)
+            yield from resources.of_dependencies(cib)
+            yield from resources.of_placement(node, roster.view, observed.cib(node))

@@ -1,0 +1,207 @@
+"""Detects whether a lab is still changing, before a verdict and between two proofs."""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from collections.abc import Callable, Sequence
+
+from labctl.base.deadline import Deadline, poll_interval, scaled
+from labctl.base.errors import TimedOut
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.wait import wait_until
+from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.observe import observe
+from labctl.course.environment import ExerciseEnv
+from labctl.course.files.check_types import Check, Proof, TimeSourceCheck
+from labctl.course.files.exercise import Exercise
+from labctl.diagnose.checks.cluster import best_view, views
+from labctl.nodes.facts import TIMED_OUT, NodeFacts
+from labctl.pacemaker.idle import is_busy_state
+
+# How long each may keep changing after it starts, at timeout factor 1.
+CLUSTER_STARTS, CHRONY_STARTS, NODE_STARTS = 60.0, 20.0, 40.0
+RETURN_SECONDS = 90.0  # a power-on is delayed by up to 75 s; then the node boots
+# How long nodes may take to come back after a proof. Pacemaker 2.1 needs two minutes just to
+# give up a fencing that was interrupted by the end of a split.
+RECOVERY_SECONDS = 180.0
+SETTLE_SECONDS = 60.0
+MAX_WAIT_SECONDS = 600.0  # at any timeout factor
+
+
+def waiting(reason: str) -> Text:
+    return Text("waiting: {reason}", reason=reason)
+
+
+def wait_while(
+    env: ExerciseEnv, what: str, busy: Callable[[], str], say: ProgressCallback, *, limit: float, every: float
+) -> bool:
+    """Wait while busy() returns a reason, and report each new one. Returns False after a timeout.
+
+    limit, every: nominal seconds for the whole wait, and between two calls.
+    """
+    reported = ""
+
+    def stable() -> bool:
+        nonlocal reported
+        reason = busy()
+        if reason and reason != reported:
+            say(waiting(reason))
+            reported = reason
+        return not reason
+
+    deadline = Deadline.fixed(min(scaled(limit, env.engine), MAX_WAIT_SECONDS))
+    with contextlib.suppress(TimedOut):
+        return wait_until(what, stable, timeout=deadline, every=poll_interval(every, env.engine))
+    return False
+
+
+def await_stable(env: ExerciseEnv, exercise: Exercise) -> ExerciseFacts:
+    """Wait until a lab that has just booted stops changing. Returns its last state. Raises LabError."""
+    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
+
+    def busy() -> str:
+        nonlocal observed
+        observed = observe(env, exercise)
+        return unsettled(observed, ()) or ", ".join(too_slow(observed))
+
+    wait_while(env, Text("the lab to become stable"), busy, lambda _: None, limit=SETTLE_SECONDS, every=1)
+    return observed
+
+
+def recovered(
+    env: ExerciseEnv, exercise: Exercise, before: ExerciseFacts, proof: Proof, say: ProgressCallback
+) -> bool:
+    """Wait until the lab has recovered from the previous proof. Returns whether it has.
+
+    before: the lab before the first proof.  proof: the next one.
+    """
+
+    def busy() -> str:
+        return not_ready(before, observe(env, exercise), proof)
+
+    what = Text("the lab to recover from the previous test")
+    return wait_while(env, what, busy, say, limit=RECOVERY_SECONDS, every=1)
+
+
+def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> str:
+    """Why the proof cannot start yet; "" if it can.
+
+    A node fenced from its disk stays out of the cluster until it reboots, so a proof that reboots it does not
+    wait for it.
+    """
+    out = [name for name in proof.on or () if proof.reboot and _stays_out(observed, name)]
+    if missing := [name for name in away(before, observed) if name not in out]:
+        return Text("{node} has not finished rebooting", node=", ".join(missing))
+    return unsettled(observed, (), out=out)
+
+
+def _stays_out(observed: ExerciseFacts, name: str) -> bool:
+    """Whether the node is up, but Pacemaker has stopped and systemd is not about to start it."""
+    fact = observed.answered.get(name)
+    if fact is None or "pacemaker.service" in fact.jobs:
+        return False
+    daemon = fact.unit("pacemaker")
+    return daemon is not None and daemon.active in ("inactive", "failed")
+
+
+def away(before: ExerciseFacts, observed: ExerciseFacts) -> list[str]:
+    """The nodes that have stopped responding or gone offline since `before`."""
+    return [
+        node.name
+        for node in before.lab.nodes
+        if any(has(before, node.name) and not has(observed, node.name) for has in (_answers, _online))
+    ]
+
+
+def _answers(observed: ExerciseFacts, name: str) -> bool:
+    return name in observed.answered
+
+
+def _online(observed: ExerciseFacts, name: str) -> bool:
+    """Whether the node is online in its cluster and not about to be fenced."""
+    node = observed.lab.node(name)
+    seen = best_view(observed.lab.cluster_of(node), observed.facts)
+    return seen is not None and any(
+        entry.name == node.hostname and entry.online and not entry.unclean for entry in seen.nodes
+    )
+
+
+def too_slow(observed: ExerciseFacts) -> list[str]:
+    """The nodes on which a command of the probe timed out, or that did not answer a check in time."""
+    return [
+        name
+        for name, fact in observed.answered.items()
+        if name in observed.late or any(TIMED_OUT in why for why in fact.silent.values())
+    ]
+
+
+def still_booting(observed: ExerciseFacts) -> list[str]:
+    """The nodes that were powered on recently, and whose systemd has jobs or does not answer yet."""
+    longest = scaled(NODE_STARTS, observed)
+    recent = {name: fact for name, fact in observed.answered.items() if fact.uptime < longest}
+    return [name for name, fact in recent.items() if fact.jobs or not fact.booted]
+
+
+def coming_back(observed: ExerciseFacts) -> list[str]:
+    """The unresponsive nodes that were recently rebooted by fencing."""
+    names = {node.hostname: node.name for node in observed.lab.nodes if node.name not in observed.answered}
+    # The history has the nodes' time, which may differ from the host's.
+    ahead = max((fact.clock[0] for fact in observed.answered.values()), default=0.0)
+    now, longest = time.time() + ahead, scaled(RETURN_SECONDS, observed)
+    history = [event for view in views(observed.lab, observed.facts).values() for event in view.fencings]
+    last = {event.target: event for event in sorted(history, key=lambda event: event.at)}
+    return [
+        name
+        for host, name in names.items()
+        if (event := last.get(host))
+        and abs(now - event.at) < longest
+        and (event.action, event.status) == ("reboot", "success")
+    ]
+
+
+def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
+    """What is still changing; "" if the lab is stable. out: nodes that are not expected to join."""
+    if fenced := coming_back(observed):
+        return Text("{node} is booting after being fenced", node=", ".join(fenced))
+    known = observed.answered
+    if booting := still_booting(observed):
+        return Text("{node} is still booting", node=", ".join(booting))
+    seen = views(observed.lab, observed.facts)
+    for view in seen.values():
+        controllers = [
+            fact.controller for name, fact in known.items() if observed.lab.node(name).hostname == view.dc
+        ]
+        if any(is_busy_state(state, of_dc=True) for state in controllers) or any(
+            node.pending for node in view.nodes
+        ):
+            return Text("the cluster is still busy")
+    if any(_joining(observed, fact) for name, fact in known.items() if name not in out):
+        return Text("the cluster is still busy")
+    servers = [check.server for check in wrong if isinstance(check, TimeSourceCheck)]
+    addresses = {str(observed.lab.node(name).address(observed.lab.cluster.links[0])) for name in servers}
+    for fact in known.values():
+        daemon = fact.unit("chronyd", "chrony")
+        # Waiting does not bring a source that is not configured.
+        coming = any(source.address in addresses and source.state != "*" for source in fact.sources)
+        if coming and daemon is not None and daemon.age < scaled(CHRONY_STARTS, observed):
+            return Text("chronyd has just started")
+    return ""
+
+
+def _joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
+    """Whether the node's Pacemaker has just started or is about to, and is not online yet."""
+    daemon = fact.unit("pacemaker")
+    if daemon is None:
+        return False
+    if daemon.active not in ("active", "activating"):
+        return (
+            fact.corosync_conf
+            and daemon.enabled == "enabled"
+            and fact.uptime < scaled(CLUSTER_STARTS, observed)
+        )
+    if daemon.active == "active" and daemon.age >= scaled(CLUSTER_STARTS, observed):
+        return False
+    node = next((node for node in observed.lab.members if node.hostname == fact.hostname), None)
+    seen = best_view(observed.lab.cluster_of(node) if node else observed.lab, observed.facts)
+    return seen is None or not seen.dc or fact.hostname not in seen.online

@@ -1,0 +1,290 @@
+"""Validation across the values of an exercise file: dangling references, duplicate ids, unknown variables."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Collection, Iterator
+from pathlib import Path
+
+from labctl.base.errors import did_you_mean
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Problem
+from labctl.course.files import cases
+from labctl.course.files import variables as variable
+from labctl.course.files.bilingual import Bilingual
+from labctl.course.files.check_types import (
+    AddressCheck,
+    Check,
+    CibCheck,
+    ClusterCheck,
+    CommandCheck,
+    EventPattern,
+    EventsCheck,
+    LinksCheck,
+    PasswordCheck,
+    Proof,
+    UnitCheck,
+)
+from labctl.course.files.exercise import ALL, HOST, Exercise, ExerciseStep
+from labctl.course.files.experiment import MEASURED, Experiment
+from labctl.labfile.sections import MAX_NODES
+
+SCENARIO_NODES = {"qdevice": "qdevice", "booth": "arbitrator"}  # each scenario's extra machine
+# The only commands that a course may run on the host.
+HOST_COMMANDS = tuple(f"labctl snapshot {action} NAME" for action in ("create", "restore", "delete"))
+
+
+def crosscheck(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
+    """All such errors of an exercise. If variables are given, each case is checked, too."""
+    if not exercise.cases or variables is None:
+        yield from _check_exercise(exercise, path, variables)
+        return
+    reported: set[Problem] = set()  # an error in the common part recurs in every case
+    for name in exercise.cases:
+        for at, code, text in _check_exercise(exercise.in_case(name), path, variables):
+            problem = (cases.key_path(exercise, name, at), code, text)
+            if problem not in reported:
+                reported.add(problem)
+                yield problem
+
+
+def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
+    if path.stem != exercise.name or path.suffix.lower() not in cases.YAML:
+        name = f"{exercise.name}.yaml"
+        yield (
+            ("id",),
+            "id",
+            Text(
+                "the file of exercise {id} must be named {name}, not {other}",
+                id=exercise.id,
+                name=name,
+                other=path.name,
+            ),
+        )
+    yield from _ids(exercise)
+    yield from _broken_checks(exercise)
+    yield from _nodes(exercise)
+    for where, step in _all_steps(exercise):
+        yield from host_step(where, step, HOST_COMMANDS)
+    if variables is not None:
+        known = frozenset(variables)
+        yield from _units(exercise, known)
+        yield from _of_the_lab(exercise, known)
+        for where, text in _filled(exercise):
+            yield from ((where, "variable", problem) for problem in variable.unknown_variables(text, known))
+        if exercise.experiment:
+            yield from _experiment(exercise.experiment, known)
+
+
+def _experiment(experiment: Experiment, variables: frozenset[str]) -> Iterator[Problem]:
+    from labctl.bubble.faults.registry import KINDS
+
+    if experiment.fault.kind not in KINDS:
+        yield (
+            ("experiment", "fault", "kind"),
+            "value",
+            Text("must be one of: {names}", names=", ".join(KINDS)),
+        )
+    for number, paragraph in enumerate(experiment.explanation):
+        for problem in variable.unknown_variables(f"{paragraph.en} {paragraph.ko}", variables | MEASURED):
+            yield ("experiment", "explanation", number), "variable", problem
+
+
+def _unknown(where: KeyPath, code: str, name: str, known: Collection[str], text: Text) -> Iterator[Problem]:
+    """Report a name that is not among the known ones. text: a template with {name} and {near}."""
+    if name not in known:
+        yield where, code, text.with_values(name=name, near=did_you_mean(name, known))
+
+
+def _broken_checks(exercise: Exercise) -> Iterator[Problem]:
+    for number, step in enumerate(exercise.prepare):
+        if step.breaks:
+            text = Text("at_start has no check named {name!r}{near}")
+            yield from _unknown(
+                ("prepare", number, "breaks"), "reference", step.breaks, exercise.at_start, text
+            )
+        if step.volatile and step.on == (HOST,):
+            yield ("prepare", number, "volatile"), "value", Text("a step on the host cannot be repeated")
+
+
+def _ids(exercise: Exercise) -> Iterator[Problem]:
+    ids = [check.id for check in exercise.checks]
+    proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}
+    for number, check in enumerate(exercise.checks):
+        if check.id in ids[:number]:
+            yield ("checks", number, "id"), "duplicate", Text("the id {id} is used twice", id=check.id)
+        wanted = [("requires", name) for name in check.requires]
+        wanted += [("checks", name) for name in check.checks] if isinstance(check, Proof) else []
+        for key, name in wanted:
+            if name not in ids[:number]:
+                text = Text("no check named {name!r} is defined before this check{near}")
+                yield from _unknown(("checks", number, key), "reference", name, ids[:number], text)
+            elif name in proofs and (key == "checks" or check.id not in proofs):
+                text = Text(
+                    "{name!r} is an `again` check, which runs last; it can only be named in `requires` of"
+                    " another `again` check",
+                    name=name,
+                )
+                yield ("checks", number, key), "reference", text
+        if check.task is not None and check.task > len(exercise.tasks):
+            text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
+            yield ("checks", number, "task"), "reference", text
+    yield from _references(exercise, ids)
+
+
+def _references(exercise: Exercise, ids: list[str]) -> Iterator[Problem]:
+    no_check = Text("there is no check {name!r}{near}")
+    for number, hint in enumerate(exercise.hints):
+        for name in hint.checks:
+            yield from _unknown(("hints", number, "checks"), "reference", name, ids, no_check)
+        if max(hint.tasks, default=0) > len(exercise.tasks):
+            text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
+            yield ("hints", number, "tasks"), "reference", text
+    for number, name in enumerate(exercise.at_start):
+        yield from _unknown(("at_start", number), "reference", name, ids, no_check)
+    for number, miss in enumerate(exercise.near_miss):
+        yield from _unknown(("near_miss", number, "fails"), "reference", miss.fails, ids, no_check)
+
+
+def _units(exercise: Exercise, variables: frozenset[str]) -> Iterator[Problem]:
+    known = [name.removeprefix("unit.") for name in variables if name.startswith("unit.")]
+    for number, check in enumerate(exercise.checks):
+        for name in check.units if isinstance(check, UnitCheck) else ():
+            text = Text("there is no systemd unit {name!r}{near}")
+            yield from _unknown(("checks", number, "units"), "unit", name, known, text)
+
+
+def _of_the_lab(exercise: Exercise, variables: frozenset[str]) -> Iterator[Problem]:
+    """Report nodes that no lab can have, and networks that the built-in lab lacks."""
+    nodes = [f"node{number}" for number in range(1, MAX_NODES + 1)]  # the limit of `up --nodes`
+    nodes += [name for need, name in SCENARIO_NODES.items() if need in exercise.needs]
+    networks = [name.removeprefix("subnet.") for name in variables if name.startswith("subnet.")]
+    for number, name in enumerate(exercise.nodes):
+        yield from _unknown(("nodes", number), "node", name, nodes, Text("no lab has a node {name!r}{near}"))
+    for number, check in enumerate(exercise.checks):
+        for name in check.networks if isinstance(check, AddressCheck | LinksCheck) else ():
+            text = Text("the lab has no network {name!r}{near}")
+            yield from _unknown(("checks", number, "networks"), "network", name, networks, text)
+
+
+def _nodes(exercise: Exercise) -> Iterator[Problem]:
+    for where, step in _all_steps(exercise):
+        yield from step_nodes(where, step, exercise.nodes)
+    wrong: list[tuple[KeyPath, str]] = []
+    for number, check in enumerate(exercise.checks):
+        for key in ("on", "source", "server", "hosts", "members"):
+            value = getattr(check, key, None) or ()
+            names = (value,) if isinstance(value, str) else value
+            wrong += [(("checks", number, key), name) for name in names if name not in exercise.nodes]
+    for where, pattern in _event_patterns(exercise):
+        wrong += [((*where, "node"), name) for name in pattern.node if name not in exercise.nodes]
+    if exercise.experiment:
+        fault = exercise.experiment.fault
+        affected = [*fault.nodes, *re.findall(r"[^\s,/]+", fault.between)]
+        wrong += [(("experiment", "fault"), name) for name in affected if name not in exercise.nodes]
+    for key, names in (("standby", exercise.standby), ("maintenance", exercise.maintenance)):
+        wrong += [((key,), name) for name in names if name not in exercise.nodes]
+    for name, substitute in exercise.fewer_nodes.items():
+        wrong += [(("fewer_nodes", name), node) for node in (name, substitute) if node not in exercise.nodes]
+    for where, name in wrong:
+        yield _wrong_node(where, name, exercise.nodes)
+
+
+def step_nodes(where: KeyPath, step: ExerciseStep, nodes: Collection[str]) -> Iterator[Problem]:
+    """The errors in a step's key `on`. `all` and `host` must stand alone."""
+    if step.on not in ((ALL,), (HOST,)):
+        yield from (_wrong_node((*where, "on"), name, nodes) for name in step.on if name not in nodes)
+
+
+def _wrong_node(where: KeyPath, name: str, nodes: Collection[str]) -> Problem:
+    near = did_you_mean(name, (*nodes, ALL))
+    return where, "node", Text("{name!r} is not one of this exercise's nodes{near}", name=name, near=near)
+
+
+def _event_patterns(exercise: Exercise) -> Iterator[tuple[KeyPath, EventPattern]]:
+    for number, check in enumerate(exercise.checks):
+        for key in ("happened", "never") if isinstance(check, EventsCheck) else ():
+            for place, pattern in enumerate(getattr(check, key)):
+                yield ("checks", number, key, place), pattern
+    for place, pattern in enumerate(exercise.experiment.events if exercise.experiment else ()):
+        yield ("experiment", "events", place), pattern
+
+
+def host_step(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> Iterator[Problem]:
+    """The errors of a step if it runs on the host. allowed: commands, in which NAME is any word."""
+    if step.on != (HOST,):
+        return
+    try:
+        words = shlex.split(step.run)
+    except ValueError as error:
+        yield (*where, "run"), "host", Text("is not a valid command line: {reason}", reason=error)
+        return
+    form = [*words[:3], *("NAME" for _ in words[3:])]
+    if form not in [command.split() for command in allowed]:
+        text = Text("on the host, an exercise may run only {commands}", commands=", ".join(allowed))
+        yield (*where, "run"), "host", text
+    for key in (*step.conditions, *(["running"] if step.running else [])):
+        yield (*where, key), "host", Text("cannot be combined with a step on the host")
+
+
+def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, ExerciseStep]]:
+    for key in ("prepare", "solution", "cleanup"):
+        for number, step in enumerate(getattr(exercise, key)):
+            yield (key, number), step
+    for key in ("also_right", "near_miss"):
+        for number, way in enumerate(getattr(exercise, key)):
+            for place, step in enumerate(way.steps):
+                yield (key, number, "steps", place), step
+
+
+def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
+    """Every text in which variables are filled, with its key path."""
+    for where, step in _all_steps(exercise):
+        yield (*where, "run"), step.run
+        for key, condition in step.conditions.items():
+            yield (*where, key), condition
+    for number, check in enumerate(exercise.checks):
+        for keys, text in _filled_in_check(check):
+            yield ("checks", number, *keys), text
+    for where, pattern in _event_patterns(exercise):
+        for key in ("resource", "running", "matches"):
+            yield (*where, key), getattr(pattern, key) or ""
+    for where, words in _texts(exercise):
+        yield where, words.en
+        if words.ko:
+            yield where, words.ko
+
+
+def _filled_in_check(check: Check) -> Iterator[tuple[KeyPath, str]]:
+    for key in ("run", "undo", "xpath", "equals", "contains", "lacks", "matches", "name"):
+        text = getattr(check, key, None)
+        if isinstance(check, Proof | CibCheck | ClusterCheck | CommandCheck) and isinstance(text, str):
+            yield (key,), text
+    if isinstance(check, Proof) and check.service:
+        names = {"address": check.service.address, "parts": " ".join(check.service.parts)}
+        for key, text in (names | check.service.commands).items():
+            yield ("service", key), text
+    if isinstance(check, PasswordCheck):
+        yield ("user",), check.user
+        yield ("password",), check.password
+    yield ("look",), check.look
+
+
+def _texts(exercise: Exercise) -> Iterator[tuple[KeyPath, Bilingual]]:
+    """The bilingual texts in which variables are filled."""
+    yield ("aim",), exercise.aim
+    for key in ("tasks", "hints"):
+        for number, words in enumerate(getattr(exercise, key)):
+            yield (key, number), words
+    for number, note in enumerate(exercise.notes):
+        yield ("notes", number, "text"), note.text
+    for number, check in enumerate(exercise.checks):
+        yield ("checks", number, "point"), check.point
+        if found := getattr(check, "found", None):
+            yield ("checks", number, "found"), found
+    for number, choice in enumerate(exercise.experiment.choices if exercise.experiment else ()):
+        yield ("experiment", "choices", number), choice
+    if exercise.debrief is not None:
+        for key in ("remember", "question", "answer"):
+            yield ("debrief", key), getattr(exercise.debrief, key)

@@ -1,0 +1,1 @@
+"""The checks that disturb a lab to see whether it recovers."""

@@ -1,0 +1,177 @@
+"""Moves a resource from node to node with standby, for the proofs that try every eligible node."""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+from collections.abc import Callable, Collection, Iterator
+from xml.etree import ElementTree as ET
+
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.host_names import short
+from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.course.checks.diagnosis import CauseFinder, clauses_of, is_concealed
+from labctl.course.checks.resource_names import resource_of
+from labctl.course.environment import ExerciseEnv
+from labctl.diagnose.checks.failed_actions import failed_operations
+from labctl.nodes.engine.base import NodeAccess
+from labctl.pacemaker.commands import CRM_MON
+from labctl.pacemaker.idle import wait_until_idle
+from labctl.pacemaker.scheduler.simulation import live_cib, simulate
+from labctl.pacemaker.scheduler.what_if import FAILURES, forget
+from labctl.pacemaker.status import ClusterView, parse_crm_mon
+
+SECONDS, MOVE_SECONDS = 15.0, 120.0
+# The standby lasts only until the next boot, in case labctl is killed.
+STANDBY = "crm_standby --node {node} --lifetime reboot --update on || exit\n"
+UNSTANDBY = "crm_standby --node {node} --lifetime reboot --delete\n"
+AWAIT_MOVE = """
+until at=$(crm_resource --resource {resource} --locate --quiet) && [ "$at" != {node} ]; do sleep {pause}; done
+"""
+
+
+class ResourceTour:
+    """A resource's way through the cluster. Nodes have the cluster's names. Its methods raise LabError.
+
+    node: runs the cluster commands.  in_standby: the nodes that it has put into standby.
+    """
+
+    def __init__(self, env: ExerciseEnv, node: NodeAccess, resource: str, say: ProgressCallback) -> None:
+        self.node = node
+        self.resource = resource
+        self.in_standby: list[str] = []
+        self._env = env
+        self._say = say
+
+    def location(self) -> str:
+        """Where the resource runs; "" if nowhere."""
+        argv = ["crm_resource", "--resource", self.resource, "--locate", "--quiet"]
+        return self.node.run(argv, timeout=SECONDS).stdout.strip()
+
+    def view(self) -> ClusterView | None:
+        return parse_crm_mon(self.node.run(CRM_MON, timeout=SECONDS, check=False).stdout)
+
+    def failures(self) -> list[str]:
+        """The failed actions in the cluster's status, also of resources that it has recovered elsewhere."""
+        view = self.view()
+        return [operation.text for operation in failed_operations(view)] if view else []
+
+    def with_causes(self, problems: list[str]) -> list[str]:
+        """The problems, after the failed actions and their causes that they do not mention."""
+        causes = self.failures() if problems and not is_concealed(self._env) else []
+        if causes:  # the status is enough if the nodes are too busy for a probe
+            causes = clauses_of(CauseFinder.now(self._env).failures()) or causes
+        return [*(cause for cause in causes if cause not in "".join(problems)), *problems]
+
+    def settle(self, first: str = "") -> None:
+        """Wait until the cluster is idle. first: shell code to run beforehand."""
+        factor = self._env.engine.timeout_factor
+        done = wait_until_idle(self.node, timeout_factor=factor, timeout=MOVE_SECONDS, first=first)
+        if not done.ok:
+            raise ActionFailed(done.stderr.strip() or Text("the cluster is still busy"))
+
+    def leave(self, at: str, avoid: Collection[str] = (), *, first: str = "") -> str:
+        """Put the resource's node into standby, and those to avoid. Returns where it runs afterwards."""
+        nodes = [name for name in avoid if name not in (at, *self.in_standby)]
+        nodes.append(at)  # last, so that the resource moves only once
+        self.in_standby += nodes
+        self.await_move(at, first + "".join(STANDBY.format(node=shlex.quote(name)) for name in nodes))
+        return self.location()
+
+    def await_move(self, at: str, first: str = "") -> None:
+        """Wait until the resource has left a node, and the cluster is idle."""
+        words = {"node": shlex.quote(at), "resource": shlex.quote(self.resource), "pause": "{pause}"}
+        self.settle(first + AWAIT_MOVE.format(**words))
+
+    def misplaced(self, before: str, now: str) -> list[str]:
+        """The problem if leave() has not brought the resource to another node."""
+        if now == before:
+            text = Text("{resource} stayed on {node} although the node was in standby")
+            return [text.with_values(node=short(before), resource=self.resource)]
+        return [] if now else [Text("{resource} is not running on any node", resource=self.resource)]
+
+    def visit_all(
+        self, judged: Callable[[], list[str]], done: Collection[str] = (), *, stay_on_last: bool = False
+    ) -> Iterator[str]:
+        """Yield the problems found on the other eligible nodes.
+
+        judged: returns the problems on the current node.  done: nodes that need no visit.
+        stay_on_last: do not stop the resource if no node is left to try.
+        """
+        at = self.location()
+        if not at:
+            yield Text("{resource} is not running on any node", resource=self.resource)
+        while at:
+            if stay_on_last and self._available_nodes() <= {at, *done}:
+                return
+            self._say(
+                Text("test: moving {resource} away from {node}", resource=self.resource, node=short(at))
+            )
+            before, at = at, self.leave(at, done)
+            if at == before:
+                yield from self.misplaced(before, at)
+                return
+            if not at and not self._is_wanted():
+                return  # it has run on every eligible node
+            where = Text("on {node}", node=short(at)) if at else Text("after the move")
+            for problem in self.with_causes(self.misplaced(before, at) or judged()):
+                yield Joined(": ", [where, problem])
+
+    def return_to(self, home: str) -> str:
+        """Move the resource to a node, through the others if necessary. Returns where it runs afterwards."""
+        at, resume = self.location(), ""
+        if home in self.in_standby:
+            resume = UNSTANDBY.format(node=shlex.quote(home))
+        if at and at != home and at not in self.in_standby:
+            at = self.leave(at, first=resume)
+        elif resume:
+            self.settle(resume)
+            at = self.location()
+        if resume:  # only now, so that end_standby() repeats it after an interruption
+            self.in_standby.remove(home)
+        while at and at != home and at not in self.in_standby:
+            at = self.leave(at)
+        return at
+
+    def end_standby(self) -> None:
+        """Take the nodes out of standby. Never raises."""
+        if self.in_standby:
+            with contextlib.suppress(LabError):
+                self.settle("".join(UNSTANDBY.format(node=shlex.quote(name)) for name in self.in_standby))
+        self.in_standby = []
+
+    def _available_nodes(self) -> set[str]:
+        view = self.view()
+        if view is None:
+            raise ActionFailed(Text("no cluster is running on {names}", names=self.node.name))
+        return {node.name for node in view.nodes if node.online and not node.standby}
+
+    def _is_wanted(self) -> bool:
+        """Whether the resource would run on some node if it had never failed."""
+        cib = live_cib(self.node)
+        forget(cib, FAILURES)
+        return bool(simulate(self.node, cib).where.get(self.resource))
+
+
+def move_through_nodes(
+    env: ExerciseEnv, on: str, service: str, judged: Callable[[], list[str]], say: ProgressCallback
+) -> Iterator[str]:
+    """Yield the problems found on any node.
+
+    on: the node that runs the cluster commands.  service: a resource id, or a resource's address.
+    judged: repeats the checks and returns their problems.
+    """
+    node = env.node(on)
+    try:
+        resource = resource_of(live_cib(node), service)
+        if not resource:
+            yield Text("the cluster has no resource {name}", name=service)
+            return
+        tour = ResourceTour(env, node, resource, say)
+        try:
+            yield from tour.visit_all(judged)
+        finally:
+            tour.end_standby()
+    except (LabError, ET.ParseError) as error:
+        reason = error.message if isinstance(error, LabError) else error
+        yield Text("{node} does not answer: {reason}", node=on, reason=reason)

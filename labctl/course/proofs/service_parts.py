@@ -1,0 +1,83 @@
+"""Finds the mistakes in a service that the scheduler can show without a failover."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Iterator, Sequence
+from xml.etree import ElementTree as ET
+
+from labctl.base.host_names import short
+from labctl.base.text import Joined, Text
+from labctl.base.threads import in_parallel
+from labctl.course.checks.resource_names import PRIMITIVES, resource_of
+from labctl.pacemaker.cib.configuration import CLONES, CibConfiguration
+from labctl.pacemaker.cib.schema import CommandRunner
+from labctl.pacemaker.scheduler.simulation import live_cib, simulate
+from labctl.pacemaker.scheduler.what_if import ban
+
+
+def stranded(runner: CommandRunner, address: str, node: str) -> str:
+    """The problem if the address has no other node than the one that runs it, or "". Raises LabError."""
+    if simulate(runner, live_cib(runner), [f"--node-down={node}"]).where.get(address):
+        return ""
+    nowhere = Text("{resource} would run nowhere", resource=address)
+    return Joined(": ", [Text("without {nodes}", nodes=short(node)), nowhere])
+
+
+def untied(
+    runner: CommandRunner, cib: ET.Element, address: str, node: str, names: Sequence[str]
+) -> Iterator[str]:
+    """Yield a problem for each part that the address does not follow. Raises LabError.
+
+    address: the id of its resource, which runs on `node`.  names: of the parts; none means its group.
+    """
+    parts = _group_of(cib, address) if not names else []
+    for name in names:
+        part = resource_of(cib, name, PRIMITIVES) or resource_of(cib, name)
+        if part:
+            parts.append(part)
+        else:
+            yield Text("the cluster has no resource {name}", name=name)
+    found = in_parallel(lambda part: _nodes_without(runner, cib, address, part, node), parts)
+    for part, alone in zip(parts, found, strict=True):
+        if alone:
+            yield Text(
+                "if {part} cannot run on {node}, the address {resource} runs on {found} without it, and"
+                " clients get no service",
+                part=part,
+                node=short(node),
+                resource=address,
+                found=", ".join(sorted(map(short, alone))),
+            )
+
+
+def _nodes_without(
+    runner: CommandRunner, cib: ET.Element, address: str, part: str, node: str
+) -> frozenset[str]:
+    """The nodes that would have the address without the part, if the part could not run on `node`."""
+    changed, banned = copy.deepcopy(cib), _clone_or_itself(cib, part)
+    ban(changed, banned, node)
+    where = simulate(runner, changed).where
+    alone = where.get(address, frozenset()) - where.get(banned, frozenset())
+    if alone and not where.get(banned):
+        # If the part has no other node to go to, the address has no reason to move.
+        ban(changed, _clone_or_itself(cib, address), node)
+        if not simulate(runner, changed).where.get(banned):
+            return frozenset()
+    return alone
+
+
+def _group_of(cib: ET.Element, resource: str) -> list[str]:
+    """The other members of the resource's group."""
+    configuration = CibConfiguration(cib)
+    for owner in configuration.lineage(configuration.resources()[resource]):
+        if owner.tag == "group":
+            return [member for member in configuration.members(owner) if member != resource]
+    return []
+
+
+def _clone_or_itself(cib: ET.Element, resource: str) -> str:
+    """A location constraint must name a clone, not a resource in it (Pacemaker Explained, "Clones")."""
+    configuration = CibConfiguration(cib)
+    outermost = configuration.lineage(configuration.resources()[resource])[-1]
+    return outermost.get("id", "") if outermost.tag in CLONES else resource

@@ -1,0 +1,140 @@
+"""Finds the fence actions that the lab, and not the student, has delayed.
+
+That is an action of a fence device which is as labctl created it, and which works again afterwards. A device
+that still fails is not slow: the student may have blocked its BMC or removed its agent.
+
+The evidence is the fencer's log, because the fencing history names no device and omits an attempt that was
+repeated (Pacemaker: log_async_result() in fenced_commands.c, stonith_action_async_done() in st_actions.c).
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass
+from typing import Final
+
+from labctl.base.deadline import monotonic
+from labctl.base.errors import LabError
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.threads import in_parallel
+from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.observe import gather_facts
+from labctl.course.checks.quiescence import wait_while
+from labctl.course.environment import ExerciseEnv
+from labctl.diagnose.checks.cluster import views
+from labctl.diagnose.checks.fencing import fencer_of, setup
+from labctl.diagnose.checks.roster import rosters
+from labctl.labfile.model import NodeSpec
+from labctl.nodes.cluster.cib import fence_device, fence_options
+from labctl.nodes.engine.timeout_factor import STONITH_SECONDS
+from labctl.pacemaker.fencer import seconds
+from labctl.pacemaker.log_events import read_messages
+from labctl.pacemaker.logs import events
+from labctl.pacemaker.logs.messages import event_of
+
+AGENT: Final = "fence_ipmilan"
+FENCER: Final = "pacemaker-fenced"
+# The agent's errors for a late BMC (fence-agents, fail() in fencing.py.py); the second if ipmitool gives up.
+NO_ANSWER: Final = re.compile(r"(?i)timed out|Unable to obtain correct plug status")
+COMMAND_SECONDS: Final = 30.0
+PENDING_SECONDS: Final = 1.5 * STONITH_SECONDS
+
+
+@dataclass(frozen=True)
+class LabFenceDevices:
+    """targets: the node of each device that is as labctl created it, by the device's id.
+
+    share_agent: another device has the same agent, so an error of the agent may be that device's.
+    """
+
+    targets: dict[str, NodeSpec]
+    share_agent: bool = False
+
+    @classmethod
+    def of(cls, observed: ExerciseFacts) -> LabFenceDevices:
+        lab = observed.lab
+        by_id = {fence_device(node): node for node in lab.nodes}
+        lab_timeout = seconds(lab.cluster.properties.get("stonith-timeout"), STONITH_SECONDS)
+        targets, share_agent = {}, False
+        for roster in rosters(lab, observed.facts):
+            found = setup(roster, observed.facts)
+            if found is None:
+                continue
+            fencer = fencer_of(roster, observed.facts, *found)
+            for name, device in fencer.devices.items():
+                if fencer.agents[name] != AGENT:
+                    continue
+                node = by_id.get(name)
+                if (
+                    node
+                    and device.options == fence_options(lab, node)
+                    and fencer.timeout(name) >= lab_timeout
+                ):
+                    targets[name] = node
+                else:
+                    share_agent = True
+        return cls(targets, share_agent)
+
+    def delayed(self, journal: Iterable[str]) -> Iterator[str]:
+        """The devices that have failed an attempt according to one node's log, whatever happened later."""
+        has_agent_failed = False
+        for line in read_messages("", journal, [FENCER]):
+            match event_of(FENCER, line.reason):
+                case events.Symptom(code="fence-agent-error") as error:
+                    has_agent_failed |= error.subject == AGENT and bool(NO_ANSWER.search(error.words))
+                case events.FenceDeviceFailed(device=device) if device in self.targets:
+                    yield device
+                case events.FenceDeviceActed(device=device) if device in self.targets:
+                    if has_agent_failed and not self.share_agent:
+                        yield device
+
+
+def slow_fencing(env: ExerciseEnv, before: ExerciseFacts, since: float, say: ProgressCallback) -> str:
+    """The evidence that the lab's fencing was too slow, or "". since: a value of monotonic()."""
+    devices = LabFenceDevices.of(before)
+    if not devices.targets:
+        return ""
+    members = list(views(before.lab, before.facts))
+    _await_fence_actions(env, members, say)
+    journals = in_parallel(lambda name: _fencer_log(env, name, since), members)
+    for executor, journal in zip(members, journals, strict=True):
+        for device in dict.fromkeys(devices.delayed(journal)):
+            target = devices.targets[device]
+            say(Text("testing the fence device {device}", device=device))
+            if _works(env, executor, target):
+                return Text(
+                    "the lab's own fence device did not fence {node} in time, although it works now",
+                    node=target.name,
+                )
+    return ""
+
+
+def _await_fence_actions(env: ExerciseEnv, members: Collection[str], say: ProgressCallback) -> None:
+    """A proof may give up before Pacemaker does, which logs an attempt only at its end."""
+
+    def busy() -> str:
+        seen = views(env.lab, gather_facts(env, members)).values()
+        targets = sorted({target for view in seen for target in view.being_fenced})
+        return Text("{node} is being fenced", node=", ".join(targets)) if targets else ""
+
+    wait_while(env, Text("the lab to become stable"), busy, say, limit=PENDING_SECONDS, every=1)
+
+
+def _fencer_log(env: ExerciseEnv, node: str, since: float) -> list[str]:
+    """The start is given as an age, because a virtual machine has its own clock."""
+    age = f"--since=-{monotonic() - since:.0f}s"
+    argv = ["journalctl", "--no-pager", "--quiet", "--output=short-unix", f"--identifier={FENCER}", age]
+    with contextlib.suppress(LabError):  # it may be the node that was fenced
+        return env.node(node).run(argv, timeout=COMMAND_SECONDS).stdout.splitlines()
+    return []
+
+
+def _works(env: ExerciseEnv, executor: str, target: NodeSpec) -> bool:
+    """Whether the agent on one node reaches the BMC of another. It gets its options as from Pacemaker."""
+    options = {**fence_options(env.lab, target), "action": "monitor"}
+    lines = "".join(f"{name}={value}\n" for name, value in options.items() if not name.startswith("pcmk_"))
+    with contextlib.suppress(LabError):
+        return env.node(executor).run([AGENT], stdin=lines, timeout=COMMAND_SECONDS, check=False).ok
+    return False

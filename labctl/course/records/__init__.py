@@ -1,0 +1,1 @@
+"""What is stored about a learner: progress, attempts, exams and exports."""

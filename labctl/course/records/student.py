@@ -1,0 +1,235 @@
+"""A student's record: one JSON file in the state directory, which outlives the labs."""
+
+from __future__ import annotations
+
+import datetime as dt
+import json
+import os
+import shlex
+import unicodedata
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import AbstractContextManager
+from pathlib import Path
+from typing import Final, Literal, TypeVar
+
+from pydantic import BaseModel, Field
+
+from labctl.base import files
+from labctl.base.callers import caller_account
+from labctl.base.context import current
+from labctl.base.errors import BadFile, UsageError
+from labctl.base.paths import students_root
+from labctl.base.text import Text
+from labctl.course.records import exam_record
+from labctl.course.records.exam_record import ExamReview, Sitting
+from labctl.course.records.record import ExerciseRecord, better, continued
+from labctl.labfile.sections import Frozen
+
+# A record has the oldest format that can hold it, so that older versions read it.
+WITH_EXAMS: Final = 2
+FORMAT: Final = 3  # adds an exercise's `all_hints` and `ready`
+ROOT: Final = "root"
+MAX_NAME: Final = 32  # characters, as for a login name; in UTF-8 they fit a file name
+# Limits of a record from another host: its exercises, and the characters of an entry and of an id.
+MAX_EXERCISES, MAX_ENTRY, MAX_ID = 1000, 16_000, 200
+MAX_REVIEW = 2_000_000
+LOCK_SECONDS: Final = 60.0  # a lock is held only during a write
+DAMAGE: Final = (ValueError, RecursionError)  # pydantic's ValidationError is a ValueError
+Model = TypeVar("Model", bound=BaseModel)
+
+
+class StudentRecord(Frozen):
+    """cases: by exercise, the case that was started last.  review: of the last exam that was graded."""
+
+    format: Literal[1, 2, 3] = 1
+    student: str
+    exercises: Mapping[str, ExerciseRecord] = Field(default_factory=dict)
+    cases: Mapping[str, str] = Field(default_factory=dict)
+    exams: tuple[Sitting, ...] = Field(default=(), exclude_if=lambda exams: not exams)
+    review: ExamReview | None = Field(default=None, exclude_if=lambda review: review is None)
+
+    def with_exams(self, sittings: Iterable[Sitting], review: ExamReview | None = None) -> StudentRecord:
+        """With these sittings, unless it has their results already, and with the later review."""
+        if not (exams := exam_record.merged(self.exams, sittings)):
+            return self
+        latest = max(filter(None, (self.review, review)), key=lambda sitting: sitting.started, default=None)
+        return self.model_copy(update={"exams": exams, "review": latest}).with_format()
+
+    def with_format(self) -> StudentRecord:
+        """With the number of the oldest format that can hold it."""
+        if any(record.all_hints or record.ready for record in self.exercises.values()):
+            return self.model_copy(update={"format": FORMAT})
+        return self.model_copy(update={"format": WITH_EXAMS if self.exams else 1})
+
+    def merged(self, exercises: Mapping[str, ExerciseRecord], cases: Mapping[str, str]) -> StudentRecord:
+        """With the better record of each exercise."""
+        best = {name: better(self.exercises.get(name, record), record) for name, record in exercises.items()}
+        both = {"exercises": {**self.exercises, **best}, "cases": {**cases, **self.cases}}
+        return self.model_copy(update=both)
+
+    def synchronized(self, other: StudentRecord, *, other_wins: bool) -> StudentRecord:
+        """With the latest attempt and the best pass of each exercise. other_wins: if the times are equal."""
+        first, second = (other, self) if other_wins else (self, other)
+        exercises = {**second.exercises, **first.exercises}
+        if len(exercises) > MAX_EXERCISES:
+            raise _not_a_record()
+        for name in first.exercises.keys() & second.exercises.keys():
+            exercises[name] = continued(first.exercises[name], second.exercises[name])
+        cases = {name: case for name, case in {**second.cases, **first.cases}.items() if name in exercises}
+        both = self.model_copy(update={"exercises": exercises, "cases": cases})
+        return both.with_exams(other.exams, other.review)
+
+
+def received(dumped: bytes) -> StudentRecord:
+    """A record from a host on which the student is root, so that it may hold anything. Raises BadFile."""
+    try:
+        record = StudentRecord.model_validate_json(dumped)
+        ids = [*record.exercises, *record.cases.values()]
+        fits = record.review is None or len(record.review.model_dump_json()) <= MAX_REVIEW
+        if fits and all(map(_is_id, ids)) and all(map(_is_plausible, record.exercises.values())):
+            return record
+    except DAMAGE:
+        pass
+    raise _not_a_record()
+
+
+def _is_id(text: str) -> bool:
+    return text.isprintable() and len(text) <= MAX_ID
+
+
+def _is_plausible(record: ExerciseRecord) -> bool:
+    """Raises ValueError for a time that is none."""
+    optional = filter(None, (record.started, record.passed, record.finished, record.updated))
+    times = map(
+        dt.datetime.fromisoformat, (*optional, *(failure.since for failure in record.failing.values()))
+    )
+    return (
+        len(record.model_dump_json()) <= MAX_ENTRY
+        and all(map(_is_id, record.failing))
+        and all(time.utcoffset() is not None for time in times)
+    )
+
+
+def _not_a_record() -> BadFile:
+    return BadFile(Text("Another host sent an invalid progress record."), code="student.invalid_record")
+
+
+def named() -> str:
+    """The student that the context or LABCTL_STUDENT names, or "". Raises UsageError."""
+    given = current().student or os.environ.get("LABCTL_STUDENT")
+    return valid_name(given) if given else ""
+
+
+def valid_name(given: str) -> str:
+    """The normalized name, which is safe to use as a file name. Raises UsageError."""
+    name = tidy(given)
+    if name[:1] in ("", ".") or "/" in name or not name.isprintable() or len(name) > MAX_NAME:
+        raise UsageError(
+            Text("{name!r} is not a valid student name.", name=given),
+            details=Text("Use at most {most} characters, without a slash or a leading dot.", most=MAX_NAME),
+            fix="export LABCTL_STUDENT=kim",
+            code="student.invalid_name",
+        )
+    return name
+
+
+def login() -> str:
+    """The name of the user who called labctl, whoever they became for that."""
+    if current().owner is None and (name := os.environ.get("SUDO_USER", ROOT)) not in ("", ROOT):
+        return name
+    account = caller_account()
+    return account.pw_name if account else ROOT
+
+
+def tidy(name: object) -> str:
+    """Normalize a name for display. macOS stores Hangul decomposed."""
+    return " ".join(unicodedata.normalize("NFC", str(name)).split())
+
+
+def key(name: str) -> str:
+    """Kim and kim are the same student."""
+    return tidy(name).casefold()
+
+
+def path_of(name: str) -> Path:
+    return students_root() / f"{key(name).replace('/', '_')}.json"
+
+
+def names() -> list[str]:
+    """The students who have a record on this host."""
+    return sorted(path.stem for path in students_root().glob("*.json") if ".damaged-" not in path.name)
+
+
+def load(name: str) -> StudentRecord:
+    """The record; empty if there is none. Raises BadFile for a newer format."""
+    path = path_of(name)
+    try:
+        found = read(path, StudentRecord, FORMAT)
+    except DAMAGE:
+        with locked(path):  # another process may have replaced it already
+            found = read_or_set_aside(path, StudentRecord, FORMAT)
+    return found or StudentRecord(student=name)
+
+
+def change(name: str, how: Callable[[StudentRecord], StudentRecord]) -> None:
+    """Update the record under a lock."""
+    path = path_of(name)
+    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    with locked(path):
+        before = read_or_set_aside(path, StudentRecord, FORMAT) or StudentRecord(student=name)
+        if (after := how(before).with_format()) != before:
+            write(path, after)
+
+
+def delete(name: str) -> bool:
+    """Returns whether there was a record."""
+    path = path_of(name)
+    if not path.exists():
+        return False
+    with locked(path):
+        path.unlink(missing_ok=True)
+        _lock_of(path).unlink()
+    return True
+
+
+# The file handling, which a lab's state (labctl.course.records.progress) shares
+
+
+def locked(path: Path) -> AbstractContextManager[object]:
+    return files.locked(_lock_of(path), Text("the progress file"), timeout=LOCK_SECONDS)
+
+
+def _lock_of(path: Path) -> Path:
+    return path.with_name(f".{path.name}.lock")
+
+
+def read(path: Path, model: type[Model], newest: int) -> Model | None:
+    """None if the file is missing. Raises one of DAMAGE, or BadFile for a format above `newest`."""
+    try:
+        raw = json.loads(path.read_text(encoding="utf-8"))
+    except FileNotFoundError:
+        return None
+    if isinstance(raw, dict) and isinstance(raw.get("format"), int) and raw["format"] > newest:
+        raise BadFile(
+            Text("The progress file {path} was written by a newer version of labctl.", path=path),
+            fix=Text(
+                "Upgrade labctl, or move the file away: mv {path} {path}.newer", path=shlex.quote(str(path))
+            ),
+        )
+    return model.model_validate(raw)
+
+
+def read_or_set_aside(path: Path, model: type[Model], newest: int) -> Model | None:
+    """read(), but a damaged file is renamed, with a warning. The caller must hold its lock."""
+    try:
+        return read(path, model, newest)
+    except DAMAGE:
+        aside = path.with_name(f"{path.stem}.damaged-{dt.datetime.now(dt.UTC):%Y%m%d-%H%M%S}.json")
+        path.replace(aside)
+        current().warn(Text("A progress file was damaged and has been moved to {path}.", path=aside))
+        return None
+
+
+def write(path: Path, content: BaseModel, *, exclude: set[str] | None = None) -> None:
+    document = content.model_dump(mode="json", exclude=exclude)
+    files.write(path, json.dumps(document, indent=1, ensure_ascii=False) + "\n")

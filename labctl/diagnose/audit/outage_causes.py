@@ -1,0 +1,261 @@
+"""Why a service stays down at the end of a scenario. Except for fencing, the causes are those of `why`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from labctl.base.text import Text, listed
+from labctl.diagnose.audit.simulation.baseline import AuditedService
+from labctl.diagnose.audit.simulation.partition import ClusterSide
+from labctl.diagnose.audit.simulation.reasons import UNKNOWN_CAUSE, reason, unknown_attribute_doubt
+from labctl.diagnose.audit.simulation.scenario import PlayedScenario, ScenarioEnding
+from labctl.diagnose.why.answer import merged
+from labctl.diagnose.why.cluster import ExplainedCluster
+from labctl.diagnose.why.inquiry import Inquiry
+from labctl.diagnose.why.links import DependencyGraph, DependencyStep, Reach, describe_link
+from labctl.diagnose.why.resource import HELD
+from labctl.diagnose.why.search import ConfirmedCause, Goal
+from labctl.diagnose.why.suspect import Rank, Suspect
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.schema import CommandRunner
+from labctl.pacemaker.fencer import seconds
+from labctl.pacemaker.scheduler import placement
+from labctl.pacemaker.scheduler.decision import Transition
+
+
+class DownExplanation(NamedTuple):
+    """is_certain: the service stays down until an operator acts."""
+
+    causes: tuple[Suspect, ...]
+    is_certain: bool
+
+
+class DownCauses:
+    """Explains the first ending of a scenario. Its services share the scheduler's answers."""
+
+    def __init__(self, played: PlayedScenario, runner: CommandRunner) -> None:
+        self._played, self._baseline, self._runner = played, played.baseline, runner
+        self._inquiry: Inquiry | None = None
+
+    def explain(self, service: AuditedService) -> DownExplanation:
+        """Find out why a service is down at the end of the scenario. Raises LabError."""
+        ending = self._played.endings[0]
+        side = next((side for side in ending.sides if side.members), None)
+        if side is None or side.last_transition is None:
+            return DownExplanation((_why_no_node_is_left(ending),), is_certain=True)
+        inquiry = self._shared_inquiry(side, side.last_transition)
+        missing_parts = tuple(part for part in service.parts if not ending.nodes(part))
+        if missing_parts:
+            goal = Goal(missing_parts)
+        else:  # each part runs somewhere, but none is promoted, or no node has all of them
+            goal = Goal(service.parts[:1], promoted=bool(service.most_promoted))
+        is_placed_by_scheduler = goal.is_reached(inquiry.cluster.after)
+        if is_placed_by_scheduler:
+            return self._explain_blocked(inquiry, side, service)
+        return self._explain_unplaced(inquiry, side, goal, missing_parts)
+
+    def _shared_inquiry(self, side: ClusterSide, last: Transition) -> Inquiry:
+        """Return the inquiry into a side's final state, which is created on first use."""
+        if self._inquiry is None:
+            cluster = ExplainedCluster(side.cib.element(), last.view, placement.after(last.view, last.graph))
+            self._inquiry = Inquiry(cluster, {}, self._runner)
+        return self._inquiry
+
+    def _explain_blocked(
+        self, inquiry: Inquiry, side: ClusterSide, service: AuditedService
+    ) -> DownExplanation:
+        """Explain a service that the scheduler counts as running or starting, although it does not work."""
+        causes = side.blockers or _reasons_to_leave_alone(inquiry, service)
+        if not causes:
+            return DownExplanation((UNKNOWN_CAUSE,), is_certain=False)
+        if expiry := self._failure_timeout_cause(causes):
+            return DownExplanation((*causes, expiry), is_certain=False)
+        return DownExplanation(tuple(causes), is_certain=True)
+
+    def _explain_unplaced(
+        self, inquiry: Inquiry, side: ClusterSide, goal: Goal, missing_parts: Sequence[str]
+    ) -> DownExplanation:
+        """Explain a service that the scheduler does not start or promote anywhere."""
+        finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
+        removable = [cause.suspect for cause in finding.causes if self._agents_may_remove(inquiry, cause)]
+        if removable:  # the real agents may bring the service back without an operator
+            ids = {suspect.id for suspect in removable}
+            rules = [location for location in inquiry.suspects.locations if location.id in ids]
+            doubts = map(unknown_attribute_doubt, self._baseline.unknown_attributes(rules))
+            return DownExplanation((*merged(removable), *doubts), is_certain=False)
+        if finding.error:
+            causes = [reason("not-examined", finding.error)]
+        else:
+            causes = self._without_lost_nodes([cause.suspect for cause in finding.causes], side)
+        causes = self._with_holding_colocation(inquiry, missing_parts, causes)
+        if expiry := self._failure_timeout_cause(causes):
+            return DownExplanation((*merged(causes), expiry), is_certain=False)
+        all_causes = merged([*side.blockers, *causes]) or [UNKNOWN_CAUSE]
+        return DownExplanation(tuple(all_causes), is_certain=True)
+
+    def _with_holding_colocation(
+        self, inquiry: Inquiry, missing_parts: Sequence[str], causes: list[Suspect]
+    ) -> list[Suspect]:
+        """Add the colocation that keeps a service down, if nothing else explains it.
+
+        Neither a failure nor a healthy replica's score says why the service avoids the other nodes.
+        """
+        failures = [cause for cause in causes if not _is_healthy_score(cause)]
+        if any(cause.code != "failed" for cause in failures) or self._forbids_recovery():
+            return causes
+        failed_nodes = {node for failure in failures for node in failure.nodes}
+        for injected in self._played.failures:
+            if injected.is_operation:
+                failed_nodes.update(injected.nodes)
+        colocation = _holding_colocation(inquiry.cluster, self._baseline.links, missing_parts, failed_nodes)
+        return [*failures, colocation] if colocation else causes
+
+    def _without_lost_nodes(self, causes: list[Suspect], side: ClusterSide) -> list[Suspect]:
+        """Drop the causes that only restate the scenario's loss of nodes, unless there are no others."""
+        lost_nodes = self._baseline.members - side.members
+
+        def restates_the_loss(cause: Suspect) -> bool:
+            return cause.code in ("offline", "promotion") and lost_nodes.issuperset(cause.nodes)
+
+        return [cause for cause in causes if not restates_the_loss(cause)] or causes
+
+    def _forbids_recovery(self) -> bool:
+        """Tell whether the response to an injected failure is to leave the resource as it is."""
+        for failure in self._played.failures:
+            if failure.kind == "stop":  # the resource may still be active, so it cannot start elsewhere
+                return True
+            if not failure.is_operation:
+                continue
+            if failure.on_fail(self._baseline, failure.kind) in ("block", "stop", "ignore"):
+                return True
+        return False
+
+    def _agents_may_remove(self, inquiry: Inquiry, cause: ConfirmedCause) -> bool:
+        """Tell whether agents could remove all obstacles of a cause by setting other node attributes.
+
+        They can change a promotion score if their replicas elect a primary among themselves, and the result
+        of a location rule if it reads an attribute that the simulation does not set.
+        """
+        baseline = self._baseline
+        changeable_rules = {
+            location.id for location in inquiry.suspects.locations if baseline.unknown_attributes([location])
+        }
+        promotions = baseline.agents.promotions.values()
+        changeable_scores = {promotion.attribute for promotion in promotions if promotion.elects_primary}
+        for obstacle in cause.obstacles:
+            # The id of an obstacle is the name of the score's attribute, or the id of the constraint.
+            changeable_ids = changeable_scores if obstacle.code == "promotion" else changeable_rules
+            if obstacle.id not in changeable_ids:
+                return False
+        return True
+
+    def _failure_timeout_cause(self, causes: Sequence[Suspect]) -> Suspect | None:
+        """Return a further cause if a failure among these has a failure-timeout, and so may not last.
+
+        Pacemaker Explained, "Failure Response".
+        """
+        for cause in causes:
+            if cause.code != "failed":
+                continue
+            for name in map(primitive_of, cause.resources):
+                timeout = self._baseline.cluster.meta(name, "failure-timeout")
+                if seconds(timeout):
+                    text = Text("the cluster may try again after failure-timeout={value}", value=timeout)
+                    return Suspect("failure-timeout", text, edits=(), resources=(name,))
+        return None
+
+
+def _is_healthy_score(cause: Suspect) -> bool:
+    """Tell whether a cause only says that a replica which could be promoted does not outrank the primary."""
+    return cause.code == "promotion" and cause.rank is Rank.PREFERENCE
+
+
+def _why_no_node_is_left(ending: ScenarioEnding) -> Suspect:
+    """Return the cause of an ending in which no node runs."""
+    if any(not side.is_quorate for side in ending.sides):
+        return reason("quorum", Text("the nodes lose quorum and fence themselves"))
+    return reason("offline", Text("no node is left"))
+
+
+def _reasons_to_leave_alone(inquiry: Inquiry, service: AuditedService) -> list[Suspect]:
+    """Return the settings and states that keep the scheduler from recovering a service."""
+    codes = (*HELD, "failed", "quorum", "no-fencing")
+    suspects = [*inquiry.suspects.general, *inquiry.suspects.of(service.parts)]
+    return merged([suspect for suspect in suspects if suspect.code in codes])
+
+
+def _holding_colocation(
+    cluster: ExplainedCluster,
+    links: DependencyGraph,
+    missing_parts: Sequence[str],
+    failed_nodes: set[str],
+) -> Suspect | None:
+    """Find a mandatory colocation that holds the missing parts of a service where they cannot run.
+
+    Two colocations that lead to different nodes are preferred: they keep all that needs the resource down.
+    Otherwise it is one that leads to the node of a failure.
+    """
+    found = []
+    for name in _with_stopped_primaries(cluster, links, missing_parts):
+        colocations = [
+            step for step in links.primaries(name) if step.link.kind == "with" and step.link.is_needed
+        ]
+        for step in colocations:
+            if not (nodes := _nodes_of_primary(cluster, step)):
+                continue
+            cause, is_on_failed_node = _describe_colocation(cluster, step, colocations), nodes <= failed_nodes
+            if cause.code == "diverging" or is_on_failed_node:
+                found.append((cause, is_on_failed_node))
+    found.sort(key=lambda entry: (entry[0].code != "diverging", not entry[1]))
+    return found[0][0] if found else None
+
+
+def _with_stopped_primaries(
+    cluster: ExplainedCluster, links: DependencyGraph, primitives: Sequence[str]
+) -> list[str]:
+    """Return these primitives, and the stopped ones that they need, the nearest first."""
+
+    def steps_to_stopped(name: str) -> list[DependencyStep]:
+        needed = [step for step in links.primaries(name) if step.link.is_needed]
+        return [step for step in needed if not cluster.runs(cluster.top(step.primary))]
+
+    reach = Reach(cluster, primitives)
+    reach.extend(steps_to_stopped)
+    return list(reach.steps)
+
+
+def _nodes_of_primary(cluster: ExplainedCluster, step: DependencyStep) -> set[str]:
+    """Return the nodes on which the primary of a colocation has the role that the colocation names."""
+    return set(cluster.where(step.primary, promoted=step.link.promoted))
+
+
+def _describe_colocation(
+    cluster: ExplainedCluster, step: DependencyStep, colocations: Sequence[DependencyStep]
+) -> Suspect:
+    """Create the cause that a colocation holds a resource on some nodes.
+
+    If another of the resource's colocations leads elsewhere, the cause names both.
+    """
+    nodes = _nodes_of_primary(cluster, step)
+    values = {
+        "link": describe_link(step.link, step.dependent, step.primary),
+        "where": listed(sorted(map(cluster.short, nodes))),
+    }
+    for other in colocations:
+        other_nodes = _nodes_of_primary(cluster, other)
+        if other_nodes and other_nodes.isdisjoint(nodes):
+            text = Text(
+                "{link}, which stays on {where}, and with {other}, which runs elsewhere",
+                other=other.primary,
+                **values,
+            )
+            return Suspect(
+                "diverging",
+                text,
+                edits=(),
+                resources=(step.primary, other.primary),
+                id=step.link.id,
+                promotion=other.link.promoted,
+            )
+    return Suspect("with", Text("{link}, which stays on {where}", **values), edits=(), id=step.link.id)

@@ -1,0 +1,167 @@
+"""Plays the part of Pacemaker's controller: carries out the actions of one transition on a simulated side."""
+
+from __future__ import annotations
+
+from xml.etree import ElementTree as ET
+
+from labctl.diagnose.audit.simulation.partition import ClusterSide
+from labctl.diagnose.audit.simulation.reasons import reason
+from labctl.diagnose.audit.simulation.timing import FENCING_SECONDS, OPERATION_SECONDS, Span, last_of
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.elements import INFINITY, is_true
+from labctl.pacemaker.fencer import FenceAttempt, seconds
+from labctl.pacemaker.scheduler.history import action_options
+
+ANYWHERE = ""  # in place of the node of an instance
+RECORDED_AS = {"migrate_from": "start", "reload": "start", "reload-agent": "start"}
+NOT_RECORDED = ("notify", "migrate_to", "meta-data")
+ROLE_CHANGES = ("start", "stop", "promote", "demote")
+
+
+class SimulatedController:
+    """Writes the result of each action into the side's CIB.
+
+    end_times: when each action has ended, by its id.
+    has_changed: whether the CIB has changed, so that the scheduler must run again.
+    """
+
+    def __init__(self, side: ClusterSide) -> None:
+        self._side = side
+        self.end_times: dict[str, Span] = {}
+        self.has_changed = False
+
+    def perform(self, action: ET.Element, awaited_ids: list[str]) -> bool:
+        """Carry out an action after those that it waits for. Return whether the next ones may run."""
+        awaited_ends = [self.end_times[awaited] for awaited in awaited_ids]
+        self.end_times[action.get("id", "")] = last_of(self._side.clock, *awaited_ends)
+        operation = action.get("operation", "")
+        if operation == "stonith":
+            return self._fence(action)
+        if action.tag == "pseudo_event":
+            return True
+        if operation == "do_shutdown":
+            node = action.get("on_node", "")
+            self._side.cib.shut_down(node)
+            self._side.remove_member(node)
+            self.has_changed = True
+            return True
+        primitive = action.find("primitive")
+        if primitive is None:
+            return True
+        return self._run_operation(action, primitive)
+
+    # -- operations of resources --------------------------------------------------------------------
+
+    def _run_operation(self, action: ET.Element, primitive: ET.Element) -> bool:
+        """Carry out an operation of a resource. Return whether the actions that wait for it may run."""
+        side, options = self._side, action_options(action)
+        operation, node = action.get("operation", ""), action.get("on_node", "")
+        resource = _name_in_history(primitive, options)
+        end_time = self._add_duration(action, options)
+        is_broken = (resource, node) in side.broken or (resource, ANYWHERE) in side.broken
+        if operation == "start" and is_broken:
+            # The record of a failure copies its parameter digest from an earlier one, so one must exist.
+            will_record_failure = side.start_tries(resource) < INFINITY
+            if will_record_failure:
+                side.cib.record(node, primitive, "stop", options)
+            self.has_changed |= side.fail_start(resource, node)
+            return False
+        if operation in NOT_RECORDED:
+            return True
+        self.has_changed = True
+        side.unstable.add(primitive_of(resource))  # settle() empties this before each transition
+        if operation == "cancel":
+            side.cib.cancel(node, primitive, options.get("CRM_meta_interval", ""))
+        elif operation == "clear_failcount":
+            side.cib.clear_failures(node, primitive)
+        elif operation in ("delete", "lrm_delete"):
+            side.cib.delete(node, primitive)
+        else:
+            operation = RECORDED_AS.get(operation, operation)
+            side.cib.record(node, primitive, operation, options)
+            side.finished.setdefault(operation, {})[resource, node] = end_time
+        is_aborted = self._apply_effects(operation, resource, node)
+        return not is_aborted
+
+    def _add_duration(self, action: ET.Element, options: dict[str, str]) -> Span:
+        """Add the time that an operation takes, and return when it ends. A recurring one takes none."""
+        action_id = action.get("id", "")
+        is_recurring = options.get("CRM_meta_interval", "0") != "0"
+        if action.tag == "rsc_op" and not is_recurring:
+            timeout = seconds(options.get("CRM_meta_timeout", "0") + "ms")
+            delay = seconds(options.get("CRM_meta_start_delay", "0") + "ms")
+            duration = 0 if action.get("operation") in ("notify", "monitor") else OPERATION_SECONDS
+            start = self.end_times[action_id]
+            self.end_times[action_id] = start.plus(most=timeout + delay, expected=delay + duration)
+        return self.end_times[action_id]
+
+    def _apply_effects(self, operation: str, resource: str, node: str) -> bool:
+        """Apply what a successful operation does to its instance, a remote node and node attributes.
+
+        Return whether a changed attribute aborts the transition, so that the rest is planned again.
+        """
+        side = self._side
+        if operation in ("start", "demote"):  # on-fail=demote repairs an instance without a restart
+            side.dead.discard((resource, node))
+        # The connection to a remote node has the name of that node.
+        provided_node = side.cluster.nodes.get(resource)
+        if operation == "start" and provided_node and provided_node.remote:
+            side.cib.connect(resource)
+        # Before any failure, a pending restart must not erase the attributes that the file has.
+        operations_with_attributes = ("start", "promote") if side.is_baseline else ROLE_CHANGES
+        if operation not in operations_with_attributes:
+            return False
+        is_failed_primary = (resource, node) in side.failed_primaries
+        return side.agents.follow(side.cib, operation, resource, node, is_failed_primary=is_failed_primary)
+
+    # -- fencing ------------------------------------------------------------------------------------
+
+    def _fence(self, action: ET.Element) -> bool:
+        """Fence or unfence a node. Return whether that has succeeded."""
+        side, options, node = self._side, action_options(action), action.get("on_node", "")
+        if options.get("CRM_meta_stonith_action") == "on":
+            side.cib.unfence(node, options)
+            self.has_changed = True
+            return True
+        # A pseudo event stands for the stop of a guest node's container, which needs no device.
+        needs_device = action.tag != "pseudo_event"
+        if needs_device and not self._use_fence_devices(action.get("id", ""), node, options):
+            return False
+        side.cib.fence(node)
+        side.remove_member(node)
+        self.has_changed = True
+        return True
+
+    def _use_fence_devices(self, action_id: str, node: str, options: dict[str, str]) -> bool:
+        """Let the devices fence a node, and add the time that this takes. Return whether it is fenced.
+
+        While it is open which side of a split fences first, an attempt on the other side is only noted.
+        """
+        side = self._side
+        delay = seconds(options.get("CRM_meta_priority_fencing_delay"))
+        priority_delay = FenceAttempt(succeeds=True, earliest=delay, latest=delay, deadline=delay)
+        attempt = side.fence(node, side.members).after(priority_delay)
+        if attempt.succeeds is False:
+            side.blockers.append(reason("unfenceable", attempt.obstacle, node))
+            return False
+        if node in side.spared:
+            side.planned_fencing[node] = attempt
+            return False
+        if attempt.succeeds is None:  # it may work, so the simulation continues as if it did
+            side.doubts.append(reason("fencing", attempt.obstacle, node))
+        self.end_times[action_id] = self.end_times[action_id].plus(
+            least=attempt.earliest,
+            most=attempt.deadline,
+            expected=(attempt.earliest + attempt.latest) / 2 + FENCING_SECONDS,
+        )
+        side.fenced.add(node)
+        if side.cluster.is_connection(node):  # a fenced remote node stays off
+            side.broken.add((node, ANYWHERE))
+        return True
+
+
+def _name_in_history(primitive: ET.Element, options: dict[str, str]) -> str:
+    """Return the name of an action's resource. Only an instance of a unique clone keeps its number."""
+    name = primitive.get("id", "")
+    is_unique = is_true(options.get("CRM_meta_globally_unique", "true"))
+    return name if is_unique else primitive_of(name)

@@ -1,0 +1,186 @@
+"""The failures that the audit tries."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import combinations
+from typing import Literal, get_args
+
+from labctl.base.text import Text
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.elements import score
+
+FailureKind = Literal["node", "split", "monitor", "start", "stop", "fence-device", "quorum-device"]
+KINDS: tuple[FailureKind, ...] = get_args(FailureKind)
+MEMBERSHIP_KINDS: tuple[FailureKind, ...] = ("node", "split")
+ALL_SPLITS = 6  # up to so many nodes; the number of splits doubles with each
+
+
+@dataclass(frozen=True)
+class InjectedFailure:
+    """One failure of a node, the network, an operation or a device.
+
+    nodes: the one that fails, those that are cut off, or the one on which the operation fails.
+    instance: for an operation, the resource's name in the history; otherwise empty.
+    is_cloned: the target has further instances.
+    failover_node: an earlier failover has moved the services to this node; empty without one.
+    """
+
+    kind: FailureKind
+    target: str
+    nodes: tuple[str, ...] = ()
+    instance: str = ""
+    is_cloned: bool = False
+    failover_node: str = ""
+
+    @property
+    def is_operation(self) -> bool:
+        """Whether it is the failure of a resource's monitor, start or stop."""
+        return bool(self.instance)
+
+    @property
+    def without_failover(self) -> InjectedFailure:
+        """The same failure, with the services where they began."""
+        return replace(self, failover_node="")
+
+    @property
+    def key(self) -> str:
+        """Its name in waivers and reports, which does not depend on where a primitive runs."""
+        if self.failover_node:
+            return f"{self.without_failover.key}/failover:{self.failover_node}"
+        if self.is_cloned:
+            return f"{self.kind}:{self.target}@{self.nodes[0]}"
+        return f"{self.kind}:{self.target}"
+
+    def on_fail(self, baseline: Baseline, operation: str) -> str:
+        """Return the on-fail setting of an operation of the instance. The default is that with fencing."""
+        cluster = baseline.cluster
+        interval = 0
+        if operation == "monitor":
+            interval = baseline.cib.monitor_interval(self.nodes[0], self.instance)
+        options = cluster.configuration.operation(cluster.element_of(self.target), operation, interval)
+        return options.get("on-fail", "fence" if operation == "stop" else "restart")
+
+    def clause(self, baseline: Baseline) -> Text:
+        """Describe the failure in words that can follow "If"."""
+        if self.failover_node:
+            return Text(
+                "{failure} after a failover to {node}",
+                failure=self.without_failover.clause(baseline),
+                node=baseline.cluster.short(self.failover_node),
+            )
+        cuts_off_one_of_many = len(self.nodes) <= 1 and len(baseline.members) != 2
+        if self.kind == "split" and not cuts_off_one_of_many:
+            other_nodes = baseline.members - set(self.nodes)
+            first_side, second_side = sorted([sorted(self.nodes), sorted(other_nodes)])
+            return Text(
+                "the network separates {nodes} from {others}",
+                nodes=_short_names(baseline, first_side),
+                others=_short_names(baseline, second_side),
+            )
+        values = {"name": self.target, "nodes": _short_names(baseline, self.nodes)}
+        clauses = {
+            "node": Text("{nodes} loses power", **values),
+            "split": Text("the network cuts off {nodes}", **values),
+            "monitor": Text("{name} fails on {nodes}", **values),
+            "start": Text("{name} cannot start again on {nodes}", **values),
+            "stop": Text("{name} fails to stop on {nodes}", **values),
+            "fence-device": Text("fence device {device} fails", device=self.target),
+            "quorum-device": Text("the quorum device fails"),
+        }
+        return clauses[self.kind]
+
+
+Failures = tuple[InjectedFailure, ...]
+"""The failures of one scenario, which happen at the same moment."""
+
+
+def scenario_key(failures: Failures) -> str:
+    """Return the name of a scenario in waivers and reports."""
+    return "+".join(sorted(failure.key for failure in failures))
+
+
+def _short_names(baseline: Baseline, nodes: Iterable[str]) -> str:
+    return ", ".join(baseline.cluster.short(node) for node in nodes)
+
+
+def single_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
+    """Yield each failure that the cluster can have."""
+    yield from membership_failures(baseline)
+    yield from _operation_failures(baseline)
+    if baseline.fencer.setup.enabled:
+        for name in baseline.fencer.devices:
+            yield InjectedFailure("fence-device", name)
+    if baseline.quorum.has_device:
+        yield InjectedFailure("quorum-device", baseline.quorum.conf.value("quorum.device.net", "host"))
+
+
+def membership_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
+    """Yield the loss of each node, and the splits."""
+    cluster = baseline.cluster
+    for node in cluster.nodes.values():
+        if node.online and node.name not in cluster.guests:  # a guest fails with its resource
+            yield InjectedFailure("node", node.name, (node.name,))
+    ordered_members = [node for node in cluster.nodes if node in baseline.members]
+    for nodes in _splits(ordered_members):
+        yield InjectedFailure("split", ",".join(nodes), nodes)
+
+
+def pairs(singles: Sequence[InjectedFailure]) -> Iterator[Failures]:
+    """Yield the pairs of failures that can happen at the same moment, and differ from each of the two."""
+    for first, second in combinations(singles, 2):
+        if first.kind == second.kind == "split":  # the audit simulates at most two sides
+            continue
+        has_same_nodes = first.nodes == second.nodes
+        if has_same_nodes and first.kind == "node":  # nothing else can fail on a node without power
+            continue
+        is_same_instance = has_same_nodes and first.is_operation and first.instance == second.instance
+        if is_same_instance:
+            continue
+        yield first, second
+
+
+def _splits(members: Sequence[str]) -> Iterator[tuple[str, ...]]:
+    """Yield the smaller side of each split: every node alone, then the larger groups."""
+    count = len(members)
+    if count < 2:
+        return
+    for node in members:
+        yield (node,)
+    for size in range(2, count // 2 + 1):
+        if count > ALL_SPLITS:  # there are too many, so one group stands for all of its size
+            yield tuple(members[-size:])
+        elif 2 * size == count:  # of two halves, take the one without the first node
+            yield from combinations(members[1:], size)
+        else:
+            yield from combinations(members, size)
+
+
+def _operation_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
+    """Yield a failed monitor, start and stop for each running instance of a resource."""
+    cluster = baseline.cluster
+    for resource in cluster.view.resources:
+        name = primitive_of(resource.id)
+        top = cluster.top(name)
+        # Fence devices and the connections to remote nodes have their own kinds of failure.
+        if resource.fences or baseline.is_remote_node(name) or top not in cluster.elements:
+            continue
+        is_cloned = cluster.is_clone(top) or (cluster.is_bundle(top) and name in cluster.elements)
+        instance = resource.id if cluster.is_unique(top) else name  # as the history names it
+        for node in set(resource.nodes) & set(baseline.side.nodes(instance)):
+            if baseline.cib.monitor_interval(node, instance):
+                yield InjectedFailure("monitor", name, (node,), instance, is_cloned)
+            yield InjectedFailure("start", name, (node,), instance, is_cloned)
+            yield InjectedFailure("stop", name, (node,), instance, is_cloned)
+
+
+def next_failure_bans(baseline: Baseline, name: str, node: str) -> bool:
+    """Tell whether one more failure of a resource on a node reaches its migration-threshold."""
+    fail_count = 0
+    for attribute, value in baseline.cluster.attributes(node).items():
+        if attribute.startswith(f"fail-count-{name}#"):
+            fail_count += score(value)
+    threshold = baseline.cluster.number(name, "migration-threshold", default=0)
+    return threshold > 0 and fail_count + 1 >= threshold

@@ -1,0 +1,135 @@
+"""Creates the state of one side of a cluster just after the failures of a scenario."""
+
+from __future__ import annotations
+
+from labctl.diagnose.audit.simulation.attributes import AgentAttributes
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.simulation.controller import ANYWHERE
+from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure
+from labctl.diagnose.audit.simulation.partition import ClusterSide
+from labctl.diagnose.audit.simulation.timing import OPERATION_SECONDS, Span
+from labctl.pacemaker.fencer import FenceAttempt
+from labctl.pacemaker.quorum import Partition
+
+# For the election of a DC, the scheduler and messages, which have no useful timers.
+OVERHEAD = Span(least=0, most=10, expected=1)
+
+
+class FailureInjector:
+    """Applies the failures of a scenario to copies of the baseline.
+
+    agents: those of the baseline, or a copy with other scores for the unknown agents.
+    """
+
+    def __init__(self, baseline: Baseline, failures: Failures, agents: AgentAttributes) -> None:
+        self._baseline, self._failures, self._agents = baseline, failures, agents
+        self._broken_devices = [failure.target for failure in failures if failure.kind == "fence-device"]
+        self.quorum_device_works = all(failure.kind != "quorum-device" for failure in failures)
+
+    def side(self, members: Partition, *, is_quorate: bool) -> ClusterSide:
+        """Create the side of these nodes, as it is before the scheduler reacts to the failures."""
+        baseline = self._baseline
+        side = ClusterSide(
+            baseline.cluster,
+            baseline.cib.copy(),
+            members,
+            fence=self._fence,
+            keeps_quorum=self._keeps_quorum,
+            agents=self._agents,
+            clock=OVERHEAD,
+            dead=set(baseline.side.dead),
+            doubts=list(baseline.side.doubts),
+        )
+        side.cib.tick()
+        uses_other_scores = self._agents is not baseline.agents
+        if uses_other_scores:
+            self._replace_typical_scores(side)
+        side.set_quorum(is_quorate)
+        if members != baseline.members:
+            self._lose_other_nodes(side)
+        for failure in self._failures:
+            self._inject(side, failure)
+        return side
+
+    def _fence(self, node: str, members: Partition) -> FenceAttempt:
+        """Let these members try to fence a node, without the devices that fail in this scenario."""
+        return self._baseline.fencer.attempt(node, members, self._broken_devices)
+
+    def _keeps_quorum(self, members: Partition, members_before: Partition) -> bool | None:
+        """Tell whether a side keeps quorum when a node leaves. Return None if that depends on timing."""
+        quorum = self._baseline.quorum
+        outcomes = quorum.outcomes([members], members_before, device_works=self.quorum_device_works)
+        (is_quorate,) = outcomes[0]  # a single partition has a single outcome
+        if is_quorate:
+            return True
+        # last_man_standing lowers the expected votes, but only some time after the previous loss.
+        is_second_loss = len(members_before) < len(quorum.nodes)
+        if is_second_loss and quorum.number("quorum", "last_man_standing"):
+            return None
+        return False
+
+    def _replace_typical_scores(self, side: ClusterSide) -> None:
+        """Give the running instances of unknown agents their other scores, unless the file has real ones."""
+        baseline = self._baseline
+        for name in sorted(self._agents.unknown):
+            if baseline.agents.has_given_score(name):
+                continue
+            scores = self._agents.promotions[name].scores
+            for node in baseline.side.nodes(name):
+                is_primary = node in baseline.side.nodes(name, promoted=True)
+                value = scores.promoted if is_primary else scores.started
+                side.cib.set_attribute(node, f"master-{name}", value)
+
+    def _lose_other_nodes(self, side: ClusterSide) -> None:
+        """Mark the nodes outside a side as lost, and add the time that corosync needs to notice that."""
+        quorum = self._baseline.quorum
+        for node in self._baseline.members - side.members:
+            side.cib.lose(node)
+        least, most = quorum.detection_seconds
+        side.clock = side.clock.plus(least=least, most=most, expected=most - quorum.device_sync_seconds)
+
+    def _inject(self, side: ClusterSide, failure: InjectedFailure) -> None:
+        """Write the failure of a resource into a side's CIB. Other failures are left alone."""
+        baseline = self._baseline
+        if failure.is_operation:
+            name, nodes = failure.instance, failure.nodes
+        elif self._breaks_a_resource(failure):
+            name, nodes = failure.target, baseline.side.nodes(failure.target)
+            side.broken.add((name, ANYWHERE))
+        else:
+            return
+        lost_nodes = baseline.members - side.members
+        for node in nodes:
+            if node not in lost_nodes:  # a side does not learn of a failure on the other side
+                self._fail_instance(side, failure, name, node)
+
+    def _breaks_a_resource(self, failure: InjectedFailure) -> bool:
+        """Tell whether the failure of a node or device also fails the resource of the same name.
+
+        That is the connection to a remote node, or a fence device that other resources depend on.
+        """
+        if failure.kind == "node":
+            return failure.target not in self._baseline.members
+        if failure.kind == "fence-device":
+            return any(self._baseline.links.dependents(failure.target))
+        return False
+
+    def _fail_instance(self, side: ClusterSide, failure: InjectedFailure, name: str, node: str) -> None:
+        """Record the failed start, stop or monitor of an instance, and add the time until it is noticed."""
+        side.dead.add((name, node))
+        if node in self._baseline.side.nodes(name, promoted=True):
+            side.failed_primaries.add((name, node))
+            self._agents.fail_primary(side.cib, name, node)
+        if failure.kind == "start":
+            side.broken.add((name, node))
+            is_banned = side.fail_start(name, node)
+            if not is_banned:  # fail_start() records only a failure that bans the resource
+                side.cib.record_failure(node, name, "start", 0, "1")
+        elif failure.kind == "stop":
+            side.cib.record_failure(node, name, "stop", 0, "INFINITY")
+            side.clock = side.clock.plus(most=side.timeout(name, "stop"), expected=OPERATION_SECONDS)
+        else:  # a monitor, which also notices the loss of a remote node or a fence device
+            interval_ms = side.cib.monitor_interval(node, name)
+            side.cib.record_failure(node, name, "monitor", interval_ms, "1")
+            interval, timeout = interval_ms / 1000, side.timeout(name, "monitor", interval_ms)
+            side.clock = side.clock.plus(most=interval + timeout, expected=interval / 2)

@@ -1,0 +1,121 @@
+"""Runs the scheduler on one side of a cluster until nothing changes."""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from typing import TypeAlias, TypeVar
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Text
+from labctl.diagnose.audit.simulation.controller import SimulatedController
+from labctl.diagnose.audit.simulation.partition import ClusterSide
+from labctl.diagnose.audit.simulation.reasons import reason
+from labctl.diagnose.audit.simulation.timing import last_of
+from labctl.pacemaker.fencer import seconds
+from labctl.pacemaker.scheduler.decision import Transition
+from labctl.pacemaker.scheduler.placement import Placement, carry_out
+from labctl.pacemaker.status import ClusterView
+
+T = TypeVar("T")
+Steps: TypeAlias = Generator[str, Transition | None, T]
+"""A calculation that yields CIBs and is sent their transitions, so that many can share one command."""
+
+MOST_TRANSITIONS = 12  # and two more for each node, on which a start may fail
+REPETITIONS = 3  # of one transition, after which it is assumed to be the last
+
+
+def settle(side: ClusterSide) -> Steps[None]:
+    """Ask the scheduler and carry out its transitions, until the side comes to rest.
+
+    It yields each CIB, and is sent its transition, or None if the scheduler has failed.
+    """
+    plans: list[set[tuple[str, str]]] = []
+    for _ in range(MOST_TRANSITIONS + 2 * len(side.cluster.nodes)):
+        side.unstable = set()  # in the end, it has the primitives that even the last transition acts on
+        if not side.members:
+            return
+        _elect_dc(side)
+        side.last_transition = yield side.cib.text()
+        if side.last_transition is None:
+            text = Text("Pacemaker's scheduler failed on a modified copy of the CIB")
+            side.doubts.append(reason("not-examined", text))
+            return
+        has_changed = _carry_out(side, side.last_transition.graph)
+        plans.append(_planned_actions(side.last_transition.graph))
+        if not has_changed or _keeps_repeating(plans):
+            break
+    else:
+        side.doubts.append(reason("unstable", Text("the scheduler does not come to rest")))
+    _check_self_fencing(side)
+    # A start that is retried forever is a known cause, and no instability, although with each try
+    # Pacemaker 2.1.5 also restarts another instance of a promotable clone.
+    side.unstable -= _retried_forever(side)
+    if side.last_transition:
+        _take_placement(side, side.last_transition.view)
+
+
+def _elect_dc(side: ClusterSide) -> None:
+    """Make the first member the DC, unless the present DC is a member."""
+    member_ids = [side.cluster.nodes[node].id for node in sorted(side.members)]
+    if side.cib.attributes.get("dc-uuid") not in member_ids:
+        side.cib.attributes["dc-uuid"] = member_ids[0]
+
+
+def _carry_out(side: ClusterSide, graph: ET.Element) -> bool:
+    """Carry out one transition, and advance the clock. Return whether the CIB has changed."""
+    side.cib.tick()
+    side.blockers = []
+    controller = SimulatedController(side)
+    carry_out(graph, controller.perform)
+    end = last_of(side.clock, *controller.end_times.values())
+    delay = seconds(side.cluster.properties.get("transition-delay"))
+    side.clock = end.plus(most=delay, expected=delay)
+    return controller.has_changed
+
+
+def _check_self_fencing(side: ClusterSide) -> None:
+    """Add a doubt if nodes without quorum must fence themselves, but one of them cannot be fenced.
+
+    The DC fences itself last, so with the wrong devices it is the DC that survives.
+    """
+    fences_itself = side.cluster.properties.get("no-quorum-policy") in ("suicide", "fence")
+    has_unfenceable_node = any(blocker.code == "unfenceable" for blocker in side.blockers)
+    if fences_itself and not side.is_quorate and has_unfenceable_node:
+        text = Text("the nodes without quorum must fence themselves, but the last one cannot")
+        side.doubts.append(reason("race", text))
+
+
+def _retried_forever(side: ClusterSide) -> set[str]:
+    """Return the primitives whose failing start the cluster repeats forever."""
+    names: set[str] = set()
+    for blocker in side.blockers:
+        if blocker.code == "retries":
+            names.update(blocker.resources)
+    return names
+
+
+def _take_placement(side: ClusterSide, view: ClusterView) -> None:
+    """Keep the final placement, and mark the instances that Pacemaker lists as failed."""
+    side.placement = Placement.of(view)
+    for resource in view.resources:
+        if resource.failed:
+            side.dead.update((resource.id, node) for node in resource.nodes)
+
+
+def _planned_actions(graph: ET.Element) -> set[tuple[str, str]]:
+    """Return the operation and the node of each action in a transition graph."""
+    actions = set()
+    for action in graph.iterfind("synapse/action_set/*"):
+        operation = action.get("operation_key", action.get("operation", ""))
+        actions.add((operation, action.get("on_node", "")))
+    return actions
+
+
+def _keeps_repeating(plans: list[set[tuple[str, str]]]) -> bool:
+    """Tell whether the last transitions all had the same actions, which counts as being at rest.
+
+    The scheduler may plan the same restarts each time. A real cluster is idle after one such transition,
+    because only an unexpected event makes the controller ask again (abort_transition_graph()).
+    """
+    recent = plans[-REPETITIONS:]
+    return len(recent) == REPETITIONS and all(plan == recent[0] for plan in recent)

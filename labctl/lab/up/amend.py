@@ -1,0 +1,192 @@
+"""Applies changes of the lab file to a running lab, as far as no node has to be recreated."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Final
+
+from labctl.base.text import ProgressCallback, Text
+from labctl.bubble import daemon
+from labctl.lab.bubble import prepare
+from labctl.lab.up import lab_file_cib
+from labctl.lab.up.apply import UpContext, together
+from labctl.lab.up.changes import OF_CLUSTER, Component, LabChanges
+from labctl.lab.up.heal import member, write_fence_devices
+from labctl.lab.up.plan import Do, PlanAction, Until
+from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.labfile.profile import Service
+from labctl.nodes.cluster.cib import cluster_properties, fence_monitor
+from labctl.nodes.cluster.corosync import corosync_conf
+from labctl.nodes.cluster.files import chrony_conf
+from labctl.nodes.cluster.passwords import passwords_of, set_passwords
+from labctl.nodes.cluster.stubs import agent_files
+from labctl.nodes.engine.base import File, NodeAccess
+from labctl.pacemaker.corosync_conf import COROSYNC_CONF
+
+COMMAND_SECONDS: Final = 60.0
+
+
+def planned(changes: LabChanges | None, until: Until) -> list[PlanAction]:
+    """Return the actions that represent amend() in a plan: one per component, with its changed keys."""
+    if changes is None:
+        return []
+    return [
+        PlanAction(
+            Do.CHANGE_LAB, reason=Text("these settings changed in the lab file: {keys}", keys=", ".join(keys))
+        )
+        for part, keys in changes.parts.items()
+        if until is not Until.NODES or part not in OF_CLUSTER
+    ]
+
+
+def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: ProgressCallback) -> set[str]:
+    """Apply the changes. Returns the keys that could not be applied, which are also reported to `note`.
+
+    before: the lab before the change. Raises LabError; the next `up` then retries.
+    """
+    unapplied: set[str] = set()
+    for part, keys in changes.parts.items():
+        if part is Component.RECORD or (context.until is Until.NODES and part in OF_CLUSTER):
+            continue
+        context.say(Text("applying changes to these settings: {keys}", keys=", ".join(keys)))
+        clusters = _existing_clusters(context, before) if part in OF_CLUSTER else []
+        if part is Component.COROSYNC and any(_is_corosync_conf_edited(new, old) for new, old in clusters):
+            note(
+                Text(
+                    "corosync.conf was edited manually, so labctl leaves it unchanged and does not apply"
+                    " these settings: {keys}",
+                    keys=", ".join(keys),
+                )
+            )
+            unapplied |= {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms"}
+            totem_options = {*before.cluster.totem, *context.lab.cluster.totem}
+            unapplied |= {f"cluster.totem.{name}" for name in totem_options}
+        elif part is Component.CIB:
+            lab_file_cib.reload(context)
+        elif part in OF_CLUSTER:
+            for cluster_context, old_cluster in clusters:
+                _UPDATERS[part](cluster_context, old_cluster)
+        else:
+            _UPDATERS[part](context, before)
+    return unapplied
+
+
+def _existing_clusters(context: UpContext, before: LabSpec) -> list[tuple[UpContext, LabSpec]]:
+    """Return each cluster that existed before the change, paired with its previous description."""
+    old_by_name = {cluster.nodes[0].cluster: cluster for cluster in before.clusters}
+    pairs = []
+    for cluster_context in context.clusters:
+        old_cluster = old_by_name.get(cluster_context.lab.nodes[0].cluster)
+        if old_cluster:
+            pairs.append((cluster_context, old_cluster))
+    return pairs
+
+
+def _on_all_nodes(context: UpContext, work: Callable[[NodeAccess, LabSpec], None]) -> None:
+    """Run `work` on all nodes in parallel."""
+    together(context.lab.nodes, lambda node: work(context.engine.node(node.name), context.lab))
+
+
+def _update_hosts_file(context: UpContext, _: LabSpec) -> None:
+    table = File("/etc/hosts", context.lab.hosts_table().encode())
+    _on_all_nodes(context, lambda node, _: node.put([table]))
+
+
+def _update_passwords(context: UpContext, before: LabSpec) -> None:
+    def change(node: NodeSpec) -> None:
+        old, new = passwords_of(before, node), passwords_of(context.lab, node)
+        changed = {account: password for account, password in new.items() if password != old[account]}
+        set_passwords(context.engine.node(node.name), changed)
+
+    together(context.lab.nodes, change)
+
+
+def _update_time_server(context: UpContext, _: LabSpec) -> None:
+    def reconfigure_chrony(node: NodeSpec) -> None:
+        family, access = context.lab.family_of(node), context.engine.node(node.name)
+        access.put([File(family.paths["chrony_conf"], chrony_conf(context.lab, node).encode())])
+        access.run(["systemctl", "restart", family.units["chrony"]], timeout=COMMAND_SECONDS)
+
+    together([node for node in context.lab.nodes if Service.TIME in node.services], reconfigure_chrony)
+
+
+def _update_daemon(context: UpContext, _: LabSpec) -> None:
+    """Give the lab's daemon its new forwarded ports and BMCs."""
+    hardware = context.known.machines
+    settings = prepare(context.lab, context.paths, context.images, hardware, context.timeout_factor)
+    daemon.renew(context.paths, settings)
+    if files := agent_files(context.lab):  # fence_labctl has the BMCs' addresses
+        _on_all_nodes(context, lambda node, _: node.put(files))
+
+
+def _update_corosync(context: UpContext, _: LabSpec) -> None:
+    """Write the new corosync.conf to all nodes, and make corosync reload it (corosync.conf(5))."""
+    new = File(COROSYNC_CONF, _generated_conf(context, context.lab))
+    _on_all_nodes(context, lambda node, _: node.put([new]))
+    member(context).run(["corosync-cfgtool", "-R"], timeout=COMMAND_SECONDS)
+
+
+def _is_corosync_conf_edited(context: UpContext, before: LabSpec) -> bool:
+    """Whether a node's corosync.conf differs from both the old and the new generated file."""
+    generated = set()
+    for lab in (before, context.lab):
+        generated.add(_generated_conf(context, lab))
+        generated.add(_generated_conf(context, lab, legacy=True))
+    nodes = [context.engine.node(node.name) for node in context.lab.nodes]
+    return any(_lacks_corosync_conf(node) or node.get(COROSYNC_CONF) not in generated for node in nodes)
+
+
+def _lacks_corosync_conf(node: NodeAccess) -> bool:
+    """Whether the node lacks corosync.conf, as it does after `pcs cluster node remove`."""
+    return not node.run(["sh", "-c", f"test -e {COROSYNC_CONF}"], timeout=COMMAND_SECONDS, check=False).ok
+
+
+def _generated_conf(context: UpContext, lab: LabSpec, *, legacy: bool = False) -> bytes:
+    """Generate the corosync.conf for this description of the lab."""
+    uuid, log = context.secrets.cluster_uuid, context.corosync_log
+    return corosync_conf(lab, cluster_uuid=uuid, logfile=log, legacy=legacy).encode()
+
+
+def _update_properties(context: UpContext, before: LabSpec) -> None:
+    _update_attributes(context, "crm_config", cluster_properties(before), cluster_properties(context.lab))
+
+
+def _update_operation_defaults(context: UpContext, before: LabSpec) -> None:
+    old, new = before.cluster.op_timeout, context.lab.cluster.op_timeout
+    _update_attributes(
+        context, "op_defaults", {"timeout": old} if old else {}, {"timeout": new} if new else {}
+    )
+
+
+def _update_attributes(context: UpContext, kind: str, old: Mapping[str, str], new: Mapping[str, str]) -> None:
+    """Update only the attributes that changed in the file; users may have set others manually."""
+    for name in sorted({**old, **new}):
+        if old.get(name) != new.get(name):
+            value = ["--update", new[name]] if name in new else ["--delete"]
+            argv = ["crm_attribute", "--type", kind, "--name", name, *value]
+            member(context).run(argv, timeout=COMMAND_SECONDS)
+
+
+def _update_fence_devices(context: UpContext, before: LabSpec) -> None:
+    """Update the fence devices from the lab file. If fencing is disabled, they are left in place."""
+    lab = context.lab
+    if not lab.fencing.enabled or lab.cib_text:
+        return
+    if before.fencing.monitor != lab.fencing.monitor:
+        for node in (*lab.nodes, *lab.remotes):
+            old_monitor = f"//op[@id='{fence_monitor(before, node)}']"
+            argv = ["cibadmin", "--delete", "--xpath", old_monitor]
+            member(context).run(argv, timeout=COMMAND_SECONDS, check=False)
+    write_fence_devices(context)
+
+
+_UPDATERS: Final[Mapping[Component, Callable[[UpContext, LabSpec], None]]] = {
+    Component.HOSTS: _update_hosts_file,
+    Component.PASSWORDS: _update_passwords,
+    Component.TIME: _update_time_server,
+    Component.DAEMON: _update_daemon,
+    Component.COROSYNC: _update_corosync,
+    Component.PROPERTIES: _update_properties,
+    Component.DEFAULTS: _update_operation_defaults,
+    Component.DEVICES: _update_fence_devices,
+}

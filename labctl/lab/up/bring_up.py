@@ -1,0 +1,362 @@
+"""`labctl up`: resolve the request, bring the lab to that state, and check it."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.base import crashes
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths, image_store, lab_flag, lab_paths
+from labctl.base.text import Text
+from labctl.bubble import daemon, freeze, memory_limits
+from labctl.bubble import start as bubble
+from labctl.bubble.faults import client, record
+from labctl.diagnose.checks.result import CheckResult
+from labctl.diagnose.checks.roster import rosters
+from labctl.host.needs import require_podman
+from labctl.image.build import BuiltImage, find_image
+from labctl.image.store import ImageStore
+from labctl.lab import lock, resolved, storage
+from labctl.lab.down import end_processes
+from labctl.lab.engine import engine_of
+from labctl.lab.examine import Examined, examine
+from labctl.lab.progress import UpProgress
+from labctl.lab.resolved import ResolvedLab
+from labctl.lab.snapshots import before_up, capture, undo
+from labctl.lab.up import amend, apply, remotes, vms
+from labctl.lab.up.converge import converge
+from labctl.lab.up.heal import heal, repairs, unrepaired
+from labctl.lab.up.node_images import NodeImages
+from labctl.lab.up.observe import ObservedLab, ObservedStorage, observe
+from labctl.lab.up.options import settled
+from labctl.lab.up.plan import Do, PlanAction, Until, limited_to_boot, plan
+from labctl.lab.up.request import UpRequest, asked_for
+from labctl.lab.up.resolve import hypervisor_for, kept_image, resolve
+from labctl.labfile.family import AUTO
+from labctl.labfile.model import LabSpec
+from labctl.nodes.cluster import secrets
+from labctl.nodes.engine.hypervisor import Hypervisor
+from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.engine.timeout_factor import EMULATED
+from labctl.nodes.storage.base import NONE
+
+
+@dataclass(frozen=True)
+class UpOutcome:
+    """The result of `up`.
+
+    actions: empty if the lab needed no change.
+    disks_refused: shared disks were requested, but this host cannot provide them.
+    held: changed keys of the lab file that require recreating the lab.
+    wrong: failed checks that were not repaired.
+    fencing: whether fencing is enabled; None without a cluster.
+    clusters: the names that the clusters themselves use.
+    until: the stage that the lab has reached.
+    """
+
+    lab: LabSpec
+    seconds: float
+    stages: Mapping[str, float]
+    actions: tuple[PlanAction, ...]
+    forwards: tuple[tuple[int, int, str, int], ...]
+    disks_refused: bool = False
+    held: tuple[str, ...] = ()
+    wrong: tuple[CheckResult, ...] = ()
+    fencing: bool | None = None
+    clusters: tuple[str, ...] = ()
+    until: Until = Until.ALL
+
+
+@dataclass(frozen=True)
+class PreparedUp:
+    """A valid request, and the lab as `up` found it. Nothing is built yet.
+
+    before: None for a new lab, whose family and storage driver in `asked` may still be "auto".
+    is_new: no node was ever created.  began: the value of time.monotonic() when `up` started.
+    """
+
+    request: UpRequest
+    asked: ResolvedLab
+    before: ResolvedLab | None
+    hypervisor: Hypervisor
+    is_new: bool
+    running: bool
+    began: float
+
+
+@contextmanager
+def locked(request: UpRequest, progress: UpProgress) -> Iterator[None]:
+    """Hold the lab's lock, which the other functions here require. Raises Busy."""
+    command, timeout = f"labctl up --lab {request.lab}", request.options.lock_timeout
+    with lock.held(request.lab, command, lock_timeout=timeout, on_wait=progress.say):
+        progress.fresh = not lab_paths(request.lab).root.exists()
+        yield
+
+
+def bring_up_locked(request: UpRequest, progress: UpProgress, *, memory_in: Path | None = None) -> UpOutcome:
+    """Run prepare() and carry_out() for a lab whose family and storage driver are already chosen."""
+    return carry_out(prepare(request, progress), progress, memory_in=memory_in)
+
+
+def prepare(request: UpRequest, progress: UpProgress) -> PreparedUp:
+    """Clean up after interruptions and faults, and read the lab's description. Raises LabError."""
+    began = time.monotonic()
+    paths = lab_paths(request.lab)
+    if not request.dry_run:
+        if not request.is_restore:
+            _recover_from_interruption(paths, progress)
+        _repair_daemon(paths, progress)
+    before = resolved.load(paths)
+    is_new = not paths.storage.exists()
+    running = bubble.find(paths) is not None
+    if running:
+        _end_faults(paths, before, progress, dry_run=request.dry_run)
+    asked = asked_for(request, before, hypervisor_of(paths), progress.notes.append)
+    if not running:
+        require_podman()  # before anything parses an old podman's output
+    hypervisor = hypervisor_for(asked, request, paths, progress)
+    return PreparedUp(request, asked, before, hypervisor, is_new=is_new, running=running, began=began)
+
+
+def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | None = None) -> UpOutcome:
+    """Bring the lab up, or with dry_run return the actions that this would take.
+
+    memory_in: the directory of a snapshot's saved memory, from which to resume the VMs.
+    Raises LabError. Completed steps are kept, and the next call continues from there.
+    """
+    request, asked, before = prepared.request, prepared.asked, prepared.before
+    paths, hypervisor = lab_paths(request.lab), prepared.hypervisor
+    store = ImageStore(image_store())
+    if request.dry_run:
+        return _dry_run_outcome(prepared, store, progress)
+
+    known, image = resolve(asked, request, hypervisor, store, progress)
+    lab = known.lab
+    context = _context(request, known, image, store, progress)
+    if before and before.machines and not request.replaces:
+        vms.require_memory(lab, before.machines, context.engine, hypervisor, runs=prepared.running)
+    _save_record_before_changes(paths, known, before)
+    host_network = context.host_network  # raises for an invalid host setting, before anything starts
+    examined = _examine_running_lab(context, progress) if request.check and prepared.running else None
+
+    earlier_snapshots = before_up.names(paths)
+    actions, observed = converge(context, progress, memory_in, examined, boot_only=request.boot_only)
+    host_network.configure_relay()
+    apply.together(lab.nodes, lambda node: host_network.update(node, context.engine))
+    if before and known.changes:
+        with progress.during(Text("changes")):
+            unapplied = amend.amend(known.changes, context, before.lab, progress.notes.append)
+        actions = [*amend.planned(known.changes, known.until), *actions]
+        resolved.save(paths, known.without(before, unapplied))
+    _report_ignored_memory_limits(lab, paths, progress)
+    before_up.conclude(paths, earlier_snapshots, progress.notes.append)
+
+    created = {action.node for action in actions if action.do is Do.CREATE_NODE}
+    is_initial_state = prepared.is_new and created == {node.name for node in lab.nodes}
+    if not request.boot_only:
+        actions += remotes.connect(context, progress, observed, actions, repair=request.check)
+    if request.options.snapshot and is_initial_state:
+        with progress.during(Text("snapshot")):
+            progress.say(Text("taking a snapshot of the initial state"))
+            capture.snapshot_initial_state(paths, known, say=progress.say)
+
+    clusters, wrong = observed.rosters(lab), ()
+    repaired: list[PlanAction] = []
+    if request.check and not prepared.is_new:
+        with progress.during(Text("checks")):
+            still_current = None if actions else examined  # any action outdates the first examination
+            repaired, healed = heal(context, still_current, repair=request.repair)
+        clusters, wrong = rosters(lab, healed.facts), unrepaired(healed.failures, repaired)
+    stonith_enabled = [roster.view.stonith for roster in clusters if roster.view]
+    actions += repaired
+    return UpOutcome(
+        lab=lab,
+        seconds=time.monotonic() - prepared.began,
+        stages=progress.times,
+        actions=tuple(actions),
+        forwards=tuple(bubble.forwards(paths)),
+        disks_refused=before is None and _lacks_requested_disks(asked, known),
+        held=asked.changes.held if asked.changes else (),
+        wrong=wrong,
+        fencing=all(stonith_enabled) if stonith_enabled else None,
+        clusters=tuple(roster.name for roster in clusters),
+        until=known.until,
+    )
+
+
+def _context(
+    request: UpRequest, known: ResolvedLab, image: BuiltImage, store: ImageStore, progress: UpProgress
+) -> apply.UpContext:
+    """Collect what the actions need. This also creates the directory and the secrets of a new lab."""
+    lab, paths = known.lab, lab_paths(request.lab)
+    return apply.UpContext(
+        known=known,
+        paths=paths,
+        image=image,
+        secrets=_secrets(lab, paths),
+        engine=engine_of(paths, known),
+        images=store.graph_root,
+        say=progress.say,
+        driver=storage.driver(lab),
+        fencing=request.fencing and not lab.cib_text,  # a lab's own CIB may disable its devices
+        keep_nodes=not request.reread,
+    )
+
+
+def _save_record_before_changes(paths: LabPaths, known: ResolvedLab, before: ResolvedLab | None) -> None:
+    """Write lab.json before the lab is touched.
+
+    An existing lab keeps its old description for now: if this `up` is interrupted, the next one must find
+    the same changes.
+    """
+    if before and known.changes:
+        resolved.save(paths, before.model_copy(update={"options": known.options}))
+    else:
+        resolved.save(paths, known)
+
+
+def _report_ignored_memory_limits(lab: LabSpec, paths: LabPaths, progress: UpProgress) -> None:
+    """Report the containers whose memory limit has no effect, because the lab lacks the controller."""
+    limited = ", ".join(node.name for node in lab.nodes if node.memory_limit_mib)
+    cgroup = freeze.cgroup(paths) if limited else None
+    if cgroup is None or memory_limits.is_available(cgroup):
+        return
+    progress.notes.append(
+        Text(
+            "x-lab.memory is ignored for {nodes}: the lab lacks the memory controller of cgroup v2. If the"
+            " host has it, restart the lab: labctl down --keep{lab} && labctl up{lab}",
+            nodes=limited,
+            lab=lab_flag(paths.lab),
+        )
+    )
+
+
+def _lacks_requested_disks(asked: ResolvedLab, known: ResolvedLab) -> bool:
+    """Whether the lab should have shared disks, but `auto` found no storage driver for this host."""
+    wants_any_driver = known.until.with_storage and asked.described.storage.driver == "auto"
+    return wants_any_driver and known.lab.storage.driver == NONE
+
+
+def _dry_run_outcome(prepared: PreparedUp, store: ImageStore, progress: UpProgress) -> UpOutcome:
+    """Return the result of `up --dry-run`: the changes of the lab file, followed by the planned actions."""
+    request, asked = prepared.request, prepared.asked
+    lab, actions, wrong = _dry_run(asked, request, lab_paths(request.lab), store, progress)
+    if request.boot_only:
+        actions = limited_to_boot(actions)
+    actions = [*amend.planned(asked.changes, asked.until), *actions]
+    return UpOutcome(
+        lab,
+        seconds=time.monotonic() - prepared.began,
+        stages={},
+        actions=tuple(actions),
+        forwards=(),
+        wrong=wrong,
+        held=asked.changes.held if asked.changes else (),
+        until=asked.until,
+    )
+
+
+def _dry_run(
+    asked: ResolvedLab, request: UpRequest, paths: LabPaths, store: ImageStore, progress: UpProgress
+) -> tuple[LabSpec, list[PlanAction], tuple[CheckResult, ...]]:
+    """Return the lab, the actions that `up` would take, and the failed checks that it would leave.
+
+    Nothing is built or started.
+    """
+    if request.options.vm_image and asked.machines is None:
+        from labctl.image.cloud_file import inspect
+
+        inspect(request.options.vm_image)  # raises if the cloud image is unusable
+    image = kept_image(asked, store) or find_image(asked.lab.family, store=store)
+    family = image.family if image and asked.lab.family == AUTO else asked.lab.family
+    lab = storage.resolved(settled(asked.lab, family, asked.lab.storage.driver))
+    image_id = ""
+    if image:
+        lab = NodeImages(asked.images, store, progress, make=False).assigned(lab, image)
+        image_id = image.id
+    driver = storage.driver(lab, asked.until)
+    changed = asked.changes.nodes if asked.changes else {}
+    if bubble.find(paths) is None:
+        observed = ObservedLab(
+            image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None)
+        )
+        return lab, plan(lab, observed, asked.until, changed), ()
+    engine, known = engine_of(paths, asked), asked.model_copy(update={"lab": lab})
+    examined = examine(engine, known, active_tests=False, question=driver.question(lab) if driver else "")
+    observed = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
+    actions = plan(lab, observed, asked.until, changed)
+    if not actions and lab.remotes and asked.until is not Until.NODES:
+        for remote in remotes.find(engine, lab, observed):
+            actions += remotes.plan(remote)
+    if not actions and request.repair:
+        actions = repairs(examined.failures, asked.until)
+    if actions:
+        return lab, actions, ()
+    return lab, [], unrepaired(examined.failures)
+
+
+def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: UpProgress, *, dry_run: bool) -> None:
+    """Heal injected faults, which would fail the checks."""
+    active = record.active(paths)
+    if not active:
+        return
+    names = record.names_of(active)
+    if dry_run:
+        progress.notes.append(Text("would heal the injected faults: {faults}", faults=names))
+        return
+    try:
+        client.heal(paths, timeout_factor=known.timeout_factor if known else 1.0)
+        progress.notes.append(Text("healed the injected faults: {faults}", faults=names))
+    except LabError as error:
+        progress.notes.append(
+            Text("could not heal the injected faults {faults}: {reason}", faults=names, reason=error.message)
+        )
+
+
+def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
+    """Clean up after an interrupted snapshot or restore, or a lost connection to the VM host."""
+    capture.resume_if_frozen(paths, progress.say)
+    if paths.root.is_dir():
+        undo.recover(paths, progress.say)
+    if bubble.find(paths) and hypervisor_of(paths).is_lost():
+        progress.say(
+            Text(
+                "the virtual machines lost their disks when the connection to their host broke;"
+                " rebooting them"
+            )
+        )
+        end_processes(paths)
+
+
+def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:
+    """Restart the lab's daemon if it has crashed or its Python interpreter is gone.
+
+    If the daemon cannot be restarted, stop the lab, so that `up` boots it again.
+    """
+    crash, running = crashes.lasting(paths), bubble.find(paths)
+    if running and crash and not daemon.can_restart(paths, running):
+        progress.say(Text("labctl was moved while the lab was running; rebooting the lab"))
+        end_processes(paths)
+    elif running and (crash or daemon.has_lost_python(running)):
+        daemon.restart(paths)
+    if crash:
+        progress.notes.append(Text("{crash}. It was restarted.", crash=crash.message))
+
+
+def _examine_running_lab(context: apply.UpContext, progress: UpProgress) -> Examined:
+    """Examine a running lab. If it is healthy, `up` needs no other query."""
+    bubble.await_podman(context.paths)
+    with progress.during(Text("nodes")):
+        if context.timeout_factor > EMULATED:
+            progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
+        question = context.driver.question(context.lab) if context.driver else ""
+        return examine(context.engine, context.known, active_tests=True, question=question)
+
+
+def _secrets(lab: LabSpec, paths: LabPaths) -> secrets.Secrets:
+    paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
+    return secrets.load_or_make(paths.secrets, lab.name)

@@ -1,0 +1,275 @@
+"""Classifies the differences between a lab and its changed lab file. Pure: no I/O.
+
+Most changes are applied to the running lab (labctl.lab.up.amend), and some by recreating nodes
+(labctl.lab.up.plan). The rest require a new lab; they are not applied, and every `up` reports them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import StrEnum
+from typing import Any, Final
+
+from labctl.labfile.model import LabSpec
+
+
+class Component(StrEnum):
+    """A part of a running lab that can be reconfigured, in the order in which changes are applied."""
+
+    HOSTS = "hosts"
+    PASSWORDS = "passwords"
+    TIME = "time"
+    DAEMON = "daemon"  # forwarded ports, BMCs, memory limits
+    COROSYNC = "corosync"
+    CIB = "cib"
+    PROPERTIES = "properties"
+    DEFAULTS = "defaults"
+    DEVICES = "devices"
+    RECORD = "record"  # nothing to reconfigure: the plan applies it, or commands read it from lab.json
+
+
+# These components belong to a cluster. If none exists yet, its first configuration will include the changes.
+OF_CLUSTER: Final = frozenset(
+    {Component.COROSYNC, Component.CIB, Component.PROPERTIES, Component.DEFAULTS, Component.DEVICES}
+)
+
+# Each rule is a pattern for keys of the description, and the components that depend on them. Changing a key
+# that matches no rule requires a new lab.
+_RULES: Final = (
+    (r"nodes\.[^.]+\.aliases", (Component.HOSTS,)),
+    (r"nodes\.[^.]+\.(ports|memory_limit_mib)", (Component.DAEMON,)),
+    (r"nodes\.[^.]+\.bmc_port", (Component.DAEMON, Component.DEVICES)),
+    (
+        r"nodes\.[^.]+\.((interfaces|extras)\..*|disk_mib|family|base_image)",
+        (),
+    ),  # the plan recreates the node
+    (r"nodes\.[^.]+\.(memory_mib|cpus|groups)", (Component.RECORD,)),
+    (r"credentials\..*", (Component.PASSWORDS,)),
+    (r"time\.server", (Component.TIME,)),
+    (r"cluster\.(links|token_ms|token_coefficient_ms|totem\..*)", (Component.COROSYNC,)),
+    (r"cib_text", (Component.CIB,)),
+    (r"cluster\.(cib|enabled)", (Component.RECORD,)),
+    (r"cluster\.(dc_deadtime|properties.*)", (Component.PROPERTIES,)),
+    (r"cluster\.op_timeout", (Component.DEFAULTS,)),
+    (r"fencing\.enabled", (Component.PROPERTIES, Component.DEVICES)),
+    (r"fencing\.monitor", (Component.DEVICES,)),
+    (r"fencing\..*", (Component.DAEMON, Component.DEVICES)),
+    (r"packages|(vips|scale|vm)\..*|storage\.(disks|chap).*", (Component.RECORD,)),
+)
+# The keys that define networks and addresses. Either all of their changes are applied or none, because
+# addresses must fit their networks.
+_ADDRESS_KEYS: Final = re.compile(
+    r"networks\..*|nodes\.[^.]+\.(hostname|index|bmc_port|interfaces\..*)|vips\..*|cluster\.links|fencing\.network"
+    r"|storage\.(address|network)"
+)
+
+
+@dataclass(frozen=True)
+class LabChanges:
+    """The differences between a lab and its lab file, with keys as the file names them.
+
+    described: the new description, without the changes that cannot be applied.
+    parts: the components to reconfigure, each with its changed keys.
+    held: keys whose change requires a new lab.
+    nodes: the changed keys of each node that may have to be recreated.
+    """
+
+    described: LabSpec
+    parts: Mapping[Component, tuple[str, ...]] = field(default_factory=dict)
+    held: tuple[str, ...] = ()
+    nodes: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+
+
+def compare(
+    before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool = False, is_bare: bool = False
+) -> LabChanges:
+    """Classify the changes from one description to the next.
+
+    made: the lab with the values chosen at its creation.
+    whole: nodes may also be added and removed.
+    is_bare: the lab has only its nodes, as after --until nodes, so its cluster can still be disabled.
+    """
+    changed_keys = differences(before, now)
+    added_or_removed = _names(before) ^ _names(now)
+    held = {key for key in changed_keys if not _can_change(key, before, now, made=made, whole=whole)}
+    disables_unbuilt_cluster = is_bare and not now.cluster.enabled
+    if "cluster.enabled" in changed_keys and not disables_unbuilt_cluster:
+        # Added and removed nodes are held back too, because the number and roles of the nodes must fit the
+        # old value of cluster.enabled.
+        held |= {"cluster.enabled", *(key for key in changed_keys if _node_of(key) in added_or_removed)}
+    if any(_ADDRESS_KEYS.fullmatch(key) for key in held):
+        held |= {key for key in changed_keys if _ADDRESS_KEYS.fullmatch(key)}
+
+    def reported_key(key: str) -> str:
+        name = _node_of(key)
+        return f"services.{name}" if name in added_or_removed else file_key(key)
+
+    parts: dict[Component, tuple[str, ...]] = {}
+    nodes: dict[str, tuple[str, ...]] = {}
+    for key in changed_keys:
+        if key in held:
+            continue
+        reported = reported_key(key)
+        for part in _components_of(key) or ():
+            parts[part] = _with_key(parts.get(part, ()), reported)
+        if key.startswith("nodes."):
+            name = _node_of(key)
+            nodes[name] = _with_key(nodes.get(name, ()), reported)
+    described = merged(before, now, held) if held else now
+    ordered_parts = {part: parts[part] for part in Component if part in parts}
+    held_keys = tuple(dict.fromkeys(map(reported_key, sorted(held))))
+    return LabChanges(described, ordered_parts, held_keys, nodes)
+
+
+def _with_key(keys: tuple[str, ...], key: str) -> tuple[str, ...]:
+    return keys if key in keys else (*keys, key)
+
+
+def _components_of(key: str) -> tuple[Component, ...] | None:
+    """Return the components that depend on a key; None if changing it requires a new lab."""
+    return next((parts for pattern, parts in _RULES if re.fullmatch(pattern, key)), None)
+
+
+def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool) -> bool:
+    """Whether the change of this key can be applied to the existing lab. See compare() for the arguments."""
+    added_or_removed = _names(before) ^ _names(now)
+    if _node_of(key) in added_or_removed:
+        return whole
+    if key in ("family", "storage.driver"):  # the file may only confirm the choice made at the creation
+        return _value(now, key) in ("auto", _value(made, key))
+    if ".interfaces." in key:  # the other members know a node by its addresses in the cluster's links
+        segments = key.split(".")  # nodes.NODE.interfaces.INTERFACE.FIELD
+        node, interface = segments[1], segments[3]
+        nics = [*before.node(node).interfaces, *now.node(node).interfaces]
+        networks = {nic.network for nic in nics if nic.name == interface}
+        return networks.isdisjoint([*before.cluster.links, *now.cluster.links])
+    if key == "cluster.links":  # host names resolve to the addresses on the first link
+        return before.cluster.links[0] == now.cluster.links[0]
+    return _components_of(key) is not None
+
+
+def _node_of(key: str) -> str:
+    """The node to which a key belongs; "" for a key of the whole lab."""
+    return key.split(".")[1] if key.startswith("nodes.") else ""
+
+
+def _names(lab: LabSpec) -> set[str]:
+    return {node.name for node in lab.nodes}
+
+
+def _value(lab: LabSpec, key: str) -> str:
+    return lab.family if key == "family" else lab.storage.driver
+
+
+_NODE_KEYS_IN_FILE: Final = {
+    "interfaces": "networks",
+    "context": "build",
+    **{key: f"x-lab.{key}" for key in ("aliases", "cluster", "cpus", "mode", "packages", "role")},
+    **{key: f"x-lab.{key}" for key in ("base_image", "family", "groups", "node_id", "node_name", "votes")},
+    "memory_mib": "x-lab.memory",
+    "memory_limit_mib": "x-lab.memory",
+    "disk_mib": "x-lab.disk",
+}
+
+
+def file_key(key: str) -> str:
+    """Translate a key of the description to that of the lab file, e.g. x-lab.cluster.token_ms."""
+    top, _, rest = key.partition(".")
+    if top == "nodes":
+        name, _, rest = rest.partition(".")
+        rest = rest.removeprefix("extras.")
+        first = rest.partition(".")[0]
+        return f"services.{name}.{_NODE_KEYS_IN_FILE.get(first, first)}"
+    if top == "networks":
+        return ".".join(key.split(".")[:2])
+    return "x-lab.cluster.cib" if key == "cib_text" else f"x-lab.{key}"
+
+
+# -- descriptions as trees ---------------------------------------------------------------------
+
+
+class _Named(dict[str, Any]):
+    """A list of named entries, keyed by name so that reordering does not count as a change."""
+
+
+def differences(before: LabSpec, now: LabSpec) -> dict[str, tuple[Any, Any]]:
+    """Return the old and new value of each changed key, e.g. {"nodes.node2.memory_mib": (2048, 4096)}.
+
+    A value is None if that description lacks the key.
+    """
+    old = dict(_leaves(_tree(before)))
+    new = dict(_leaves(_tree(now)))
+    return {key: (old.get(key), new.get(key)) for key in {**old, **new} if old.get(key) != new.get(key)}
+
+
+def merged(before: LabSpec, now: LabSpec, held: set[str]) -> LabSpec:
+    """Return the new description, but with the old values of the `held` keys."""
+    old, new = _tree(before), _tree(now)
+    paths = set()
+    for key in held:
+        path = key.split(".")
+        # If a node or network was added or removed, revert all of it. Its keys with the value None are not
+        # among the differences.
+        entry = path[:2]  # e.g. nodes.node2
+        was_absent = _get(old, entry) is _ABSENT
+        is_absent = _get(new, entry) is _ABSENT
+        paths.add(tuple(entry if was_absent != is_absent else path))
+    for changed in paths:
+        _put(new, changed, _get(old, changed))
+    plain = _plain(new)
+    plain["nodes"].sort(key=lambda node: node["index"])
+    return LabSpec.model_validate({**plain, "source": now.source})
+
+
+def _tree(lab: LabSpec) -> Any:
+    return _by_name(lab.model_dump(mode="json", exclude={"source"}))
+
+
+def _by_name(value: Any) -> Any:
+    """Convert each list of named entries to a _Named, recursively."""
+    if isinstance(value, list) and value and all(isinstance(item, dict) and "name" in item for item in value):
+        # Dots separate the segments of a key, so replace those in names, such as that of a VLAN interface.
+        return _Named({item["name"].replace(".", "_"): _by_name(item) for item in value})
+    return {key: _by_name(item) for key, item in value.items()} if isinstance(value, dict) else value
+
+
+def _plain(value: Any) -> Any:
+    """Reverse _by_name(), dropping entries that have become empty."""
+    if isinstance(value, _Named):
+        return [_plain(item) for item in value.values() if item]
+    return {key: _plain(item) for key, item in value.items()} if isinstance(value, dict) else value
+
+
+def _leaves(value: Any, path: str = "") -> Iterator[tuple[str, Any]]:
+    """Yield each value that is not a dictionary, with its dotted path."""
+    if isinstance(value, dict):
+        for key, item in value.items():
+            yield from _leaves(item, f"{path}.{key}" if path else key)
+    else:
+        yield path, value
+
+
+_ABSENT: Final = object()
+
+
+def _get(tree: Any, path: Sequence[str]) -> Any:
+    """Return the value at a path in the tree, or _ABSENT."""
+    for part in path:
+        if not isinstance(tree, dict) or part not in tree:
+            return _ABSENT
+        tree = tree[part]
+    return tree
+
+
+def _put(tree: Any, path: Sequence[str], value: Any) -> None:
+    """Set the value at a path in the tree, or delete it if the value is _ABSENT."""
+    for part in path[:-1]:
+        tree = tree.setdefault(part, {})
+        if not isinstance(tree, dict):
+            return
+    if value is _ABSENT:
+        tree.pop(path[-1], None)
+    else:
+        tree[path[-1]] = value

@@ -1,0 +1,145 @@
+"""Loads a lab's own CIB into its cluster, after the cluster has formed (docs/adr/0031-twins.md)."""
+
+from __future__ import annotations
+
+from xml.etree import ElementTree as ET
+
+from labctl.base.errors import TimedOut
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
+from labctl.lab.snapshots import before_up
+from labctl.lab.up.apply import UpContext, together
+from labctl.lab.up.heal import member
+from labctl.labfile.model import NodeSpec
+from labctl.nodes.cluster import lab_file_cib
+from labctl.nodes.cluster.cib import AWAITING
+from labctl.nodes.cluster.pcs import await_pcsd
+from labctl.nodes.cluster.stubs import agent_files
+from labctl.nodes.engine.base import NodeAccess
+from labctl.pacemaker.cib import schema
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import parse_xml
+from labctl.pacemaker.cib.status import granted_tickets
+from labctl.pacemaker.commands import REPLACE_CONFIGURATION
+from labctl.pacemaker.corosync_conf import COROSYNC_CONF, parse_corosync_conf
+from labctl.pacemaker.idle import dc_stays_idle
+
+SECONDS = 120.0
+# This script marks resources as running, so that the stub agent's first probe finds them active
+# (guest/scripts/stub_agent.sh).
+MARK_RUNNING = """mkdir -p /run/labctl-stub && cd /run/labctl-stub &&
+while read -r role name; do
+  case $name in */*) ;; *) [ -e "./$name" ] || echo "$role" >"./$name" ;; esac
+done"""
+
+
+def is_pending(context: UpContext) -> bool:
+    """Whether the cluster lacks the lab's CIB: it is new, or it has lost its resources with its nodes."""
+    if not context.lab.cib_text:
+        return False
+    argv = ["cibadmin", "--query", "--scope=configuration"]
+    live = member(context.clusters[0]).run(argv, timeout=SECONDS, check=False)
+    is_new = f'id="{AWAITING}"' in live.stdout
+    has_lost_resources = "<primitive " in context.lab.cib_text and "<primitive " not in live.stdout
+    return live.ok and (is_new or has_lost_resources)
+
+
+def settle(context: UpContext) -> None:
+    """Load the CIB if it is pending, and wait for the resources. An interrupted load is repeated."""
+    if not context.lab.cib_text:
+        return
+    node = member(context.clusters[0])
+    if is_pending(context):
+        context.say(Text("loading {path}", path=context.lab.cluster.cib))
+        cib = _parse_file(context)
+        configuration = _configuration(context, node, cib)
+        _add_quorum_device(context, node)
+        _restore_state(context, node, cib)
+        for stage in lab_file_cib.stages(configuration, cib):
+            _replace(node, stage)
+            _await_idle(context, node)
+    else:
+        _await_idle(context, node)
+
+
+def reload(context: UpContext) -> None:
+    """Replace the cluster's configuration with the changed file. Resources keep running."""
+    node = member(context.clusters[0])
+    configuration = _configuration(context, node, _parse_file(context))
+    before_up.save(context.paths, Text("the cluster's configuration will be replaced"), context.say)
+    files = agent_files(context.lab)
+    together(context.lab.nodes, lambda machine: context.engine.node(machine.name).put(files))
+    _replace(node, configuration)
+    _await_idle(context, node)
+
+
+def _parse_file(context: UpContext) -> ET.Element:
+    return parse_xml(context.lab.cib_text)
+
+
+def _configuration(context: UpContext, node: NodeAccess, cib: ET.Element) -> ET.Element:
+    """Return the CIB file's configuration, adapted to the lab and its Pacemaker's schema. Raises BadFile."""
+    file_name, element = context.lab.cluster.cib, next(cib.iter("configuration"))
+    accepted = schema.accepted(node, element, cib.get("validate-with", ""), file_name)
+    element, _ = schema.upgraded(node, element, accepted, file_name)
+    live = node.run(["cibadmin", "--query", "--scope=configuration"], timeout=SECONDS).stdout
+    properties = CibConfiguration(parse_xml(live)).properties()
+    return lab_file_cib.for_lab(element, context.lab, properties)
+
+
+def _add_quorum_device(context: UpContext, node: NodeAccess) -> None:
+    """Add the lab file's quorum device to the cluster, unless the cluster already has one."""
+    device = context.lab.cluster.quorum_device
+    if device is None:
+        return
+    if parse_corosync_conf(node.get(COROSYNC_CONF).decode(errors="replace")).has("quorum.device"):
+        return
+    for machine in context.lab.nodes:
+        await_pcsd(context.engine.node(machine.name))
+    qnetd_hostname = next(machine.hostname for machine in context.lab.others if machine.role == "qnetd")
+    options = [f"{name}={value}" for name, value in device]
+    node.run(
+        ["pcs", "quorum", "device", "add", "model", "net", f"host={qnetd_hostname}", *options],
+        timeout=SECONDS,
+    )
+
+
+def _restore_state(context: UpContext, node: NodeAccess, cib: ET.Element) -> None:
+    """Recreate the state that the CIB records: running resources, node attributes and granted tickets."""
+    states = lab_file_cib.initial_state(cib)
+
+    def restore(machine: NodeSpec) -> None:
+        state = states.get(machine.member_name.lower(), lab_file_cib.NodeState({}, {}))
+        if lines := "".join(f"{role} {name}\n" for name, role in state.roles.items()):
+            context.engine.node(machine.name).run(["sh", "-c", MARK_RUNNING], stdin=lines, timeout=SECONDS)
+        if not machine.is_member:
+            return
+        for name, value in state.attributes.items():
+            argv = ["attrd_updater", f"--name={name}", f"--update={value}"]
+            context.engine.node(machine.name).run(argv, timeout=SECONDS)
+
+    together(context.lab.nodes, restore)
+    for ticket in granted_tickets(cib):
+        node.run(["crm_ticket", f"--ticket={ticket}", "--grant", "--force"], timeout=SECONDS)
+
+
+def _replace(node: NodeAccess, configuration: ET.Element) -> None:
+    text = ET.tostring(configuration, encoding="unicode")
+    node.run(REPLACE_CONFIGURATION, stdin=text, timeout=SECONDS)
+
+
+def _await_idle(context: UpContext, node: NodeAccess) -> None:
+    """Wait until the cluster is idle. A timeout is only reported.
+
+    This does not use is_idle(), which simulates each action and is too slow for the start of a large CIB.
+    """
+    delay = lab_file_cib.transition_delay(_parse_file(context))
+    resource_count = context.lab.cib_text.count("<primitive ")
+    try:
+        wait_until(
+            Text("the cluster to become idle"),
+            lambda: dc_stays_idle(node, delay, timeout=SECONDS),
+            timeout=context.deadline(SECONDS + resource_count),  # one more second for each resource
+        )
+    except TimedOut:
+        context.say(Text("the cluster is still starting or stopping resources"))

@@ -1,0 +1,225 @@
+"""The arguments of `up`, and the lab that they describe. Only this module rereads the user's lab file."""
+
+from __future__ import annotations
+
+import shlex
+from dataclasses import dataclass
+
+from labctl.base.advice import RECREATING_DELETES
+from labctl.base.errors import UsageError
+from labctl.base.paths import lab_flag
+from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.lab.resolved import ResolvedLab
+from labctl.lab.up import defaults, vms
+from labctl.lab.up.changes import LabChanges, compare
+from labctl.lab.up.options import LabOptions, UpOptions, settled
+from labctl.lab.up.plan import Until
+from labctl.lab.up.supported import reachable_stage, require_supported
+from labctl.labfile.model import LabSpec, resized
+from labctl.labfile.other_lab import no_cluster
+from labctl.nodes.engine.hypervisor import Hypervisor
+from labctl.nodes.engine.libvirt_uri import absolute, require_usable
+from labctl.nodes.engine.timeout_factor import configured_timeout_factor
+
+MIXED = "mixed"
+_KEEP_OR_RECREATE = Joined(
+    " ", [Text("To keep that lab, choose another name with --lab."), RECREATING_DELETES]
+)
+
+
+@dataclass(frozen=True)
+class UpRequest:
+    """The arguments of one call of `up`.
+
+    reread: False leaves the lab as it is, ignoring the options that describe it and changes to its file. No
+    custom image is built then, and no node is removed or recreated.
+    until: the stage from the options, or else the default for this lab.
+    fencing: also wait until the fence devices run. A caller that changes the cluster next does its own
+    waiting.
+    check: run the checks of `validate`.  repair: fix the problems that they find.
+    replaces: the lab's machines ran until a moment ago, so starting them needs no additional memory.
+    boot_only: only start the machines, and do not set up or wait for their cluster, services and logins.
+    is_restore: the caller has just swapped the lab's files, and is deleting the old ones.
+    """
+
+    lab: str
+    options: UpOptions = UpOptions()  # noqa: RUF009 (frozen)
+    reread: bool = True
+    until: Until = Until.ALL
+    dry_run: bool = False
+    fencing: bool = True
+    check: bool = False
+    repair: bool = True
+    replaces: bool = False
+    boot_only: bool = False
+    is_restore: bool = False
+
+
+def asked_for(
+    request: UpRequest,
+    before: ResolvedLab | None,
+    hypervisor: Hypervisor,
+    note: ProgressCallback = lambda _: None,
+) -> ResolvedLab:
+    """Return the requested lab: its file with the options of all calls, and the choices made at its creation.
+
+    For a new lab, "auto" values are still unresolved.
+    before: the lab until now; None for a new one.
+    hypervisor: runs the lab's VMs.  note: receives remarks about the file.
+    Raises BadFile, UsageError.
+    """
+    if before and not request.reread:
+        return before.model_copy(update={"until": request.until})
+    if before:
+        _require_unchanged(request.options, before, hypervisor)
+    options = request.options.over(before.options if before else defaults.load(request.lab))
+    options, described = options.described(request.lab, note)
+    _require_vms_for_vm_options(described, request.options)
+    if request.options.until == "cluster" and not described.cluster.enabled:
+        raise no_cluster(request.lab, fix=f"labctl up{lab_flag(request.lab)}{options.words()} --until nodes")
+    if before is None:
+        return _new_lab(request, options, described)
+    return _changed_lab(request, before, options, described, note)
+
+
+def _new_lab(request: UpRequest, options: LabOptions, described: LabSpec) -> ResolvedLab:
+    """Return the record of a lab that does not exist yet."""
+    require_supported(described)
+    until = reachable_stage(described, request.until, is_explicit=bool(request.options.until))
+    timeout_factor = configured_timeout_factor()
+    # The timeouts of VMs are set by machines.choose(), which may measure a higher timeout factor.
+    lab = described if described.has_vms else vms.fitted(described, timeout_factor, {})
+    return ResolvedLab(
+        options=options, described=described, lab=lab, until=until, container_pace=timeout_factor
+    )
+
+
+def _changed_lab(
+    request: UpRequest, before: ResolvedLab, options: LabOptions, described: LabSpec, note: ProgressCallback
+) -> ResolvedLab:
+    """Return an existing lab's record with the changes that can be applied, and report the others."""
+    redescribed = request.options.redescribes
+    changes = compare(
+        before.described, described, made=before.lab, whole=redescribed, is_bare=before.until is Until.NODES
+    )
+    _require_compatible_cib(before.described, described, changes, options)
+    described = changes.described
+    if changes.held:
+        note(
+            Text(
+                "Changing {keys} requires recreating the lab, which deletes its nodes' files, shared disks"
+                " and snapshots: labctl down{lab} && labctl up{lab}{options}",
+                keys=", ".join(changes.held),
+                lab=lab_flag(request.lab),
+                options=options.words(),
+            )
+        )
+    lab = _with_original_choices(described, before, count=None if redescribed else len(before.lab.members))
+    require_supported(lab)
+    until = reachable_stage(lab, request.until, is_explicit=bool(request.options.until))
+    new = {"options": options, "described": described, "lab": lab, "until": until, "changes": changes}
+    return before.model_copy(update=new)
+
+
+def _require_compatible_cib(before: LabSpec, now: LabSpec, changes: LabChanges, options: LabOptions) -> None:
+    """Raise UsageError if the file's isolation or CIB does not fit the existing lab.
+
+    A CIB must never be loaded into a lab that differs from the one that its file describes.
+    """
+    same_nodes = [node.name for node in before.nodes] == [node.name for node in now.nodes]
+    isolation_changed = before.isolated != now.isolated
+    cib_added_or_removed = bool(before.cib_text) != bool(now.cib_text)
+    cib_has_other_nodes = now.cib_text and not same_nodes
+    cib_changed_with_held_keys = before.cib_text != now.cib_text and changes.held
+    if isolation_changed or cib_added_or_removed or cib_has_other_nodes or cib_changed_with_held_keys:
+        flag = lab_flag(now.name)
+        raise UsageError(
+            Text(
+                "Lab {lab} exists, and its nodes, networks or isolation differ from the file's.", lab=now.name
+            ),
+            details=_KEEP_OR_RECREATE,
+            fix=f"labctl down{flag} && labctl up{flag}{options.words()}",
+            code="up.recreate_required",
+        )
+
+
+def _with_original_choices(described: LabSpec, before: ResolvedLab, *, count: int | None) -> LabSpec:
+    """Return the description with the existing lab's family, storage driver, mode and VM sizes.
+
+    count: the number of members to keep in a lab with at most one cluster; None to follow the description.
+    """
+    lab = settled(described, before.lab.family, before.lab.storage.driver)
+    # A cluster can lose its quorum if machines are added or removed without reconfiguring it.
+    if count and len(lab.clusters) <= 1:
+        lab = resized(lab, count)
+    if (mode := mode_of(before.lab)) != MIXED:
+        lab = lab.with_mode(mode)  # type: ignore[arg-type]
+    # A VM keeps the size that was fitted to the host, unless its size in the lab file has changed.
+    old_sizes = {node.name: (node.memory_mib, node.cpus) for node in before.described.nodes}
+    unchanged = {
+        node.name for node in described.nodes if old_sizes.get(node.name) == (node.memory_mib, node.cpus)
+    }
+    sizes = {name: size for name, size in vms.sizes(before.lab).items() if name in unchanged}
+    return vms.fitted(lab, before.timeout_factor, sizes)
+
+
+def mode_of(lab: LabSpec) -> str:
+    """Return "container" or "vm" if all nodes have that mode, and otherwise "mixed"."""
+    modes = {node.mode for node in lab.nodes}
+    return modes.pop() if len(modes) == 1 else MIXED
+
+
+def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hypervisor) -> None:
+    """Raises UsageError for an option that would require recreating the lab."""
+    lab, image, uri = before.lab, options.vm_image, options.libvirt_uri
+    if uri:
+        require_usable(uri)
+    for option, wanted, current in (
+        ("family", options.family, lab.family),
+        ("mode", options.mode, mode_of(lab)),
+        ("nodes", options.nodes, len(lab.members)),
+        ("storage", options.storage, lab.storage.driver),
+        ("vm-memory", options.vm_memory, before.options.vm_memory),
+        ("vm-image", image and str(image.absolute()), before.machines.source if before.machines else ""),
+        ("libvirt-uri", uri and absolute(uri), hypervisor.uri),
+    ):
+        if wanted in (None, "auto", current):
+            continue
+        if current:
+            message = Text(
+                "Lab {lab} was created with --{option} {has}.", lab=lab.name, option=option, has=current
+            )
+        else:
+            message = Text("Lab {lab} was created without --{option}.", lab=lab.name, option=option)
+        mode_option = "--mode vm " if option in ("vm-memory", "vm-image", "libvirt-uri") else ""
+        raise UsageError(
+            message,
+            details=_KEEP_OR_RECREATE,
+            fix=f"labctl down --lab {lab.name} && "
+            f"labctl up --lab {lab.name} {mode_option}--{option} {shlex.quote(str(wanted))}",
+            code="up.recreate_required",
+        )
+
+
+def _require_vms_for_vm_options(lab: LabSpec, options: UpOptions) -> None:
+    """Raise UsageError if an option for VMs is given for a lab whose nodes do not support it."""
+    if options.libvirt_uri:
+        require_usable(options.libvirt_uri)
+    for option, value in (
+        ("vm-memory", options.vm_memory),
+        ("vm-image", options.vm_image),
+        ("libvirt-uri", options.libvirt_uri),
+    ):
+        if value and not lab.has_vms:
+            raise UsageError(
+                Text("--{option} requires virtual machines, but this lab has none.", option=option),
+                fix=f"labctl up --lab {lab.name} --mode vm --{option} {shlex.quote(str(value))}",
+                code="lab.no_vms",
+            )
+    if options.libvirt_uri and lab.has_containers:
+        raise UsageError(
+            Text("--libvirt-uri requires all nodes to be virtual machines, but this lab has containers."),
+            details=Text("Without this option, the VMs run in the lab's own libvirt."),
+            fix=f"labctl up --lab {lab.name}",
+            code="up.libvirt_uri_with_containers",
+        )

@@ -1,0 +1,118 @@
+"""Resolves what a new lab file leaves open: the node image, the storage driver and the VM hardware."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import labctl
+from labctl.base.advice import or_recreate
+from labctl.base.errors import HostLacks
+from labctl.base.paths import LabPaths, image_store
+from labctl.base.text import Text
+from labctl.image.build import BuiltImage, stored_image
+from labctl.image.plain import is_plain
+from labctl.image.store import ImageStore
+from labctl.lab import storage
+from labctl.lab.resolved import ResolvedLab
+from labctl.lab.up import vms
+from labctl.lab.up.node_images import NodeImages
+from labctl.lab.up.options import settled
+from labctl.lab.up.request import UpRequest
+from labctl.labfile.family import AUTO
+from labctl.nodes.engine.hypervisor import Hypervisor
+from labctl.nodes.engine.hypervisors import hypervisor_of, new_hypervisor
+
+if TYPE_CHECKING:
+    from labctl.lab.progress import UpProgress
+
+BRING_IMAGE_BACK = Text(
+    "if you have saved or pushed that image, get it back with `labctl image load` or `labctl image pull`"
+)
+
+
+def hypervisor_for(
+    asked: ResolvedLab, request: UpRequest, paths: LabPaths, progress: UpProgress
+) -> Hypervisor:
+    """Return the lab's hypervisor. For a new lab of VMs, first check that it is usable. Raises HostLacks."""
+    if asked.machines or not asked.lab.has_vms:
+        return hypervisor_of(paths)
+    hypervisor = new_hypervisor(paths, request.options.libvirt_uri)
+    hypervisor.require(progress.say)
+    return hypervisor
+
+
+def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
+    """Return the image that an existing lab was created from; None if there is none.
+
+    The lab keeps that image, because a newer one would have to be built and is untested. Raises HostLacks if
+    its containers need an image that is gone: a new build cannot replace their layers.
+    """
+    image = stored_image(asked.image, asked.lab.family, store=store)
+    has_first_family_node = image and is_plain(image) and not asked.lab.is_plain
+    if has_first_family_node:  # all nodes were plain until now, so the lab needs its family's image
+        return None
+    if image is None and asked.image in asked.container_images and store.inspect(asked.image) is None:
+        raise image_missing(asked.lab.name, asked.image)
+    return image
+
+
+def image_missing(lab: str, image: str) -> HostLacks:
+    return HostLacks(
+        Text("The node image of lab {lab} has been removed from the image store.", lab=lab),
+        details=Text(
+            "The nodes' file systems are based on image {image} in {path}.", image=image, path=image_store()
+        ),
+        fix=or_recreate(BRING_IMAGE_BACK, lab),
+        code="lab.image_missing",
+    )
+
+
+def resolve(
+    asked: ResolvedLab, request: UpRequest, hypervisor: Hypervisor, store: ImageStore, progress: UpProgress
+) -> tuple[ResolvedLab, BuiltImage]:
+    """Choose all values that are still open, and build any missing image.
+
+    Raises HostLacks, and for a cloud image UsageError, BadFile, ActionFailed.
+    """
+    lab, hardware, base_disk = asked.lab, asked.machines, None
+    needs_new_vms = lab.has_vms and hardware is None
+    if hardware:
+        vms.require_accelerator(lab.name, hardware, hypervisor)
+    if needs_new_vms:
+        with progress.during(Text("machines")):
+            vms.require_host(lab, hypervisor)
+            if request.options.vm_image:
+                from labctl.image.prepare import prepared
+
+                base_disk = prepared(request.options.vm_image, lab.family, store=store, say=progress.say)
+                lab = settled(lab, base_disk.family, lab.storage.driver)
+    images = NodeImages(asked.images, store, progress)
+    image = kept_image(asked, store) or images.of_lab(lab)
+    if lab.family == AUTO:
+        lab = settled(lab, image.family, lab.storage.driver)
+    if request.reread:  # otherwise the stored image ids apply, even if a build directory has changed
+        with progress.during(Text("image")):
+            lab = images.assigned(lab, image)
+    lab = storage.resolved(lab)
+    if needs_new_vms:
+        with progress.during(Text("machines")):
+            lab, hardware = vms.choose(
+                lab,
+                hypervisor,
+                image,
+                store=store,
+                say=progress.say,
+                base=base_disk,
+                factor=asked.container_pace,
+            )
+        hypervisor.paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
+        hypervisor.keep()  # before any VM is created, so that later commands query the right libvirt
+    chosen: dict[str, object] = {
+        "version": labctl.__version__,
+        "lab": lab,
+        "image": image.id,
+        "machines": hardware,
+    }
+    if request.reread:
+        chosen["images"] = images.used
+    return asked.model_copy(update=chosen), image

@@ -31,7 +31,7 @@ from labctl.base.run import run, spawn, succeeds
 from labctl.base.threads import ThreadPool
 from labctl.bubble import apparmor, code, kernel, memory_limits
 from labctl.bubble.listeners import listen
-from labctl.bubble.network import enable_nat, enter_network_namespace, make_bridge
+from labctl.bubble.network import enable_nat, enter_network_namespace, isolate_internal_networks, make_bridge
 from labctl.bubble.settings import BubbleForward, BubbleSettings, libvirt_mount_points_file
 from labctl.host import filesystems
 from labctl.host.cgroups import REMOUNTED
@@ -72,6 +72,7 @@ def main() -> int:
             for bridge in settings.bridges:
                 make_bridge(bridge)
             enable_nat(settings.bridges)
+            isolate_internal_networks(settings.bridges, settings.addresses)
             installation.result()
         # The nodes run as root, but share the clock, the kernel modules, the kernel log and raw memory with
         # the host.

@@ -1,9 +1,9 @@
-"""The bubble's network: its namespace, the bridges of the lab's networks, and outbound NAT."""
+"""The bubble's network: its namespace, the bridges of the lab's networks, NAT and routing."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from ipaddress import ip_interface
+from collections.abc import Iterable, Mapping, Sequence
+from ipaddress import ip_address, ip_interface
 from pathlib import Path
 
 from labctl.base.run import run
@@ -57,6 +57,26 @@ def enable_nat(bridges: Iterable[Bridge]) -> None:
     rules = ruleset(bridge.address for bridge in bridges if bridge.outside)
     if rules:
         run(["nft", "-f", "-"], stdin=rules, timeout=10)
+
+
+def isolate_internal_networks(bridges: Sequence[Bridge], addresses: Mapping[str, Sequence[str]]) -> None:
+    """Route into an internal network only for the nodes that have no interface in it.
+
+    A node that loses its address there, as NetworkManager's do with the carrier, would otherwise reach the
+    network through its default route. addresses: those of each node.
+    """
+    routed = [bridge.name for bridge in bridges if bridge.outside]
+    rules = []
+    for internal in (bridge for bridge in bridges if not bridge.outside):
+        subnet = ip_interface(internal.address).network
+        for of_node in addresses.values():
+            is_attached = any(ip_address(address) in subnet for address in of_node)
+            if not is_attached:
+                rules.append(f'oifname "{internal.name}" ip saddr {{ {", ".join(of_node)} }} accept')
+        rules += [f'iifname "{name}" oifname "{internal.name}" drop' for name in routed]
+    if routed and rules:
+        chain = "\n".join(["type filter hook forward priority 0;", *rules])
+        run(["nft", "-f", "-"], stdin=f"table ip labctl {{\nchain routed {{\n{chain}\n}}\n}}\n", timeout=10)
 
 
 def ruleset(addresses: Iterable[str]) -> str:

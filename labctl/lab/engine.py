@@ -10,8 +10,7 @@ from labctl.bubble import start
 from labctl.host.limits import container_limits
 from labctl.lab import resolved
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.up import defaults
-from labctl.lab.up import vms
+from labctl.lab.up import defaults, vms
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.node_disk import DiskSettings

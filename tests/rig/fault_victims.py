@@ -232,3 +232,14 @@ def test_a_node_that_reboots_during_a_cut_stays_isolated(lab):
         assert "bytes from" not in lab.on("node1", "cat", "/run/t-ping").stdout
     finally:
         lab.on("node1", "sh", "-c", "systemctl stop t-ping; rm -f /run/t-ping")
+        fault(lab, "heal")
+        lab.up()  # the node could not log in to the target
+
+
+def test_the_default_route_is_no_way_around_a_lost_interface(lab):
+    lab.on("node1", "ip", "route", "add", f"{VICTIM}/32", "via", "192.168.122.1")
+    try:
+        assert not lab.on("node1", "ping", "-c2", "-W2", VICTIM, check=False).ok
+    finally:
+        lab.on("node1", "ip", "route", "delete", f"{VICTIM}/32")
+    assert lab.on("node1", "ping", "-c1", VICTIM).ok

@@ -114,12 +114,23 @@ def name_problems(lab: LabSpec, nodes: Iterable[NodeSpec], facts: NodeFacts) -> 
 
 def resolve(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """names.resolve: each name leads to its node's address on the first cluster link, there alone."""
-    problems = [
-        CheckProblem(text, of_machine(node.name, "names")) for text in name_problems(lab, lab.nodes, facts)
-    ]
+    texts = name_problems(lab, lab.nodes, facts)
     count = sum(2 + len(other.aliases) for other in lab.nodes)
+    if node.is_plain and texts:
+        # A role may write /etc/hosts, with one name for each node, on any of its networks.
+        unknown = [other for other in lab.nodes if not _has_usable_name(other, facts)]
+        texts, count = name_problems(lab, unknown, facts), len(lab.nodes)
+    problems = [CheckProblem(text, of_machine(node.name, "names")) for text in texts]
     good = Text("All {count} hostnames resolve correctly.", count=count)
     return judged("names.resolve", node.name, problems, good=good, hint="labctl up")
+
+
+def _has_usable_name(node: NodeSpec, facts: NodeFacts) -> bool:
+    """Whether a name of this node resolves, and none leads to an address that the node does not have."""
+    resolved: set[str] = set()
+    for name in (node.hostname, node.name):
+        resolved.update(facts.names.get(name, ()))
+    return bool(resolved) and resolved <= {str(nic.address) for nic in node.interfaces}
 
 
 def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:

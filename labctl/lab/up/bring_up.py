@@ -164,7 +164,8 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
             progress.say(Text("taking a snapshot of the initial state"))
             capture.snapshot_initial_state(paths, known, say=progress.say)
 
-    clusters, wrong = observed.rosters(lab), ()
+    clusters = observed.rosters(lab)
+    wrong: tuple[CheckResult, ...] = ()
     repaired: list[PlanAction] = []
     if request.check and not prepared.is_new:
         with progress.during(Text("checks")):

@@ -5,12 +5,14 @@ import json
 import pytest
 
 from labctl.base.errors import BadFile, UsageError
+from labctl.diagnose.checks.nodes import resolve
 from labctl.lab.up.changes import compare
 from labctl.lab.up.options import LabOptions
 from labctl.lab.up.plan import Until
 from labctl.lab.up.supported import reachable_stage, require_supported
 from labctl.labfile.profile import Service
 from labctl.nodes.cluster.mixed_versions import older_members_first
+from labctl.nodes.facts import NodeFacts
 
 PLAIN = {"base_image": "ubuntu:24.04"}
 
@@ -93,3 +95,14 @@ def test_a_wrong_base_image_is_an_error_of_the_file(describe, node):
 def test_only_a_newer_pacemaker_waits_for_the_others():
     old, new = (f'<cib crm_feature_set="{version}"/>' for version in ("3.9.1", "3.20.0"))
     assert (bool(older_members_first(new, old)), older_members_first(old, old)) == (True, [])
+
+
+@pytest.mark.parametrize(
+    ("first", "of_b", "passes"),
+    [(PLAIN, ("10.77.1.120",), True), (PLAIN, (), False), (PLAIN, ("127.0.1.1",), False),
+     ({}, ("10.77.1.120",), False)],
+)  # fmt: skip
+def test_a_plain_node_needs_only_one_name_for_each_node(describe, first, of_b, passes):
+    lab = describe(first)
+    facts = NodeFacts(names={"a": ("10.77.1.110",), "b": of_b, "c": ("10.77.1.130",)})
+    assert (resolve(lab, lab.node("a"), facts).status == "passed") == passes

@@ -18,10 +18,18 @@ if TYPE_CHECKING:
     from labctl.lab.progress import UpProgress
 
 
-def node_image(family: str, store: ImageStore, progress: UpProgress) -> BuiltImage:
+def published_image(family: str, store: ImageStore, progress: UpProgress) -> BuiltImage | None:
+    """Pull the family's image, or for `auto` the first one that is published; None if that fails."""
+    with progress.during(Text("image")), staged(store, progress.say) as say:
+        return pull_matching(family, store, say, progress.notes.append)
+
+
+def node_image(family: str, store: ImageStore, progress: UpProgress, *, pull: bool = True) -> BuiltImage:
     """The family's image: from the store, else pulled, else built. Raises HostLacks, ActionFailed."""
     with progress.during(Text("image")), staged(store, progress.say) as say:
-        image = find_image(family, store=store) or pull_matching(family, store, say, progress.notes.append)
+        image = find_image(family, store=store)
+        if image is None and pull:
+            image = pull_matching(family, store, say, progress.notes.append)
         if image:
             return image
         say(Text("building the {family} node image (needed only once)", family=family))

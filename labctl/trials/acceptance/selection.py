@@ -19,7 +19,7 @@ from labctl.image.vm import find_vm_image, has_layer
 from labctl.lab import storage, verdicts
 from labctl.lab.progress import UpProgress
 from labctl.lab.up import vms
-from labctl.lab.up.node_images import node_image
+from labctl.lab.up.node_images import node_image, published_image
 from labctl.lab.up.options import LabOptions, settled
 from labctl.lab.up.request import UpRequest, mode_of
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
@@ -195,16 +195,24 @@ class Selection:
     def first_accepted(self, *, test: bool = True) -> Combination:
         """Obtain images and test them until one passes. Raises LabError if none does."""
         waiting = self.candidates()
+        preferred = waiting[0].family
+        # A family is not published if its image has failed its tests, and a local build would be no better.
+        asks_for_any = len(self._images) > 1 and not any(self._images.values()) and not self._retest
+        if asks_for_any and published_image(AUTO, self._store, self._progress):
+            waiting = self.candidates()
         while waiting:
             candidate = waiting.pop(0)
             self._announce(candidate, waiting)
-            result = self._try(candidate, test=test, is_last=not waiting)
+            was_asked_for = asks_for_any and candidate.family == preferred
+            result = self._try(candidate, pull=not was_asked_for, test=test, is_last=not waiting)
             if isinstance(result, Combination):
+                chosen = Text("The nodes run {title}.", title=load_family(result.family).title)
                 if self.rejections and self.rejections[-1].family != result.family:
-                    chosen = Text("The nodes run {title}.", title=load_family(result.family).title)
                     self._progress.notes[-1] = Joined(" ", [chosen, self._progress.notes[-1]])
+                elif result.family != preferred:
+                    self._progress.notes.append(chosen)
                 self._mention_known_failures(waiting, result)
-                self._announce_new_default(result.family, is_new_image=not candidate.image)
+                self._announce_new_default(result.family, is_new_image=asks_for_any or not candidate.image)
                 return result
             self.rejections.append(result)
             if result.error.code == auto_order.WITHDRAWN:  # its successor is now a candidate
@@ -224,10 +232,12 @@ class Selection:
         if following and not self._images[candidate.family]:
             self._progress.say(attempt_notice(candidate.family, following))
 
-    def _try(self, candidate: Combination, *, test: bool, is_last: bool) -> Combination | Rejection:
+    def _try(
+        self, candidate: Combination, *, pull: bool, test: bool, is_last: bool
+    ) -> Combination | Rejection:
         try:
             image = self._images[candidate.family] or node_image(
-                candidate.family, self._store, self._progress
+                candidate.family, self._store, self._progress, pull=pull
             )
         except (ActionFailed, HostLacks) as error:
             return Rejection(candidate.family, candidate.driver, IMAGE, error)

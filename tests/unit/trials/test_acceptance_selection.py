@@ -12,7 +12,7 @@ from labctl.image.build import BuiltImage
 from labctl.image.store import ImageStore
 from labctl.lab import storage, verdicts
 from labctl.lab.progress import UpProgress
-from labctl.lab.up import vms
+from labctl.lab.up import node_images, vms
 from labctl.lab.up.options import LabOptions
 from labctl.lab.up.request import UpRequest
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
@@ -223,3 +223,33 @@ def test_tolerated_units_belong_to_their_image_and_are_shown_until_another_passe
     os.utime(tested.file, (0, 0))
     verdicts.save(AcceptanceVerdict(combination=tested.model_copy(update={"image": "other"}), passed=True))
     assert doctor._tolerated_units() == []
+
+
+@pytest.mark.parametrize(
+    ("family", "published", "chosen", "built"),
+    [
+        ("auto", ["centos", "debian"], "centos", []),
+        ("auto", ["debian"], "debian", []),
+        ("auto", [], "centos", ["centos"]),
+        ("centos", ["debian"], "centos", ["centos"]),
+    ],
+)
+def test_auto_prefers_a_published_family_to_a_build(
+    monkeypatch, stored, failures, attempts, *, family, published, chosen, built
+):
+    requests = []
+
+    def pull(wanted, store, *_):
+        requests.append(wanted)
+        for name in auto_order.candidates(wanted, store):
+            if name in published:
+                stored[name] = BuiltImage("tag", "id", name, "", "", {}, "", 0, 0.0, True)
+                return stored[name]
+        return None
+
+    failures.clear()
+    monkeypatch.setattr(node_images, "pull_matching", pull)
+    progress = UpProgress(str)
+    lab = selection.select(LabOptions(family=family).describe("a"), UpRequest("a"), progress)
+    assert (lab.family, attempts, requests) == (chosen, built, [family])
+    assert any(load_family("debian").title in note for note in progress.notes) == (chosen == "debian")

@@ -9,6 +9,7 @@ on:
       minutes: {type: number, required: true}
       required: {type: boolean, required: true} # a job that calls a workflow cannot have continue-on-error
       selection: {type: string, default: ""} # an area or a path; by default the quick tests
+      option: {type: string, default: ""} # of pytest
 
 permissions:
   contents: read
@@ -22,6 +23,7 @@ jobs:
     env:
       LABCTL_FAMILY: ${{ inputs.family }}
       SELECTION: ${{ inputs.selection }}
+      OPTION: ${{ inputs.option }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -39,7 +41,7 @@ jobs:
       - run: mkdir -p reports
       - env:
           LABCTL_TEST_GUEST_PYTHON: ${{ steps.guest.outputs.python-path }}
-        run: ./lab test ${SELECTION:+"$SELECTION"} --junitxml=reports/junit.xml
+        run: ./lab test ${SELECTION:+"$SELECTION"} ${OPTION:+"$OPTION"} --junitxml=reports/junit.xml
       - name: reports belong to root
         if: always()
         run: sudo chown -R "$(id -u)" reports

@@ -1,4 +1,4 @@
-"""`./lab test [release|all|AREA…] [pytest arguments]`: turn the leading words into arguments of pytest.
+"""`./lab test [release|all] [AREA…] [pytest arguments]`: turn the leading words into arguments of pytest.
 
 tests/rig/runs.py selects the tests, and tests/rig/host_packages.py installs what they need.
 """

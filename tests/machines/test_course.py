@@ -1,4 +1,4 @@
-"""`exercise test --thorough` for every exercise that needs its own kernel, as on a host with KVM.
+"""`exercise test` for every exercise that needs its own kernel, as on a host with KVM.
 
 The clocks are slowed (ADR 81), and each lab has the fewest nodes that its exercises allow.
 """
@@ -7,6 +7,7 @@ import pytest
 
 from labctl import Lab
 from tests.rig.course import IN_MACHINES, open_tester
+from tests.rig.exercise_pass import assert_pass, attempts_for, parameters
 
 pytestmark = [pytest.mark.needs("faketime"), pytest.mark.minutes(240)]
 
@@ -17,11 +18,8 @@ def tester(fast_host, tmp_path_factory):
         yield opened
 
 
-@pytest.mark.parametrize("exercise", IN_MACHINES, ids=lambda exercise: exercise.word)
-def test_exercise(tester, exercise):
-    result = tester.test(exercise, "thorough")
+@pytest.mark.parametrize("exercise", parameters(IN_MACHINES))
+def test_exercise(tester, exercise, request):
+    result = assert_pass(tester, exercise, attempts_for(exercise, request.config))
     print({step.id: step.seconds for step in result.steps})  # noqa: T201 - shown with -s
-    if result.status == "skipped":
-        pytest.skip(result.message)
-    assert result.status == "passed", f"{result.message}\n{result.explanation()}"
     assert Lab(result.lab).resolved().timeout_factor == 1

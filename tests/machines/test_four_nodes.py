@@ -8,16 +8,18 @@ import os
 import pytest
 
 from tests.rig.course import COURSE, IN_DEFAULT_LAB, IN_MACHINES, assert_contract, open_tester
+from tests.rig.exercise_pass import attempts_for
 
 pytestmark = pytest.mark.minutes(45)
 
-if os.environ.get("LABCTL_TEST_MACHINES") == "all":
-    CASES = [(exercise, "thorough") for exercise in [*IN_DEFAULT_LAB, *IN_MACHINES]]
+TESTS_ALL = os.environ.get("LABCTL_TEST_MACHINES") == "all"
+if TESTS_ALL:
+    EXERCISES = [*IN_DEFAULT_LAB, *IN_MACHINES]
 else:
-    CASES = [
-        (COURSE.find("day1/snapshot"), "thorough"),  # a machine is restored with its memory
-        (COURSE.find("day1/network"), "thorough"),  # a machine has network profiles
-        (COURSE.find("day2/fence-scsi"), "solution"),  # test_course.py has its wrong solutions
+    EXERCISES = [
+        COURSE.find("day1/snapshot"),  # a machine is restored with its memory
+        COURSE.find("day1/network"),  # a machine has network profiles
+        COURSE.find("day2/fence-scsi"),
     ]
 
 
@@ -27,6 +29,8 @@ def tester(image, tmp_path_factory):
         yield opened
 
 
-@pytest.mark.parametrize(("exercise", "depth"), CASES, ids=[exercise.word for exercise, _ in CASES])
-def test_exercise(tester, exercise, depth):
-    assert_contract(tester, exercise, depth)
+@pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.word)
+def test_exercise(tester, exercise, request):
+    is_repeated = exercise in IN_MACHINES  # test_course.py has its wrong solutions
+    has_attempts = not is_repeated and attempts_for(exercise, request.config) != "none"
+    assert_contract(tester, exercise, "thorough" if TESTS_ALL or has_attempts else "solution")

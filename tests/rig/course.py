@@ -16,6 +16,7 @@ from labctl import Context, Lab
 from labctl.api.common.exercise_env import environment_of, variable_names
 from labctl.api.course.contract import Depth
 from labctl.api.course.tester import ExerciseTester, LabChoice
+from labctl.api.course.testing_results import TestedExercise
 from labctl.base.errors import FAILED
 from labctl.course import catalog
 from labctl.course.environment import ExerciseEnv
@@ -40,11 +41,12 @@ def open_tester(journals: Path, directories: Sequence[Path] = (), **options: Any
         yield tester
 
 
-def assert_contract(tester: ExerciseTester, exercise: Exercise, depth: Depth) -> None:
+def assert_contract(tester: ExerciseTester, exercise: Exercise, depth: Depth) -> TestedExercise:
     result = tester.test(exercise, depth)
     if result.status == "skipped":
         pytest.skip(result.message)
     assert result.status == "passed", f"{result.message}\n{result.explanation()}"
+    return result
 
 
 def documented_example(name: str = "writing-exercises.md") -> str:

@@ -5,13 +5,14 @@ Exercises are compared as labctl has loaded them, so their script files, include
 
 from __future__ import annotations
 
+import hashlib
 import tempfile
 from pathlib import Path
 from typing import Any
 
 from ci.testing.checkouts import check_out
 from labctl.base.errors import UsageError
-from labctl.course import catalog
+from labctl.course import catalog, worked_example
 from labctl.course.files.exercise import Exercise
 from tests.rig.releases import ROOT
 
@@ -28,14 +29,26 @@ def read_exercises(directory: Path) -> dict[str, Exercise]:
     return {variant.word: variant for exercise, _ in loaded for variant in exercise.variants()}
 
 
-def released_exercises(commit: str) -> dict[str, Exercise] | None:
+class CourseVersion:
+    """The exercises of a directory, and a digest of each one's files with its worked example."""
+
+    def __init__(self, directory: Path) -> None:
+        self.exercises = read_exercises(directory)
+        examples = {name: path.read_bytes() for name, path in worked_example.paths_by_name(directory).items()}
+        self.digests: dict[str, str] = {}
+        for word, exercise in self.exercises.items():
+            content = exercise.model_dump_json().encode() + examples.get(exercise.worked_example or "", b"")
+            self.digests[word] = hashlib.sha256(content).hexdigest()[:6]
+
+
+def released_course(commit: str) -> CourseVersion | None:
     """None if the clone lacks that commit."""
     with tempfile.TemporaryDirectory() as directory:
         try:
             source = check_out(commit, Path(directory)).source
         except UsageError:
             return None
-        return read_exercises(source / catalog.OWN.relative_to(ROOT.resolve()))
+        return CourseVersion(source / catalog.OWN.relative_to(ROOT.resolve()))
 
 
 def changed_keys(before: Exercise | None, now: Exercise) -> set[str]:

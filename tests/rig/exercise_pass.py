@@ -1,4 +1,4 @@
-"""The one pass through a container exercise: `exercise test`, with more steps for some exercises.
+"""The one pass through an exercise: `exercise test`, with more steps for some exercises.
 
 The steps are a power-off of the lab, another spelling of the solution, and other views of a lesson's fault.
 """
@@ -6,7 +6,7 @@ The steps are a power-off of the lab, another spelling of the solution, and othe
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 from functools import cache, partial
 from typing import Any, Literal
 from unittest.mock import patch
@@ -18,14 +18,16 @@ from labctl.api.course import free_memory
 from labctl.api.course.contract import Clause, Contract, Depth
 from labctl.api.course.session import Course
 from labctl.api.course.tester import ExerciseTester
+from labctl.api.course.testing_results import TestedExercise
 from labctl.api.up import up
 from labctl.bubble import start as bubble
+from labctl.course import catalog
 from labctl.course.checks.fingerprint import Fingerprint
 from labctl.course.files.exercise import AlsoRight, Exercise
 from tests.rig import outages
-from tests.rig.course import IN_DEFAULT_LAB, IN_SCENARIOS, assert_contract
+from tests.rig.course import EXERCISES, IN_DEFAULT_LAB, IN_MACHINES, IN_SCENARIOS, assert_contract
 from tests.rig.driver import ROOT
-from tests.rig.exercise_changes import changed_keys, released_exercises
+from tests.rig.exercise_changes import CourseVersion, changed_keys, released_course
 from tests.rig.mutations import rank
 from tests.rig.releases import PREVIOUS, SEED
 
@@ -33,8 +35,8 @@ from tests.rig.releases import PREVIOUS, SEED
 Attempts = Literal["none", "after-solution", "all"]
 
 IN_CONTAINERS = [*IN_DEFAULT_LAB, *IN_SCENARIOS]  # those that need another lab come last
-SAMPLE_SIZE = int(os.environ.get("LABCTL_TEST_NEAR_MISSES", "4"))
-SAMPLE = sorted((exercise.word for exercise in IN_CONTAINERS), key=partial(rank, SEED))[:SAMPLE_SIZE]
+CONTAINER_SAMPLE_SIZE, MACHINE_SAMPLE_SIZE = 10, 2
+NEAR_MISS_SAMPLE_SIZE = int(os.environ.get("LABCTL_TEST_NEAR_MISSES", "4"))
 
 
 def make_room(lab: Lab) -> None:
@@ -155,24 +157,69 @@ def attempts_after_change(keys: set[str]) -> Attempts:
 
 
 @cache
-def _released() -> dict[str, Exercise] | None:
-    return released_exercises(PREVIOUS.commit)
+def _released() -> CourseVersion | None:
+    return released_course(PREVIOUS.commit)
 
 
-def attempts_for(exercise: Exercise) -> Attempts:
-    """All for a seeded sample; otherwise those that a change since the previous release may affect."""
-    if exercise.word in SAMPLE:
+@cache
+def _changed() -> dict[str, str]:
+    """The digest of each exercise whose files have changed since the previous release, or may have."""
+    before = released.digests if (released := _released()) else {}
+    return dict(CourseVersion(catalog.OWN).digests.items() - before.items())
+
+
+def check_types(exercise: Exercise) -> set[type]:
+    return {type(check) for check in exercise.checks}
+
+
+def release_sample(changed: Collection[str], seed: int) -> list[Exercise]:
+    """The unchanged exercises that a release tests. Each one in containers adds the most new check types."""
+    unchanged = [exercise for exercise in EXERCISES if exercise.word not in changed]
+    ranked = sorted(unchanged, key=lambda exercise: rank(seed, exercise.word))
+    sample = [exercise for exercise in ranked if exercise in IN_MACHINES][:MACHINE_SAMPLE_SIZE]
+    candidates = [exercise for exercise in ranked if exercise not in IN_MACHINES]
+    covered: set[type] = set()
+    for _ in range(min(CONTAINER_SAMPLE_SIZE, len(candidates))):
+        best = max(candidates, key=lambda exercise: len(check_types(exercise) - covered))
+        candidates.remove(best)
+        sample.append(best)
+        covered |= check_types(best)
+    return sample
+
+
+@cache
+def _sampled() -> set[str]:
+    return {exercise.word for exercise in release_sample(_changed(), SEED)}
+
+
+@cache
+def _sampled_with_attempts() -> list[str]:
+    """Container exercises, first those of the release's sample."""
+    words = [exercise.word for exercise in IN_CONTAINERS]
+    return sorted(words, key=lambda word: (word not in _sampled(), rank(SEED, word)))[:NEAR_MISS_SAMPLE_SIZE]
+
+
+def attempts_for(exercise: Exercise, config: pytest.Config | None = None) -> Attempts:
+    """All for `./lab test all` and a seeded sample; otherwise those that a change may affect."""
+    if (config and config.option.all) or exercise.word in _sampled_with_attempts():
         return "all"
     if (released := _released()) is None:
         return "none"
-    return attempts_after_change(changed_keys(released.get(exercise.word), exercise))
+    return attempts_after_change(changed_keys(released.exercises.get(exercise.word), exercise))
+
+
+def parameters(exercises: Iterable[Exercise]) -> list[Any]:
+    """The id names the steps and a changed exercise's digest, so that --resume accepts no other pass."""
+    needed = {*_changed(), *_sampled()}
+    optional = pytest.mark.optional_for_release
+    return [
+        pytest.param(exercise, id=_test_id(exercise), marks=() if exercise.word in needed else optional)
+        for exercise in exercises
+    ]
 
 
 def in_containers(day: str) -> list[Any]:
-    """Test parameters. The id names what a pass includes, so that --resume takes no lesser one for it."""
-    return [
-        pytest.param(exercise, id=_test_id(exercise)) for exercise in IN_CONTAINERS if exercise.day == day
-    ]
+    return parameters(exercise for exercise in IN_CONTAINERS if exercise.day == day)
 
 
 def _test_id(exercise: Exercise) -> str:
@@ -184,11 +231,12 @@ def _test_id(exercise: Exercise) -> str:
         "respelled": word in RESPELLED,
         "views": word in AFTER_EXPERIMENT,
     }
-    return "+".join([word, *(name for name, is_included in steps.items() if is_included)])
+    digest = [_changed()[word]] if word in _changed() else []
+    return "+".join([word, *(name for name, is_included in steps.items() if is_included), *digest])
 
 
-def assert_pass(tester: ExerciseTester, exercise: Exercise, attempts: Attempts) -> None:
+def assert_pass(tester: ExerciseTester, exercise: Exercise, attempts: Attempts) -> TestedExercise:
     # Without attempts, `near-misses` adds only the respelling to the solution.
     depth = "near-misses" if attempts == "none" else "thorough"
     with patch("labctl.api.course.tester.Contract", ExtendedContract):
-        assert_contract(tester, with_attempts(exercise, attempts), depth)
+        return assert_contract(tester, with_attempts(exercise, attempts), depth)

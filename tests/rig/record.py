@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.rig.releases import DIRTY, PREVIOUS, commits_since_release, current_commit
+from tests.rig.releases import DIRTY, commits_since_release, current_commit
 from tests.rig.tiers import FAMILY, is_slow
 
 FAILURE_CHARACTERS = 8000  # pytest itself shows a failure only at the end of the run
@@ -129,8 +129,8 @@ class Recorder:
 
     def _verdict(self):
         if self._passed:
-            return [f"The release has PASSED at commit {self._commit}: every test since {PREVIOUS.commit}."]
+            return [f"The release has PASSED at commit {self._commit}. Other areas ran only if named."]
         lines = [f"skipped, which is not a pass: {test}" for test in self._skipped]
         if self._commit.endswith(DIRTY):
             lines.append(f"The clone has changes, so these results do not count ({self._commit}).")
-        return [*lines, "The release has NOT passed. Continue with: ./lab test release --resume"]
+        return [*lines, "The release has NOT passed. To continue, repeat the command with --resume."]

@@ -9,7 +9,9 @@ from __future__ import annotations
 import contextlib
 import os
 from collections import defaultdict
+from pathlib import Path
 
+import psutil
 import pytest
 
 from labctl.base.paths import state_root
@@ -17,9 +19,8 @@ from tests.rig.record import Record, Recorder
 from tests.rig.releases import SEED
 from tests.rig.tiers import QUICK, RELEASE, TESTS, add_markers, makes_labs
 
-PROCESSES = 2
-# The quick tests have only one lab, and it and many unit tests spend most of their time waiting.
-QUICK_PROCESSES = 4
+MEMORY_PER_LAB = 3 * 2**30  # with its test process and a browser
+MAX_QUICK_PROCESSES = 8  # each of them collects all tests
 NICENESS = os.getpriority(os.PRIO_PROCESS, 0)
 NICENESS_WITHOUT_A_LAB = NICENESS + 6
 # With these options, a run takes fewer tests than its directories have, or does not run them.
@@ -28,7 +29,7 @@ NARROWING = ("keyword", "markexpr", "deselect", "ignore", "ignore_glob", "lf", "
 
 def pytest_addoption(parser):
     group = parser.getgroup("labctl")
-    group.addoption("--release", action="store_true", help="run the quick tests and all of tests/lab")
+    group.addoption("--release", action="store_true", help="add the tests that every release needs")
     group.addoption("--all", action="store_true", help="run every test")
     group.addoption("--resume", action="store_true", help="omit slow tests that passed since the release")
 
@@ -39,22 +40,37 @@ def pytest_cmdline_main(config):
     has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
     is_quick = not (has_paths or option.release or option.all or option.keyword or option.markexpr)
     if option.release:
-        if has_paths or option.all or option.setupplan or any(getattr(option, name) for name in NARROWING):
+        if option.all or option.setupplan or any(getattr(option, name) for name in NARROWING):
             raise pytest.UsageError("a release takes all its tests; run a part with ./lab test AREA or PATH")
-        config.args = [str(TESTS / folder) for folder in RELEASE]
+        config.args = [*(str(TESTS / path) for path in RELEASE), *option.file_or_dir]
     elif is_quick:
         config.args = [str(TESTS / folder) for folder in QUICK]
     if hasattr(config, "workerinput"):
         return
     is_one_file = len(config.args) == 1 and ".py" in config.args[0]
     if option.numprocesses is None and not (is_one_file or option.usepdb):
-        option.numprocesses = QUICK_PROCESSES if is_quick else PROCESSES
+        option.numprocesses = process_count(is_quick=is_quick)
     if option.numprocesses:
         option.dist, option.loadscopereorder = "loadfile", False
     if not (option.collectonly or option.help):
         record = Record(state_root() / "tests" / "all.jsonl")
         recorder = Recorder(record, resume=option.resume, release=option.release)
         config.pluginmanager.register(recorder, "recorder")
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "optional_for_release: a release runs it only if its path is named")
+
+
+def process_count(*, is_quick):
+    """One process per CPU, if the memory suffices for a lab in each.
+
+    The quick tests get two more: they have only one lab, and it and many unit tests mostly wait.
+    """
+    cpus = len(os.sched_getaffinity(0))
+    if is_quick:
+        return min(cpus + 2, MAX_QUICK_PROCESSES)
+    return max(1, min(cpus, psutil.virtual_memory().total // MEMORY_PER_LAB))
 
 
 def pytest_report_header():
@@ -77,6 +93,8 @@ def pytest_collection_modifyitems(config, items):
     for item in items:
         add_markers(item)
     yield
+    if config.option.release:
+        leave_out(config, items, optional_tests(config, items))
     if hasattr(config, "workerinput"):
         config.workeroutput["reused"] = leave_out(config, items, config.workerinput["passed"])
     elif recorder := config.pluginmanager.get_plugin("recorder"):
@@ -92,9 +110,20 @@ def pytest_runtest_setup(item):
             os.setpriority(os.PRIO_PROCESS, 0, NICENESS if makes_labs(item) else NICENESS_WITHOUT_A_LAB)
 
 
-def leave_out(config, items, passed):
-    """Deselect what has passed, unless a test that has not builds on it. Returns the deselected ids."""
-    wanted = {item.nodeid for item in items}.difference(passed)
+def optional_tests(config, items):
+    """The ids of the tests that a release does not need, unless the command line names their path."""
+    named = [Path(argument.partition("::")[0]).resolve() for argument in config.option.file_or_dir]
+    return [
+        item.nodeid
+        for item in items
+        if item.get_closest_marker("optional_for_release")
+        and not any(item.path.resolve().is_relative_to(path) for path in named)
+    ]
+
+
+def leave_out(config, items, unwanted):
+    """Deselect the tests with these ids, unless another one builds on them. Returns the deselected ids."""
+    wanted = {item.nodeid for item in items}.difference(unwanted)
     for item in reversed(items):  # what a test builds on is above it
         if item.nodeid in wanted:
             file = item.nodeid.partition("::")[0]

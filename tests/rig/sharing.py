@@ -12,7 +12,7 @@ from contextlib import suppress
 from labctl.base.wait import wait_until
 
 PREFIX = "t-"
-WAIT_SECONDS = 7200
+WAIT_SECONDS = 12 * 3600  # every other process may have a file of several hours that needs the host alone
 
 
 def try_lock(path, mode):

@@ -10,9 +10,7 @@ from tests.rig.exercise_pass import assert_pass, attempts_for
 
 @pytest.fixture
 def prove(tester, request):
-    """`./lab test all` tries every near miss and every alternative solution."""
-
     def run(exercise):
-        assert_pass(tester, exercise, "all" if request.config.option.all else attempts_for(exercise))
+        assert_pass(tester, exercise, attempts_for(exercise, request.config))
 
     return run

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import shutil
 import sys
 import textwrap
 from pathlib import Path
+from types import SimpleNamespace
 
+import psutil
 import pytest
 
 import labctl
@@ -17,6 +20,7 @@ from labctl.base.errors import HOST_LACKS, USAGE
 from labctl.base.run import run
 from tests.rig.record import Record
 from tests.rig.releases import PREVIOUS
+from tests.rig.runs import process_count
 
 ROOT = Path(__file__).parents[3]
 PASSED = "release has PASSED"
@@ -48,7 +52,7 @@ FILES = {
             marker = request.node.get_closest_marker("timeout")
             assert (marker.args, marker.kwargs) == ((900,), {"func_only": True})
     """,
-    "lab/storage/test_c.py": """
+    "lab/upgrades/test_c.py": """
         def test_first(): pass
         @pytest.mark.builds_on("test_first")
         def test_second(): pass
@@ -57,10 +61,17 @@ FILES = {
         @pytest.mark.needs("browser")
         def test_page(): pass
     """,
-    "machines/test_e.py": "def test_machine(): pass",
+    "lab/exercises/test_e.py": """
+        @pytest.mark.optional_for_release
+        def test_exercise(): pass
+    """,
+    "machines/test_course.py": """
+        @pytest.mark.optional_for_release
+        def test_machine(): pass
+    """,
 }
 QUICK = ["test_quick", "test_unit"]
-STORAGE = ["test_first", "test_second"]
+UPGRADES = ["test_first", "test_second"]
 
 
 class Repository:
@@ -132,50 +143,60 @@ def test_a_selection_installs_only_what_it_needs(repo, selection, groups):
 
 
 def test_areas_at_several_commits_add_up_to_a_release(repo):
-    assert repo.pytest("tests/lab/storage").ok
+    assert repo.pytest("tests/lab/upgrades").ok
     repo.commit()
-    release = repo.pytest("--release", "--resume", processes=2)
-    assert (release.rc, repo.ran, PASSED in release.stdout) == (0, ["test_page", *QUICK], True)
+    release = repo.pytest("--release", "tests/lab/web", "tests/lab/exercises", "--resume", processes=2)
+    assert (release.rc, PASSED in release.stdout) == (0, True)
+    assert repo.ran == ["test_exercise", "test_page", *QUICK]
     first = Record(repo.state / "tests/all.jsonl").read()[0]["commit"]
-    assert f"tests/lab/storage: 2 passed earlier at commit {first}" in release.stdout
+    assert f"tests/lab/upgrades: 2 passed earlier at commit {first}" in release.stdout
     assert (repo.pytest("tests/lab", "--resume").rc, repo.ran) == (0, [])
     repo.release()
     assert repo.pytest("--all", "--resume").ok
-    assert repo.ran == sorted([*STORAGE, *QUICK, "test_page", "test_machine"])
+    assert repo.ran == sorted([*UPGRADES, *QUICK, "test_exercise", "test_page", "test_machine"])
 
 
 def test_neither_a_skip_nor_a_failure_is_a_pass(repo):
     skipped = repo.pytest("--release", SKIP="test_second")
     assert (skipped.rc, PASSED in skipped.stdout) == (1, False)
     failed = repo.pytest("--release", "--resume", FAIL="test_second")
-    assert (failed.rc, repo.ran, PASSED in failed.stdout) == (1, sorted([*STORAGE, *QUICK]), False)
+    assert (failed.rc, repo.ran, PASSED in failed.stdout) == (1, sorted([*UPGRADES, *QUICK]), False)
     assert PASSED in repo.pytest("--release", "--resume").stdout
-    assert repo.ran == sorted([*STORAGE, *QUICK])
+    assert repo.ran == sorted([*UPGRADES, *QUICK])
 
 
 def test_a_file_that_skips_itself_is_not_a_pass(repo):
-    repo.write({"lab/web/test_f.py": "pytest.importorskip('no_such_module')"})
+    repo.write({"lab/upgrades/test_f.py": "pytest.importorskip('no_such_module')"})
     repo.commit()
     result = repo.pytest("--release")
-    assert (result.rc, len(repo.ran), PASSED in result.stdout) == (1, 5, False)
+    assert (result.rc, len(repo.ran), PASSED in result.stdout) == (1, 4, False)
 
 
 def test_results_of_a_changed_clone_and_of_tests_that_did_not_run_do_not_count(repo):
     first = "@pytest.mark.minutes(9)\ndef test_change(): open('tests/x', 'w').close()"
-    repo.write({"lab/web/test_f.py": first})
+    repo.write({"lab/upgrades/test_f.py": first})
     repo.commit()
     assert repo.pytest("tests/lab", "--setup-only").ok
     for _ in ("changed during the run", "changed before it"):
         result = repo.pytest("--release", "--resume")
-        assert (result.rc, len(repo.ran), PASSED in result.stdout) == (1, 6, False)
+        assert (result.rc, len(repo.ran), PASSED in result.stdout) == (1, 5, False)
 
 
-@pytest.mark.parametrize("argument", ["tests/lab", "-kfirst", "--ignore=tests/lab", "--setup-only"])
+@pytest.mark.parametrize("argument", ["-kfirst", "--ignore=tests/lab", "--setup-only"])
 def test_a_release_refuses_to_run_less(repo, argument):
     assert repo.pytest("--release", argument).rc == pytest.ExitCode.USAGE_ERROR
 
 
-def test_an_area_runs_in_two_processes_first_what_needs_the_host_and_then_the_longest(repo):
+@pytest.mark.parametrize(
+    ("cpus", "gib", "quick", "slow"), [(1, 2, 3, 1), (2, 8, 4, 2), (4, 16, 6, 4), (32, 16, 8, 5)]
+)
+def test_the_processes_follow_the_cpus_and_the_memory(monkeypatch, cpus, gib, quick, slow):
+    monkeypatch.setattr(os, "sched_getaffinity", lambda _: set(range(cpus)))
+    monkeypatch.setattr(psutil, "virtual_memory", lambda: SimpleNamespace(total=gib * 2**30))
+    assert (process_count(is_quick=True), process_count(is_quick=False)) == (quick, slow)
+
+
+def test_an_area_runs_in_parallel_first_what_needs_the_host_and_then_the_longest(repo):
     files = {
         f"lab/up/test_{minutes}.py": f"@pytest.mark.minutes({minutes})\ndef test_{minutes}(): pass"
         for minutes in (5, 10, 20, 30)
@@ -193,7 +214,7 @@ def test_an_area_runs_in_two_processes_first_what_needs_the_host_and_then_the_lo
     by_process = {}
     for name, pid in repo.events:
         by_process.setdefault(pid, []).append(name.removeprefix("test_"))
-    assert len(by_process) == 2
+    assert len(by_process) == min(process_count(is_quick=False), len(repo.events))
     for names in by_process.values():
         assert names == sorted(names, key=["alone", "30", "20", "10", "5"].index)
 

@@ -159,8 +159,11 @@ jobs:
       minutes: 45
       required: ${{ matrix.family == 'debian' }}
 
+  # In a private repository, the next two jobs would use more than a free plan's monthly minutes each week.
   areas:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: >-
+      github.event_name == 'workflow_dispatch' ||
+      (github.event_name == 'schedule' && (!github.event.repository.private || vars.WEEKLY_RUNS == 'true'))
     strategy:
       fail-fast: false
       matrix:
@@ -171,7 +174,9 @@ jobs:
       required: ${{ matrix.family == 'debian' }}
 
   weekly:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: >-
+      github.event_name == 'workflow_dispatch' ||
+      (github.event_name == 'schedule' && (!github.event.repository.private || vars.WEEKLY_RUNS == 'true'))
     strategy:
       fail-fast: false
       matrix:
@@ -182,6 +187,7 @@ jobs:
       name: weekly-${{ matrix.directory }}
       family: ${{ matrix.family }}
       selection: tests/${{ matrix.directory }}
+      option: --all # also the near misses of unchanged exercises
       minutes: 350
       required: false
 

@@ -22,6 +22,8 @@ permissions: {}
 jobs:
   # Each image is built from scratch, and published only if it passes its tests.
   image:
+    # A private repository pays for its minutes.
+    if: github.event_name != 'schedule' || !github.event.repository.private || vars.WEEKLY_RUNS == 'true'
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 350
     # Only Debian on x86_64 has passed: see docs/reference/support.md.

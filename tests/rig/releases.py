@@ -33,6 +33,7 @@ RELEASES = (
     Release("1f5b1f2", "0.2.0"),
     Release("145d06f", "0.3.0"),
     Release("80cd56b", "0.4.0"),
+    Release("64dbd4c", "0.5.0"),
 )
 PREVIOUS = RELEASES[-1]
 

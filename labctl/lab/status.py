@@ -139,6 +139,7 @@ def _node_status(node: NodeSpec, state: State, facts: Facts, clusters: Sequence[
         addresses_set=_addresses_set(node, state, facts),
         cluster=membership,
         member_name=entry.name if entry else None,
+        system=node.base_image or node.family,
         member_kind=entry.kind if entry else None,
     )
 

@@ -27,6 +27,7 @@ class NodeStatus(Result):
         description="Its name in its cluster; null if it is not known to be in one."
     )
     member_kind: Literal["member", "remote", "guest"] | None
+    system: str = Field(default="", description="Its base image or family, if the node names one.")
 
 
 class NodeStatusWithRole(NodeStatus):

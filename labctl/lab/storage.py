@@ -122,6 +122,8 @@ def log_out_notice(
 
 def look(engine: Engine, lab: LabSpec, until: Until, *, try_it: bool) -> StorageFacts:
     """Collect facts about the shared disks. try_it: also test writing, reading and an unauthorised login."""
+    if lab.is_plain:
+        return StorageFacts(NONE, Text("the nodes are plain"))
     if not until.with_storage:
         return StorageFacts(NONE, Text("the lab was started with --until {until}", until=until))
     if (lab_driver := driver(lab, until)) is None:

@@ -77,7 +77,7 @@ def storage_lines(storage: StorageStatus) -> list[str]:
 
 def headline(status: Status) -> str:
     lab = Text(
-        "Lab {lab} ({family}): {state}", lab=status.lab, family=status.family, state=STATES[status.state]
+        "Lab {lab} ({family}): {state}", lab=status.lab, family=_systems(status), state=STATES[status.state]
     )
     if status.state in WITHOUT_CLUSTER or status.clusters or not status.cluster.enabled:
         return lab
@@ -128,6 +128,10 @@ def _fencing(cluster: ClusterStatus, nodes: Sequence[NodeStatus]) -> str:
 
 def _short(hosts: Sequence[str]) -> str:
     return " ".join(map(short, hosts))
+
+
+def _systems(status: Status) -> str:
+    return ", ".join(dict.fromkeys(node.system or status.family for node in status.nodes))
 
 
 def node_table(status: Status) -> tuple[list[str], list[list[str]]]:

@@ -47,7 +47,6 @@ CLUSTER_OF_LAB = (
     "fencing.enabled", "fencing.running", *fence_levels.OF_LAB,
 )  # fmt: skip
 FENCING_OF_NODE = ("fencing.devices", "bmc.answers")
-NO_CLUSTER_YET = Text("The lab was started with --until nodes, so labctl has not set up a cluster.")
 
 
 def validate(
@@ -149,14 +148,20 @@ def _skipped_outside_clusters(lab: LabSpec, clusters: Sequence[Roster]) -> list[
         if roster_of(clusters, node.name) is None
     ]
     if not clusters:
-        results += [skipped(name, None, NO_CLUSTER_YET) for name in CLUSTER_OF_LAB]
+        results += [skipped(name, None, _why_no_cluster(lab)) for name in CLUSTER_OF_LAB]
     return results
+
+
+def _why_no_cluster(lab: LabSpec) -> str:
+    if lab.is_plain:
+        return Text("No cluster runs on these plain nodes yet.")
+    return Text("The lab was started with --until nodes, so labctl has not set up a cluster.")
 
 
 def _outside(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> str:
     """Why the checks of a member do not apply to a machine that the lab file describes as one."""
     if not clusters:
-        return NO_CLUSTER_YET
+        return _why_no_cluster(lab)
     if roster_of(clusters, node.name):
         return Text("{node} is a Pacemaker Remote node.", node=node.name)
     near = next(
@@ -182,6 +187,8 @@ def _fencing(lab: LabSpec, roster: Roster, facts: Facts) -> list[CheckResult]:
 
 
 def _storage(lab: LabSpec, facts: Facts, stage: Stage, storage: StorageFacts | None) -> list[CheckResult]:
+    if lab.is_plain:
+        return disks.none(lab, Text("Plain nodes have no shared disks."))
     if stage in ("nodes", "cluster"):
         why = Text(
             "The lab was started with --until {stage}, so labctl has not set up shared disks.", stage=stage

@@ -37,6 +37,12 @@ def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressC
 def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
     """Clean up after an interrupted drill, then validate the lab."""
     flag = lab_flag(paths.lab)
+    if record.lab.is_plain and not members.roster.found:
+        raise ActionFailed(
+            Text("No cluster runs on these plain nodes yet."),
+            fix=Text("install one, e.g. with examples/pacemaker-role"),
+            code="drill.no_cluster",
+        )
     if record.until is Until.NODES and not members.roster.found:
         raise ActionFailed(
             Text("Lab {lab} has no cluster because it was started with --until nodes.", lab=paths.lab),

@@ -127,6 +127,8 @@ class Logins:
         unit = facts.unit(*names)
         if unit is None or unit.active != "active":
             return Text("The systemd unit {unit} is not active.", unit=names[0])
+        if check == PCSD and node.is_plain:
+            return Text("labctl sets no password for hacluster on a plain node.")
         if check != KEY and not self._password(check):
             return Text("The lab file sets no password for this account.")
         return ""

@@ -58,9 +58,23 @@ def any_pacemaker(roster: Roster) -> frozenset[Part]:
     return any_ring(roster) | of_machines((member.machine for member in roster.members), "pacemaker")
 
 
+def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
+    """The nodes on which the probe did not find the program. Debian's pacemaker only recommends it."""
+    names = []
+    for node in roster.lab.nodes:
+        answer = facts.get(node.name)
+        if isinstance(answer, NodeFacts) and answer.silent.get("crm_mon", "").startswith("crm_mon: No such"):
+            names.append(node.name)
+    return names
+
+
 def coordinator(roster: Roster, facts: Facts) -> CheckResult:
     """dc: a DC is elected, and Pacemaker on every running member reports the same one."""
     seen, anywhere = views(roster.lab, facts), any_pacemaker(roster)
+    if not seen and (lacking := _without_crm_mon(roster, facts)):
+        text = Text("Pacemaker cannot be queried, because {nodes} lack crm_mon.", nodes=", ".join(lacking))
+        install = Text("install pacemaker-cli-utils (Debian, Ubuntu) or pacemaker-cli (Enterprise Linux)")
+        return failed("dc", None, CheckProblem(text, anywhere, anywhere), install)
     if not seen:
         return failed("dc", None, CheckProblem(NO_CLUSTER, anywhere, anywhere), "labctl up")
     dc_by_node = {name: view.dc for name, view in seen.items()}

@@ -47,7 +47,10 @@ def profile(lab: LabSpec, node: NodeSpec) -> File:
 
 
 def refresh(lab: LabSpec, access: Callable[[str], NodeAccess]) -> None:
-    """Rewrite the profile in the nodes that respond: a snapshot may lack it, or have another language."""
+    """Rewrite the shell profile that prints advice, in the nodes that respond.
+
+    A node restored from a snapshot may lack the profile, or have it in another language.
+    """
     nodes = {node.name: access(node.name) for node in lab.nodes}
 
     def write(node: NodeSpec) -> None:
@@ -81,7 +84,11 @@ def _uses_apt(family: Family) -> bool:
 
 
 def _missing_programs(family: Family) -> Iterator[Rule]:
-    """Yield the rules for programs that guides use, but that a node does not have."""
+    """Yield the advice that a node's shell prints for programs that guides use, but the node lacks.
+
+    A Rule has a condition ("missing": command not found; "failed": nonzero exit), a regular expression for
+    the command, the advice, and optionally a command to suggest and a shell test that must also succeed.
+    """
     install = "apt-get update && apt-get install PACKAGE" if _uses_apt(family) else "dnf install PACKAGE"
     installed = Text("Everything that the course needs is installed, so skip this step. For other packages:")
     yield Rule("missing", "dnf|yum|zypper|repoquery|pip3", installed, install)
@@ -114,7 +121,11 @@ def _missing_programs(family: Family) -> Iterator[Rule]:
 
 
 def _failing_commands(family: Family) -> Iterator[Rule]:
-    """Yield the rules for commands that exist in a node, but fail in the form that guides use."""
+    """Yield the advice that a node's shell prints for commands that fail in the form that guides use.
+
+    A Rule has a condition, a regular expression for the command line, the advice, and a command to suggest.
+    Its `test` is shell code that must also succeed; it can read the command line as $line.
+    """
     firewall = family.units.get("firewalld", "firewalld.service")
     yield Rule(
         "failed",
@@ -158,7 +169,11 @@ def _failing_commands(family: Family) -> Iterator[Rule]:
 
 
 def _renamed_paths_and_units(family: Family, slides: Family) -> Iterator[Rule]:
-    """Yield a rule for each path and unit that the family names differently than the slides do."""
+    """Yield the shell's advice for each path and unit whose name differs from that in the course's slides.
+
+    family: the node's distribution.  slides: the distribution for which the slides were written.
+    A Rule shows its advice after a command that matches its pattern: "always", or only if it "failed".
+    """
     for slide_name, actual_name in _differences(slides.paths, family.paths):
         # Even on success: an editor creates the missing file, which nothing reads.
         yield Rule("always", literal(slide_name), _renamed(slide_name, actual_name))
@@ -180,9 +195,10 @@ def _renamed_paths_and_units(family: Family, slides: Family) -> Iterator[Rule]:
 
 
 def _differences(slides: Mapping[str, str], actual: Mapping[str, str]) -> Iterator[tuple[str, str]]:
-    """Yield (name in the slides, actual name) for each name that differs.
+    """Yield (name in the course's slides, name on this node) for each path or unit that differs.
 
-    A template unit such as postgresql@.service counts as equal to the plain unit, which also exists.
+    Both mappings have the same kind of keys; those in NO_RULE have no usable replacement. A template unit
+    such as postgresql@.service counts as equal to the plain unit, which also exists.
     """
     for key, slide_name in slides.items():
         if key in NO_RULE or key not in actual:

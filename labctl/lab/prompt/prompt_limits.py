@@ -28,7 +28,11 @@ def rules(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
 
 
 def _kernel_features(lab: LabSpec) -> Iterator[Rule]:
-    """Yield the rules for commands that need a kernel feature that a container node lacks."""
+    """Yield the shell's advice for commands that need a kernel feature that a container node lacks.
+
+    A Rule has a condition on the exit status, a regular expression for the command line, the advice, and a
+    command to suggest. Of the rules with the same topic, only the first that applies is shown.
+    """
     for feature in FEATURES:
         advice = _with_vm_lab(feature.limit)
         for condition, patterns in (
@@ -37,6 +41,7 @@ def _kernel_features(lab: LabSpec) -> Iterator[Rule]:
         ):
             pattern = "|".join(filter(None, patterns))
             yield Rule(condition, pattern, advice, feature.command(lab), topic="kernel")
+    # Creating such a fence device succeeds, but every start then waits for unfencing, which fails here.
     yield Rule(
         "succeeded",
         f"{CREATE}(stonith:)?({'|'.join(UNFENCING_AGENTS)})",
@@ -46,7 +51,10 @@ def _kernel_features(lab: LabSpec) -> Iterator[Rule]:
 
 
 def _patterns_failing_later(feature: KernelFeature) -> Iterator[str]:
-    """Yield the patterns of commands that succeed without the feature, but fail later or only in a log."""
+    """Yield regular expressions for commands that succeed without the kernel feature, but fail later.
+
+    CREATE matches a pcs or crmsh command that creates a resource, up to the name of its agent.
+    """
     if agents := "|".join(feature.agents):
         yield f"{CREATE}([^ ]*:)?({agents}|{agents.lower()})"
     if units := "|".join(feature.units):
@@ -70,7 +78,12 @@ def _patterns_failing_at_once(feature: KernelFeature) -> Iterator[str]:
 
 
 def _shared_kernel(lab: LabSpec) -> Iterator[Rule]:
-    """Yield the rules for commands that fail because a container node shares the host's kernel."""
+    """Yield the shell's advice for commands that fail because a container shares the host's kernel.
+
+    A Rule has a condition on the exit status, a regular expression for the command line, the advice, and a
+    command to suggest. Its `test` is shell code that must also succeed. Of the rules with the same topic,
+    only the first that applies is shown.
+    """
     yield Rule(
         "failed",
         "/proc/sysrq-trigger",
@@ -132,12 +145,18 @@ def _with_vm_lab(limit: Text) -> Text:
 
 
 def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
-    """Yield the rules for users who create their own fence devices."""
+    """Yield the advice that a node's shell prints for users who create their own fence devices.
+
+    A Rule has a condition on the exit status, a regular expression for the command line ($line), the advice,
+    and a command to suggest. Its `test` is shell code that must also succeed.
+    """
     if lab.cib_text:  # a lab with its own CIB does not have the lab's fence devices
         return
     kernel_agents = [agent for feature in FEATURES for agent in feature.agents]
     # libvirt's default network has its hypervisor at the BMCs' address, so the agent matters, too.
     lab_bmc_pattern = f"(ipmi|idrac|ilo[345]|imm).*({literal(str(lab.bmc_address))}([^0-9]|$)|=.?[$])"
+    # The first rule skips agents that only supplement power fencing, those that have their own advice about
+    # the kernel, and IPMI agents with the lab's BMC address or an address from a shell variable.
     supplementary_agents = [agent for agent in INSUFFICIENT_AGENTS if agent not in TEST_AGENTS]
     needs_no_advice = "|".join([*supplementary_agents, *kernel_agents, lab_bmc_pattern])
     options = fence_options(lab, node)
@@ -163,6 +182,8 @@ def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
         ),
         topic="fencing",
     )
+    # own_fencing.py reads the CIB and prints the commands that leave fencing to the user's devices, or fails
+    # if there are none. Its arguments are the agents that cannot replace a BMC.
     insufficient = [*INSUFFICIENT_AGENTS, *(() if node.runtime.own_kernel else kernel_agents)]
     script = shlex.join(["python3", "-IS", "-c", scripts.source("own_fencing.py"), *insufficient])
     yield Rule(
@@ -179,7 +200,11 @@ def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
 
 
 def _already_built(lab: LabSpec) -> Iterator[Rule]:
-    """Yield the rules for setup steps that this lab has already done, or has no machines for."""
+    """Yield the shell's advice for setup steps that this lab has already done, or has no machines for.
+
+    Each Rule applies if a command that matches its pattern fails and its shell `test`, if any, succeeds. It
+    suggests the command that creates a second lab, in which the step works.
+    """
 
     def up_command(kind: str, option: str) -> str:
         return f"labctl up --lab {second_lab_name(lab.name, kind)} {option}"

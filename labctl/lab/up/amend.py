@@ -27,7 +27,11 @@ COMMAND_SECONDS: Final = 60.0
 
 
 def planned(changes: LabChanges | None, until: Until) -> list[PlanAction]:
-    """Return the actions that represent amend() in a plan: one per component, with its changed keys."""
+    """Return the actions that represent amend() in a plan: one per component to reconfigure.
+
+    Each action lists the component's changed keys of the lab file. Components of the cluster are omitted if
+    `up` stops after starting the nodes.
+    """
     if changes is None:
         return []
     return [
@@ -40,12 +44,14 @@ def planned(changes: LabChanges | None, until: Until) -> list[PlanAction]:
 
 
 def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: ProgressCallback) -> set[str]:
-    """Apply the changes. Returns the keys that could not be applied, which are also reported to `note`.
+    """Reconfigure a running lab for the changes in its lab file, one component at a time.
 
+    Returns the keys that could not be applied, which are also reported to `note`.
     before: the lab before the change. Raises LabError; the next `up` then retries.
     """
     unapplied: set[str] = set()
     for part, keys in changes.parts.items():
+        # RECORD settings need no reconfiguration, and with --until nodes the cluster is left alone.
         if part is Component.RECORD or (context.until is Until.NODES and part in OF_CLUSTER):
             continue
         context.say(Text("applying changes to these settings: {keys}", keys=", ".join(keys)))
@@ -73,6 +79,7 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
 
 def _existing_clusters(context: UpContext, before: LabSpec) -> list[tuple[UpContext, LabSpec]]:
     """Return each cluster that existed before the change, paired with its previous description."""
+    # A cluster is identified by the name that the lab file gives on each of its nodes.
     old_by_name = {cluster.nodes[0].cluster: cluster for cluster in before.clusters}
     pairs = []
     for cluster_context in context.clusters:
@@ -127,7 +134,10 @@ def _update_corosync(context: UpContext, _: LabSpec) -> None:
 
 
 def _is_corosync_conf_edited(context: UpContext, before: LabSpec) -> bool:
-    """Whether a node's corosync.conf differs from both the old and the new generated file."""
+    """Whether a node's corosync.conf differs from both the old and the new generated file.
+
+    A missing file also counts as edited. The file that an older labctl generated (legacy) does not.
+    """
     generated = set()
     for lab in (before, context.lab):
         generated.add(_generated_conf(context, lab))
@@ -170,8 +180,10 @@ def _update_attributes(context: UpContext, kind: str, old: Mapping[str, str], ne
 def _update_fence_devices(context: UpContext, before: LabSpec) -> None:
     """Update the fence devices from the lab file. If fencing is disabled, they are left in place."""
     lab = context.lab
+    # A lab that supplies its own CIB (cib_text) also defines its own fence devices.
     if not lab.fencing.enabled or lab.cib_text:
         return
+    # A monitor's id contains its interval, so a new interval would add a second monitor.
     if before.fencing.monitor != lab.fencing.monitor:
         for node in (*lab.nodes, *lab.remotes):
             old_monitor = f"//op[@id='{fence_monitor(before, node)}']"

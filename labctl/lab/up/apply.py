@@ -119,7 +119,11 @@ class UpContext:
 
     @cached_property
     def empty_cibs(self) -> Mapping[str, str]:
-        """The empty CIB that each member's version of Pacemaker creates, by the member's name."""
+        """The empty CIB that each member's version of Pacemaker creates, by the member's name.
+
+        It is stored with the image of the member's distribution (family). If that image is not in the store,
+        the lab's main image is used instead.
+        """
         by_family = {self.image.family: self.image.empty_cib}
         for family in self.lab.member_families:
             recorded = self.known.images.get(family.name, "")
@@ -153,8 +157,9 @@ class UpContext:
 
 
 def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[str, NodeFacts]) -> None:
-    """Perform the actions. members: the observed facts of the nodes that are on.
+    """Perform the actions of a plan: start the lab's namespaces (its bubble), then work on the nodes.
 
+    members: the observed facts of the nodes that are on.
     Raises LabError, which combines the errors if several nodes fail.
     """
     wanted = {action.do for action in actions}
@@ -168,10 +173,12 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
     building = [action for action in actions if action.do in BUILDING]
     _perform_by_node(building, lambda action: _build(action, context, join_files))
 
+    # A starting node waits only for the peers that already run corosync, or may do so but did not answer.
     # Nodes that start together must not wait for each other: the early ones would fence the late ones.
     peers = {name for name, member in members.items() if member.runs("corosync") or member.failure}
     # Updating the target disconnects its initiators, so the logins must come afterwards.
     deferred = {Do.LOG_IN} if Do.UPDATE_TARGET in wanted else set()
+    # The removals are done. CREATE_NODE stays in the list, because the new node has yet to be started.
     remaining = [action for action in actions if action.do is not Do.REMOVE_NODE]
     first_stage = [action for action in remaining if action.do not in deferred]
     second_stage = [action for action in remaining if action.do in deferred]
@@ -180,7 +187,7 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
 
 
 def _start_bubble(context: UpContext) -> None:
-    """Start the lab's namespaces and services, and define its VMs in libvirt."""
+    """Start the lab's Linux namespaces (its bubble) and services, and define its VMs in libvirt."""
     context.say(Text("starting the lab's namespaces and services"))
     hypervisor = hypervisor_of(context.paths)
     hypervisor.end()  # VMs may have outlived the previous bubble
@@ -195,6 +202,7 @@ def _start_bubble(context: UpContext) -> None:
                 path=context.paths.logs / "bubble.log",
             )
         )
+    # Give each host user who may use the lab a readable copy of its SSH key.
     for user in settings.callers:
         lent_key.lend(context.paths, user)
     hypervisor.define_all([hardware.kernel, hardware.initramfs] if hardware else [])
@@ -203,21 +211,23 @@ def _start_bubble(context: UpContext) -> None:
 def _cluster_configuration(
     joining: Sequence[str], context: UpContext, members: Mapping[str, NodeFacts]
 ) -> dict[str, Contents]:
-    """Return, by joining node, the corosync.conf and keys to give it.
+    """Return the corosync.conf and keys for the nodes that join an existing cluster, by node name.
 
     They are copied from an existing member, because a cluster that a user has built has its own.
+    members: the observed facts of the nodes that are on.
     """
     files_by_node: dict[str, Contents] = {}
     memberships = {name: member.membership for name, member in members.items()}
     if not joining:
         return files_by_node
+    # Each roster lists the nodes of one cluster, as the nodes' corosync.conf files define it.
     for roster in rosters_from(context.lab, memberships):
         observed = [node.name for node in roster.lab.nodes if node.name in memberships]
         configured = [name for name in observed if memberships[name].conf]
         has_joining_node = not set(joining).isdisjoint(roster.machines)
         if not (configured and has_joining_node):
             continue
-        # Prefer the cluster's reference node, and then a node that runs corosync.
+        # Prefer the node with the most reliable Pacemaker status, and then a node that runs corosync.
         source = max(configured, key=lambda name: (name == roster.reference, members[name].runs("corosync")))
         conf_path, *key_paths = SHARED
         files = {conf_path: members[source].conf.encode()}
@@ -238,7 +248,10 @@ def _perform_by_node(actions: Sequence[PlanAction], perform: Callable[[PlanActio
 
 
 def _build(action: PlanAction, context: UpContext, join_files: Mapping[str, Contents]) -> None:
-    """Remove a node, or create it powered off. join_files: the result of _cluster_configuration()."""
+    """Remove a node, or create it powered off.
+
+    join_files: the corosync.conf and keys for each node that joins an existing cluster.
+    """
     context.announce(action, PROGRESS_MESSAGES[action.do])
     if action.do is Do.REMOVE_NODE:
         context.engine.remove(action.node)
@@ -252,7 +265,8 @@ def _perform(
 ) -> None:
     """Perform one action on its node. A node to create already exists by now, and is only started.
 
-    join_files: the result of _cluster_configuration().  peers: see _await_rejoin_allowed().
+    join_files: the corosync.conf and keys for each node that joins an existing cluster.
+    peers: the nodes to ask whether their cluster is ready for this node to rejoin.
     """
     engine, name = context.engine, action.node
     if action.do in PROGRESS_MESSAGES and action.do not in BUILDING:
@@ -262,6 +276,7 @@ def _perform(
             _await_rejoin_allowed(context, name, peers)
         _start(context, context.lab.node(name))
     elif action.do is Do.START_NODE:
+        # A node that is on but does not respond is power-cycled.
         if engine.is_on(name):
             engine.power_off(name)
         _await_rejoin_allowed(context, name, peers)
@@ -298,10 +313,12 @@ def _perform_on_storage(action: PlanAction, context: UpContext) -> None:
             )
         )
     if action.do is Do.SERVE_DISKS:
+        # If the disks are not files on the host, the target is a VM and needs the base disk of the VMs.
         image = context.lab_image(as_disk=not driver.disks_on_host)
         storage.serve(driver, context.engine, lab, context.paths, image)
     elif action.do is Do.UPDATE_TARGET:
         powered_on = [node for node in lab.members if context.engine.is_on(node.name)]
+        # There is a notice only if the sessions must end first: a disk is removed, or CHAP changes.
         if notice := storage.log_out_notice(driver, context.engine, lab, context.paths, powered_on):
             context.say(notice)
             together(powered_on, lambda node: driver.log_out(context.engine, lab, node))
@@ -313,8 +330,9 @@ def _perform_on_storage(action: PlanAction, context: UpContext) -> None:
 
 
 def _await_rejoin_allowed(context: UpContext, name: str, peers: Collection[str]) -> None:
-    """Wait until a node whose corosync has stopped may rejoin its cluster (see BootGate).
+    """Wait until a node whose corosync has stopped may rejoin its cluster.
 
+    The cluster must first notice the loss and finish fencing. BootGate.delay() returns 0 once it has.
     peers: the only nodes to ask about it.
     """
     node = context.lab.node(name)
@@ -336,10 +354,15 @@ def _systemctl_start(context: UpContext, name: str, *units: str) -> None:
 
 
 def _create(context: UpContext, node: NodeSpec, setup: ClusterSetup, join_files: Contents) -> None:
-    """Create a node with all its files, powered off. join_files: see _cluster_files()."""
+    """Create a node with all its files, powered off.
+
+    setup: whether the node forms a new cluster (FIRST), joins one (JOIN), or gets no cluster configuration.
+    join_files: the corosync.conf and keys of the cluster that it joins; otherwise empty.
+    """
     engine, lab = context.engine, context.lab
     driver = context.driver if node.is_member else None  # only members use the shared disks
     files = base_files(lab, node, context.secrets, lab.family_of(node).paths)
+    # The shell's advice assumes a labctl image; a plain node runs the user's base image.
     if not node.is_plain:
         files.append(prompt_advice.profile(lab, node))
     files += context.host_network.for_new_node(node)
@@ -370,6 +393,7 @@ def _cluster_files(
     join_files: the corosync.conf and keys of an existing cluster; empty if the node forms a new one.
     """
     of_cluster = context.of_cluster(node)
+    # The members may run different versions of Pacemaker, and all of them must accept the first CIB.
     oldest_cib = min(of_cluster.empty_cibs.values(), key=feature_set)
     files = cluster_files(
         of_cluster.lab,

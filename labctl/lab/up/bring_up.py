@@ -103,7 +103,10 @@ def bring_up_locked(request: UpRequest, progress: UpProgress, *, memory_in: Path
 
 
 def prepare(request: UpRequest, progress: UpProgress) -> PreparedUp:
-    """Clean up after interruptions and faults, and read the lab's description. Raises LabError."""
+    """Clean up after interruptions and injected faults, and compare the request with the stored lab.
+
+    Returns the requested lab together with its current state; nothing is built yet. Raises LabError.
+    """
     began = time.monotonic()
     paths = lab_paths(request.lab)
     if not request.dry_run:
@@ -112,6 +115,7 @@ def prepare(request: UpRequest, progress: UpProgress) -> PreparedUp:
         _repair_daemon(paths, progress)
     before = resolved.load(paths)
     is_new = not paths.storage.exists()
+    # A lab runs if its namespaces (its bubble) exist.
     running = bubble.find(paths) is not None
     if running:
         _end_faults(paths, before, progress, dry_run=request.dry_run)
@@ -134,6 +138,8 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     if request.dry_run:
         return _dry_run_outcome(prepared, store, progress)
 
+    # `asked` is the requested lab, `known` the same with all "auto" values chosen, and `before` the lab as
+    # the previous `up` saved it.
     known, image = resolve(asked, request, hypervisor, store, progress)
     lab = known.lab
     context = _context(request, known, image, store, progress)
@@ -143,6 +149,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     host_network = context.host_network  # raises for an invalid host setting, before anything starts
     examined = _examine_running_lab(context, progress) if request.check and prepared.running else None
 
+    # `up` takes an automatic snapshot before it discards data. conclude() reports the new ones below.
     earlier_snapshots = before_up.names(paths)
     actions, observed = converge(context, progress, memory_in, examined, boot_only=request.boot_only)
     host_network.configure_relay()
@@ -151,6 +158,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         with progress.during(Text("changes")):
             unapplied = amend.amend(known.changes, context, before.lab, progress.notes.append)
         actions = [*amend.planned(known.changes, known.until), *actions]
+        # Changes that were not applied keep their old values, so that the next `up` finds them again.
         resolved.save(paths, known.without(before, unapplied))
     _report_ignored_memory_limits(lab, paths, progress)
     before_up.conclude(paths, earlier_snapshots, progress.notes.append)
@@ -164,6 +172,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
             progress.say(Text("taking a snapshot of the initial state"))
             capture.snapshot_initial_state(paths, known, say=progress.say)
 
+    # Check and repair an existing lab. A roster describes one cluster; its view is Pacemaker's status.
     clusters = observed.rosters(lab)
     wrong: tuple[CheckResult, ...] = ()
     repaired: list[PlanAction] = []
@@ -209,10 +218,11 @@ def _context(
 
 
 def _save_record_before_changes(paths: LabPaths, known: ResolvedLab, before: ResolvedLab | None) -> None:
-    """Write lab.json before the lab is touched.
+    """Write the lab's state file, lab.json, before the lab is touched.
 
-    An existing lab keeps its old description for now: if this `up` is interrupted, the next one must find
-    the same changes.
+    known: the lab as this `up` will leave it.  before: as the previous `up` saved it; None for a new lab.
+    An existing lab keeps its old description for now: if this `up` is interrupted, the next one must find the
+    same changes.
     """
     if before and known.changes:
         resolved.save(paths, before.model_copy(update={"options": known.options}))
@@ -249,6 +259,7 @@ def _dry_run_outcome(prepared: PreparedUp, store: ImageStore, progress: UpProgre
     if request.boot_only:
         actions = limited_to_boot(actions)
     actions = [*amend.planned(asked.changes, asked.until), *actions]
+    # `wrong` holds the failed checks, and `held` the changed keys that require recreating the lab.
     return UpOutcome(
         lab,
         seconds=time.monotonic() - prepared.began,
@@ -272,6 +283,7 @@ def _dry_run(
         from labctl.image.cloud_file import inspect
 
         inspect(request.options.vm_image)  # raises if the cloud image is unusable
+    # Resolve the "auto" values as `up` would, but only from images that are already stored.
     image = kept_image(asked, store) or find_image(asked.lab.family, store=store)
     family = image.family if image and asked.lab.family == AUTO else asked.lab.family
     lab = storage.resolved(settled(asked.lab, family, asked.lab.storage.driver))
@@ -281,6 +293,7 @@ def _dry_run(
         image_id = image.id
     driver = storage.driver(lab, asked.until)
     changed = asked.changes.nodes if asked.changes else {}
+    # A lab whose namespaces are not running cannot be queried, so plan as if it had no machines.
     if bubble.find(paths) is None:
         observed = ObservedLab(
             image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None)
@@ -290,6 +303,7 @@ def _dry_run(
     examined = examine(engine, known, active_tests=False, question=driver.question(lab) if driver else "")
     observed = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
     actions = plan(lab, observed, asked.until, changed)
+    # Remote nodes and repairs can be predicted only if no earlier step would change the lab.
     if not actions and lab.remotes and asked.until is not Until.NODES:
         for remote in remotes.find(engine, lab, observed):
             actions += remotes.plan(remote)
@@ -301,7 +315,10 @@ def _dry_run(
 
 
 def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: UpProgress, *, dry_run: bool) -> None:
-    """Heal injected faults, which would fail the checks."""
+    """Undo the faults that a user has injected, e.g. a cut link, because they would fail the checks.
+
+    A failure to undo them is only reported.
+    """
     active = record.active(paths)
     if not active:
         return
@@ -338,6 +355,7 @@ def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:
 
     If the daemon cannot be restarted, stop the lab, so that `up` boots it again.
     """
+    # `crash` is the error of a lab service that is still broken; `running` holds the lab's namespaces.
     crash, running = crashes.lasting(paths), bubble.find(paths)
     if running and crash and not daemon.can_restart(paths, running):
         progress.say(Text("labctl was moved while the lab was running; rebooting the lab"))
@@ -349,7 +367,11 @@ def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:
 
 
 def _examine_running_lab(context: apply.UpContext, progress: UpProgress) -> Examined:
-    """Examine a running lab. If it is healthy, `up` needs no other query."""
+    """Collect the facts of a running lab's nodes, and run the health checks.
+
+    The nodes also report their shared disks (the storage driver's `question`, a shell fragment), so that `up`
+    needs no other query if the lab is healthy.
+    """
     bubble.await_podman(context.paths)
     with progress.during(Text("nodes")):
         if context.timeout_factor > EMULATED:

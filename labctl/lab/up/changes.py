@@ -85,9 +85,11 @@ class LabChanges:
 def compare(
     before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool = False, is_bare: bool = False
 ) -> LabChanges:
-    """Classify the changes from one description to the next.
+    """Sort the changes between two descriptions of a lab by how they can be applied.
 
-    made: the lab with the values chosen at its creation.
+    A change reconfigures a component of the running lab, recreates a node, or is `held`: not applied, because
+    it requires a new lab.
+    made: the lab with the values that were chosen for "auto" at its creation.
     whole: nodes may also be added and removed.
     is_bare: the lab has only its nodes, as after --until nodes, so its cluster can still be disabled.
     """
@@ -99,6 +101,7 @@ def compare(
         # Added and removed nodes are held back too, because the number and roles of the nodes must fit the
         # old value of cluster.enabled.
         held |= {"cluster.enabled", *(key for key in changed_keys if _node_of(key) in added_or_removed)}
+    # Addresses must fit their networks, so either all of these keys are applied or none.
     if any(_ADDRESS_KEYS.fullmatch(key) for key in held):
         held |= {key for key in changed_keys if _ADDRESS_KEYS.fullmatch(key)}
 
@@ -133,7 +136,11 @@ def _components_of(key: str) -> tuple[Component, ...] | None:
 
 
 def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool) -> bool:
-    """Whether the change of this key can be applied to the existing lab. See compare() for the arguments."""
+    """Whether the change of this dotted key from `before` to `now` can be applied to the existing lab.
+
+    made: the lab with the values that were chosen for "auto" at its creation.
+    whole: nodes may be added and removed.
+    """
     added_or_removed = _names(before) ^ _names(now)
     if _node_of(key) in added_or_removed:
         return whole
@@ -147,6 +154,7 @@ def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole
         return networks.isdisjoint([*before.cluster.links, *now.cluster.links])
     if key == "cluster.links":  # host names resolve to the addresses on the first link
         return before.cluster.links[0] == now.cluster.links[0]
+    # Any other key can change if _RULES says how to apply it.
     return _components_of(key) is not None
 
 
@@ -175,7 +183,11 @@ _NODE_KEYS_IN_FILE: Final = {
 
 
 def file_key(key: str) -> str:
-    """Translate a key of the description to that of the lab file, e.g. x-lab.cluster.token_ms."""
+    """Translate a dotted key of LabSpec to the key that the user writes in the lab file.
+
+    For example, cluster.token_ms becomes x-lab.cluster.token_ms, and nodes.node1.memory_mib becomes
+    services.node1.x-lab.memory.
+    """
     top, _, rest = key.partition(".")
     if top == "nodes":
         name, _, rest = rest.partition(".")
@@ -205,7 +217,10 @@ def differences(before: LabSpec, now: LabSpec) -> dict[str, tuple[Any, Any]]:
 
 
 def merged(before: LabSpec, now: LabSpec, held: set[str]) -> LabSpec:
-    """Return the new description, but with the old values of the `held` keys."""
+    """Return the new description, but with the old values of the `held` keys.
+
+    held: the dotted keys whose changes are not applied, e.g. nodes.node2.hostname.
+    """
     old, new = _tree(before), _tree(now)
     paths = set()
     for key in held:
@@ -264,7 +279,10 @@ def _get(tree: Any, path: Sequence[str]) -> Any:
 
 
 def _put(tree: Any, path: Sequence[str], value: Any) -> None:
-    """Set the value at a path in the tree, or delete it if the value is _ABSENT."""
+    """Set the value at a path in the tree, or delete it if the value is _ABSENT.
+
+    Nothing is changed if the path leads through a value that is not a dictionary.
+    """
     for part in path[:-1]:
         tree = tree.setdefault(part, {})
         if not isinstance(tree, dict):

@@ -38,16 +38,19 @@ def converge(
     *,
     boot_only: bool,
 ) -> tuple[list[PlanAction], ObservedLab]:
-    """Plan and apply until the plan is empty. Returns the actions taken and the final state.
+    """Start the lab's namespaces (its bubble), then plan and apply until the plan is empty.
 
+    Returns the actions taken and the final state.
     memory_in: a snapshot's directory of saved memory, from which to resume the VMs.
-    examined: the lab's state, if the caller has just examined it.  boot_only: see UpRequest.
+    examined: the lab's state, if the caller has just examined it.
+    boot_only: only start the machines, and do not set up or wait for their cluster.
     """
     paths = context.paths
     done: list[PlanAction] = []
     if bubble.find(paths) is None:
         with progress.during(Text("bubble")):
             start = PlanAction(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running"))
+            # An open exercise or exam must know of a boot. VMs that resume from memory do not boot.
             if memory_in is None:
                 power_cycle.record_boot(paths, context.lab)
             apply.apply([start], context, {})
@@ -57,6 +60,7 @@ def converge(
     else:
         bubble.await_podman(paths)
     with internal_failures.raising(paths, tolerate_restarts=True):
+        # Allow the nodes to restore the volatile state that they saved before they were powered off.
         power_cycle.confirm_saved_state(paths, context.engine)
         if boot_only:
             actions, observed = _boot(context, progress, examined)
@@ -68,7 +72,11 @@ def converge(
 def _boot(
     context: apply.UpContext, progress: UpProgress, examined: Examined | None
 ) -> tuple[list[PlanAction], ObservedLab]:
-    """Power the machines on and wait for their boot. If one must be created or changed, run all rounds."""
+    """Power the machines on and wait for their boot, without setting up their cluster.
+
+    If a machine must be created or changed, fall back to the complete plan-and-apply loop.
+    Returns the actions taken and the observed state.
+    """
     with contextlib.closing(context.engine), progress.during(Text("nodes")):
         observed = _observe(context, examined.facts if examined else None)
         actions = limited_to_boot(_plan(context, observed))
@@ -96,9 +104,10 @@ def _nodes_with_pcsd(lab: LabSpec) -> list[str]:
 def _run_rounds(
     context: apply.UpContext, progress: UpProgress, examined: Examined | None
 ) -> tuple[list[PlanAction], ObservedLab]:
-    """Observe, plan, apply and wait, at most ROUNDS times.
+    """Observe, plan, apply and wait until the plan is empty, at most ROUNDS times.
 
-    If an action fails because the cluster fenced a node, the next round continues from there.
+    Returns the actions taken and the final state. If an action fails because the cluster fenced a node, the
+    next round continues from there.
     """
     done: list[PlanAction] = []
     current_observation = _observe(context, examined.facts) if examined else None
@@ -147,6 +156,7 @@ def _fenced_since(observed: ObservedLab, context: apply.UpContext) -> list[str]:
 
     A command that runs in such a node fails.
     """
+    # Compare the fencing history of all clusters (rosters) now with that in the observation.
     try:
         history = _fence_history(current_rosters(context.engine, context.lab))
     except LabError:
@@ -229,7 +239,10 @@ def _await_effects(
 
 
 def _await_disks(context: apply.UpContext, progress: UpProgress) -> ObservedLab | None:
-    """Wait until all members have the shared disks. Returns the observation if they had them already."""
+    """Wait until all members have the shared disks.
+
+    Returns the observed state if they had them already, and None if waiting has outdated that state.
+    """
     progress.say(Text("waiting for the shared disks"))
     observed = _observe(context)
     # Nodes that were created without the disks do not log in by themselves.
@@ -248,7 +261,10 @@ def _await_disks(context: apply.UpContext, progress: UpProgress) -> ObservedLab 
 
 
 def _await_cluster(context: apply.UpContext, actions: list[PlanAction], progress: UpProgress) -> None:
-    """Wait until the clusters have formed and the other nodes have booted, then load the lab's own CIB."""
+    """Wait until the clusters have formed and the nodes outside them have booted.
+
+    Then start pcsd on slow nodes, which boot without it, and load the lab file's CIB if it names one.
+    """
     with progress.during(Text("cluster")):
         if context.fencing:
             progress.say(Text("waiting for the cluster: members, quorum, DC, fencing"))
@@ -263,6 +279,7 @@ def _await_cluster(context: apply.UpContext, actions: list[PlanAction], progress
 
 def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpProgress) -> None:
     """Wait for each pcsd that is still starting, so that pcs works as soon as the caller returns."""
+    # observed.members holds the facts of each node that is on.
     answering = [name for name in _nodes_with_pcsd(context.lab) if name in observed.members]
     pending = [name for name in answering if not observed.members[name].runs("pcsd")]
     if not pending or not context.lab.cluster.enabled:
@@ -270,6 +287,7 @@ def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpPro
     timeout = START_SECONDS + apply.PER_NODE_SECONDS * len(pending)
 
     def wait(name: str) -> None:
+        """Wait for pcsd on one node. If it fails to start, raise an error that points to the node's log."""
         try:
             await_pcsd(context.engine.node(name), timeout)
         except (CommandFailed, TimedOut) as error:
@@ -291,12 +309,13 @@ def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpPro
 def _is_complete(context: apply.UpContext, observed: ObservedLab) -> bool:
     """Whether nothing is left to wait for.
 
-    Each cluster must have formed, with pcsd and the lab's own CIB. Without a cluster, all nodes must have
-    booted.
+    Each cluster must have formed, with pcsd running or starting, and with the lab file's CIB if it names one.
+    Without a cluster, all nodes must have booted.
     """
     if not context.known.with_cluster:
         return all(member.booted for member in observed.members.values())
     for roster in observed.rosters(context.lab):
+        # No machine has this cluster's corosync.conf, so it exists only in the lab file and cannot form.
         if not roster.found:
             continue
         if not waits.is_formed(roster):

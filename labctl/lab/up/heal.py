@@ -52,8 +52,10 @@ PROGRESS_MESSAGES = {
 
 
 def repairs(wrong: Iterable[CheckResult], until: Until = Until.ALL) -> list[PlanAction]:
-    """Return the repairs for these failed checks, without duplicates.
+    """Return the actions that repair these failed checks, without duplicates.
 
+    A check's `fix` is a single command. A repair of several steps rewrites settings from the lab file, so it
+    is used only if the check is `restorable`, i.e. not about something that a user has made.
     With Until.NODES, only the machines are repaired, because any cluster is the user's.
     """
     actions: dict[tuple[Do, str, tuple[str, ...]], PlanAction] = {}
@@ -77,8 +79,8 @@ def repairs(wrong: Iterable[CheckResult], until: Until = Until.ALL) -> list[Plan
 def unrepaired(wrong: Iterable[CheckResult], done: Iterable[PlanAction] = ()) -> tuple[CheckResult, ...]:
     """Return the failed checks with hints that are useful after `up`.
 
-    A hint that suggests `up` itself, or a repair in `done`, is replaced by the command that investigates the
-    failure.
+    A hint that suggests `up` itself, or a repair in `done`, is replaced by the check's `look`: the command
+    that investigates the failure.
     """
     tried = {(action.node, action.argv) for action in done}
     results = []
@@ -90,9 +92,10 @@ def unrepaired(wrong: Iterable[CheckResult], done: Iterable[PlanAction] = ()) ->
 
 
 def heal(context: UpContext, seen: Examined | None, *, repair: bool) -> tuple[list[PlanAction], Examined]:
-    """Repair what can be repaired. Returns the actions taken and the final state.
+    """Run the health checks and repair their failures, trying each repair at most once.
 
-    seen: the current state, if the caller has just examined it.
+    Returns the actions taken and the final state.
+    seen: the current state, if the caller has just examined it.  repair: False only runs the checks.
     """
     done: dict[tuple[Do, str, tuple[str, ...]], PlanAction] = {}
     seen = seen or examine(context.engine, context.known, active_tests=True)
@@ -125,6 +128,7 @@ def perform(actions: Sequence[PlanAction], context: UpContext) -> None:
             _perform(action, context)
         except LabError as error:
             context.say(error.message)
+    # A repair that changes the CIB starts a transition, which must end before the checks run again.
     restored_fencing = any(action.do is Do.RESTORE_FENCING for action in actions)
     ran_pcs = any("pcs " in " ".join(action.argv) for action in actions)
     if restored_fencing or ran_pcs:
@@ -146,6 +150,7 @@ def _responding_clusters(context: UpContext) -> list[tuple[Roster, NodeAccess]]:
 
 
 def _perform(action: PlanAction, context: UpContext) -> None:
+    """Run one repair: a check's command, or restoring /etc/hosts, the pcs tokens or the fence devices."""
     lab, engine = context.lab, context.engine
     if action.do is Do.REPAIR:
         engine.node(action.node).run(action.argv, timeout=COMMAND_SECONDS)
@@ -162,6 +167,7 @@ def _authorise_pcs(context: UpContext) -> None:
     """Give every running machine the pcs tokens for the others, under their lab and cluster names."""
     lab, engine = context.lab, context.engine
     names: dict[str, NodeSpec] = {}
+    # Collect the member names of each cluster (roster). pcs_token_files() adds the lab's names itself.
     for roster in current_rosters(engine, lab):
         names.update(pcs.wanted_hosts(lab, roster, labs_own=False))
 
@@ -181,7 +187,9 @@ def write_fence_devices(context: UpContext) -> None:
     modify = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
     for roster, node in _responding_clusters(context):
         cib = parse_cib(node.run(query, timeout=COMMAND_SECONDS).stdout)
+        # `names` maps each machine whose device is the lab's, or is missing, to its node name.
         if cib and (names := fencing.to_write(roster, cib)):
+            # If a user's device takes part in fencing a node, leave that node's fencing levels unchanged.
             with_user_levels = frozenset(
                 entry.name for entry in roster.entries if fencing.has_own_order(entry, cib)
             )
@@ -191,9 +199,10 @@ def write_fence_devices(context: UpContext) -> None:
 
 
 def _with_node_names(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:
-    """Return the cluster's view of the lab, limited to the machines in `names`.
+    """Return a description of one cluster (`roster`) that has only the machines in `names`.
 
-    names: each machine's node name in the cluster.
+    names: each machine's node name in the running cluster, which may differ from that in the lab file.
+    Remote nodes are listed as members, so that fence_devices() generates a device for them too.
     """
     nodes = [
         lab.node(machine).model_copy(update={"node_name": name, "role": "member"})

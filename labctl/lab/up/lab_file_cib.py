@@ -34,7 +34,10 @@ done"""
 
 
 def is_pending(context: UpContext) -> bool:
-    """Whether the cluster lacks the lab's CIB: it is new, or it has lost its resources with its nodes."""
+    """Whether the CIB that the lab file names (cib_text) has yet to be loaded into the cluster.
+
+    This is the case if the live CIB still has the marker AWAITING, or has lost its resources with its nodes.
+    """
     if not context.lab.cib_text:
         return False
     argv = ["cibadmin", "--query", "--scope=configuration"]
@@ -45,7 +48,11 @@ def is_pending(context: UpContext) -> bool:
 
 
 def settle(context: UpContext) -> None:
-    """Load the CIB if it is pending, and wait for the resources. An interrupted load is repeated."""
+    """Load the CIB that the lab file names, unless the cluster has it, and wait until the cluster is idle.
+
+    It is loaded in stages, so that the resources run where its status section shows them. An interrupted load
+    is repeated.
+    """
     if not context.lab.cib_text:
         return
     node = member(context.clusters[0])
@@ -63,7 +70,10 @@ def settle(context: UpContext) -> None:
 
 
 def reload(context: UpContext) -> None:
-    """Replace the cluster's configuration with the changed file. Resources keep running."""
+    """Replace the cluster's configuration with the lab's changed CIB file. Resources keep running.
+
+    A snapshot is taken first, and the nodes get the placeholder agents that the new file names.
+    """
     node = member(context.clusters[0])
     configuration = _configuration(context, node, _parse_file(context))
     before_up.save(context.paths, Text("the cluster's configuration will be replaced"), context.say)
@@ -80,6 +90,7 @@ def _parse_file(context: UpContext) -> ET.Element:
 def _configuration(context: UpContext, node: NodeAccess, cib: ET.Element) -> ET.Element:
     """Return the CIB file's configuration, adapted to the lab and its Pacemaker's schema. Raises BadFile."""
     file_name, element = context.lab.cluster.cib, next(cib.iter("configuration"))
+    # Find a schema that the configuration satisfies, and upgrade from it to the node's newest schema.
     accepted = schema.accepted(node, element, cib.get("validate-with", ""), file_name)
     element, _ = schema.upgraded(node, element, accepted, file_name)
     live = node.run(["cibadmin", "--query", "--scope=configuration"], timeout=SECONDS).stdout
@@ -105,11 +116,16 @@ def _add_quorum_device(context: UpContext, node: NodeAccess) -> None:
 
 
 def _restore_state(context: UpContext, node: NodeAccess, cib: ET.Element) -> None:
-    """Recreate the state that the CIB records: running resources, node attributes and granted tickets."""
+    """Recreate the state that the CIB records: running resources, node attributes and granted tickets.
+
+    Only resources with a stub agent, a placeholder that keeps its state in a file, are marked as running.
+    """
     states = lab_file_cib.initial_state(cib)
 
     def restore(machine: NodeSpec) -> None:
+        """Mark the machine's placeholder resources as running, and set its transient node attributes."""
         state = states.get(machine.member_name.lower(), lab_file_cib.NodeState({}, {}))
+        # MARK_RUNNING reads "ROLE RESOURCE" lines, and creates the state file that the stub agent checks.
         if lines := "".join(f"{role} {name}\n" for name, role in state.roles.items()):
             context.engine.node(machine.name).run(["sh", "-c", MARK_RUNNING], stdin=lines, timeout=SECONDS)
         if not machine.is_member:

@@ -25,7 +25,10 @@ def published_image(family: str, store: ImageStore, progress: UpProgress) -> Bui
 
 
 def node_image(family: str, store: ImageStore, progress: UpProgress, *, pull: bool = True) -> BuiltImage:
-    """The family's image: from the store, else pulled, else built. Raises HostLacks, ActionFailed."""
+    """Return the node image of a distribution (family): from the store, else pulled, else built.
+
+    Raises HostLacks, ActionFailed.
+    """
     with progress.during(Text("image")), staged(store, progress.say) as say:
         image = find_image(family, store=store)
         if image is None and pull:
@@ -73,7 +76,11 @@ class NodeImages:
         return lab.model_copy(update={"nodes": nodes})
 
     def _with_image(self, node: NodeSpec, lab_image: BuiltImage) -> NodeSpec:
-        """Return the node with the id of its custom image, or of a base image other than the lab's."""
+        """Return the node with extras.image set to the id of its image, or to "" if that is `lab_image`.
+
+        A plain node runs the user's base image, which also determines its distribution (family and suite).
+        Any other node runs its family's image, or a custom image on top of that.
+        """
         has_other_base = node.is_plain or node.family not in ("", lab_image.family)
         base = self._base_image(node) if has_other_base else lab_image
         if base is None:  # in a dry run
@@ -108,7 +115,11 @@ class NodeImages:
         return find_image(family, store=self._store)
 
     def _custom_image_id(self, node: NodeSpec, base: BuiltImage) -> str:
-        """Return the id of the node's custom image on top of `base`; "" if it has none."""
+        """Return the id of the node's custom image on top of `base`; "" if it has none.
+
+        A custom image comes from the node's `image`, `build` or extra packages. It is built if necessary,
+        except in a dry run, and nodes with the same settings share it.
+        """
         extras = node.extras
         if not extras.needs_image:
             return ""

@@ -71,7 +71,10 @@ class ObservedLab:
 
 
 def current_rosters(engine: Engine, lab: LabSpec) -> tuple[Roster, ...]:
-    """The lab's clusters, according to each machine that is on. Raises LabError."""
+    """Query the machines that are on, and return one roster (nodes and status) for each cluster.
+
+    A machine that does not answer is ignored. Raises LabError.
+    """
     machines = engine.observe()
     powered_on = [
         node.name for node in lab.nodes if node.name in machines and machines[node.name].state is State.ON
@@ -93,8 +96,11 @@ def observe(
 ) -> ObservedLab:
     """List the machines, and query those that are on.
 
-    driver: the storage driver, if the lab should have its disks.
-    facts: results of a recent probe that included the driver's question. These nodes are not queried again.
+    image: the id of the node image, which is only copied to the result.
+    driver: the storage driver, if the lab should have its disks. Its question() is a shell fragment that
+    prints a node's disks.
+    facts: results of a recent probe that ran this fragment. A node is not queried again if that probe could
+    read its systemd units.
     Raises ActionFailed if a disk file is damaged, or if replacing the target would destroy the disks.
     """
     machines = engine.observe()
@@ -118,6 +124,7 @@ def _observe_storage(
 ) -> ObservedStorage:
     """Compare the iSCSI target with the lab's description, and read each node's disks from its facts."""
     target = engine.appliances().get(TARGET)
+    # The hash covers the settings that require recreating the target. A missing target is not outdated.
     is_current = target is None or target.spec_hash == driver.appliance(lab, paths).spec_hash(target.image)
     if not is_current and not driver.disks_on_host:
         raise ActionFailed(

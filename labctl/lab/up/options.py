@@ -92,7 +92,8 @@ class LabOptions(BasicLabOptions):
     def over(self, before: LabOptions) -> LabOptions:
         """Return the options to store: these, with unset ones taken from earlier calls.
 
-        If these name a lab file or scenario, the earlier number of nodes is dropped in favour of the file's.
+        If these name a lab file or scenario (`redescribes`), the earlier number of nodes is dropped in favour
+        of the file's.
         """
         given = self.model_dump(include=set(LabOptions.model_fields), exclude_defaults=True)
         if self.redescribes:
@@ -184,7 +185,10 @@ class UpKeywords(TypedDict, total=False):
 
 
 def _without_unsupported(lab: LabSpec, say: ProgressCallback) -> LabSpec:
-    """Return the lab without the settings that its nodes do not support, and report those."""
+    """Return the lab without the settings that its nodes do not support, and report those.
+
+    A plain node, which runs the user's base image, ignores `image`. A container ignores a CPU count.
+    """
     nodes = []
     for node in lab.nodes:
         if node.runtime.engine == "libvirt":
@@ -203,6 +207,7 @@ def _without_unsupported(lab: LabSpec, say: ProgressCallback) -> LabSpec:
 def _without_container_settings(node: NodeSpec, say: ProgressCallback) -> NodeSpec:
     """Return a VM node without the settings that apply only to containers, and report those."""
     vm_extras = node.extras.for_vm()
+    # `context` is the directory of `build`, and not a setting of its own.
     ignored = [name for name, value in node.extras if value != getattr(vm_extras, name) and name != "context"]
     if node.disk_mib is not None:
         ignored.append("x-lab.disk")

@@ -107,6 +107,7 @@ def plan(
                 Do.BUILD_IMAGE, reason=Text("there is no up-to-date {family} node image", family=lab.family)
             )
         )
+    # The bubble is the set of Linux namespaces in which the lab runs.
     if not observed.bubble:
         actions.append(PlanAction(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running")))
     surplus = [] if keep_nodes else sorted(set(observed.machines) - {node.name for node in lab.nodes})
@@ -115,12 +116,14 @@ def plan(
     ]
     if observed.storage.wanted:
         actions += _for_target(observed.storage)
+    # A roster lists the nodes of one cluster.
     roster_by_node: dict[str, Roster] = {}
     for cluster in observed.rosters(lab):
         for node in cluster.lab.nodes:
             roster_by_node[node.name] = cluster
     outdated = {node.name for node in lab.nodes if not keep_nodes and _is_outdated(lab, node, observed)}
     for node in lab.nodes:
+        # Services are planned only for a machine that already runs; the others get them in a later round.
         roster = roster_by_node.get(node.name)
         setup = _cluster_setup(node, roster, observed, until, outdated)
         if node.name in outdated:
@@ -141,6 +144,7 @@ def limited_to_boot(actions: list[PlanAction]) -> list[PlanAction]:
 
 
 def _for_target(storage: ObservedStorage) -> list[PlanAction]:
+    """Return the action that creates, starts or reconfigures the iSCSI target; none if it is up to date."""
     if storage.target is State.MISSING:
         return [PlanAction(Do.SERVE_DISKS, TARGET, Text("the iSCSI target does not exist yet"))]
     if not storage.machine_current:
@@ -157,6 +161,7 @@ def _for_cluster(
 ) -> list[PlanAction]:
     """Return the actions that make a running node join its cluster, or start its cluster services.
 
+    member: the node's observed facts; member.conf is its corosync.conf, or "" if it has none.
     roster: the cluster that lists the node; None if no cluster does.
     """
     if not member.conf and setup is not ClusterSetup.NONE:
@@ -188,6 +193,7 @@ def _is_outdated(lab: LabSpec, node: NodeSpec, observed: ObservedLab) -> bool:
 
 
 def _recreation(node: NodeSpec, changed: tuple[str, ...], setup: ClusterSetup) -> list[PlanAction]:
+    """Return the actions that remove a node and create it again, with its changed keys as their reason."""
     reason = Text("the node's configuration changed")
     if changed:
         reason = Text("these settings changed in the lab file: {keys}", keys=", ".join(changed))
@@ -231,6 +237,8 @@ def _cluster_setup(
     if until is Until.NODES or roster is None:
         return ClusterSetup.NONE
     remaining = {peer.name for peer in roster.lab.nodes if peer.name in observed.machines} - outdated
+    # roster.found: a machine has the cluster's corosync.conf. That cluster survives if any of its machines is
+    # kept, even if it is only this node.
     if roster.found and remaining:
         return ClusterSetup.JOIN
     others = remaining - {node.name}

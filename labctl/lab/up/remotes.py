@@ -55,12 +55,16 @@ class Remote:
 
 
 def find(engine: Engine, lab: LabSpec, observed: ObservedLab) -> Iterator[Remote]:
-    """Yield the remote nodes whose cluster is running, except those that a user has made full members."""
+    """Yield the state of each Pacemaker Remote node whose cluster is running.
+
+    Machines that a user has made full members are skipped.
+    """
     clusters = observed.rosters(lab)
     for node in lab.remotes:
         # Use the cluster that lists the node, or else that of the members with which the lab file groups it.
         candidates = (roster_of(clusters, spec.name) for spec in (node, *lab.cluster_of(node).nodes))
         roster = next(filter(None, candidates), None)
+        # roster.reference is the member to query; it is None if Pacemaker answers on no member.
         if not (roster and roster.reference):
             continue
         is_full_member = any(member.machine == node.name for member in roster.members)
@@ -76,8 +80,13 @@ def _daemon_state(engine: Engine, node: NodeSpec) -> RemoteDaemonState | None:
 
 
 def plan(remote: Remote) -> list[PlanAction]:
-    """Return the actions that a remote node needs in order to be connected. Pure: no I/O."""
+    """Return the actions that a remote node needs in order to be connected. Pure: no I/O.
+
+    The machine's Pacemaker Remote daemon must run with the cluster's authkey (the keys here are digests), and
+    the cluster needs a connection resource for the node that has not failed.
+    """
     actions = []
+    # `daemon` is None if the machine did not respond. `view` is the cluster's status, from crm_mon.
     machine, daemon, view = remote.node.name, remote.daemon, remote.roster.view
     if daemon and not (daemon.key and daemon.key == remote.key):
         actions.append(PlanAction(Do.START_REMOTE, machine, Text("the node does not have its cluster's key")))
@@ -121,6 +130,7 @@ def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> l
     awaited: list[Remote] = []
     for remote_node in find(context.engine, context.lab, observed):
         actions = plan(remote_node)
+        # `daemon` is the state of Pacemaker Remote on the machine, and `view` the cluster's status.
         daemon, view = remote_node.daemon, remote_node.roster.view
         is_missing_from_cluster = any(action.do is Do.ADD_REMOTE for action in actions)
         is_daemon_disabled = daemon and not daemon.enabled
@@ -144,7 +154,11 @@ def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> l
 
 
 def _start_daemon(context: UpContext, remote_node: Remote) -> None:
-    """Give the machine its cluster's key, and start the daemon. A cluster without a key gets the lab's."""
+    """Give the machine its cluster's authkey, and enable and start Pacemaker Remote.
+
+    If the cluster has no key, the lab's key is installed on its running members too.
+    Raises ActionFailed if Pacemaker Remote is not installed.
+    """
     engine, machine = context.engine, context.engine.node(remote_node.node.name)
     daemon = remote_node.daemon
     if daemon and not daemon.installed:
@@ -187,6 +201,7 @@ def _add_to_cib(context: UpContext, remote_node: Remote) -> None:
             fix=f"labctl exec{lab_flag(context.lab.name)} {remote_node.member} -- pcs config",
             code="remote.name_in_use",
         )
+    # The XML holds the connection resource and, if needed, a fence device.
     added = remote.additions(
         context.lab,
         remote_node.node,
@@ -218,6 +233,7 @@ def _await_online(context: UpContext, remote: Remote) -> None:
     def outcome() -> str:
         """Return "online" or "offline" once that is settled, and "" to keep waiting."""
         nonlocal idle_polls, is_cleaned
+        # `view` is the cluster's status from the first member that answers.
         member, view = next(state.cluster_views(engine, [remote.member, *members]), ("", None))
         daemon = _daemon_state(engine, remote.node)
         if view is None or daemon is None or not daemon.running:
@@ -230,7 +246,9 @@ def _await_online(context: UpContext, remote: Remote) -> None:
             return "online"
         is_lost = any(node.name == remote.name and node.unclean for node in view.nodes)
         is_busy = is_lost or dc_is_busy(engine.node(member))
+        # The controller is also idle for a moment before a transition, so count consecutive idle polls.
         idle_polls = 0 if is_busy else idle_polls + 1
+        # Clear a failure of the connection once, so that Pacemaker tries to connect again.
         needs_cleanup = not is_online and not is_cleaned and _has_failed(view, remote.name)
         if needs_cleanup and not is_busy:
             argv = ["crm_resource", "--cleanup", f"--resource={remote.name}"]

@@ -83,11 +83,12 @@ def asked_for(
 
 
 def _new_lab(request: UpRequest, options: LabOptions, described: LabSpec) -> ResolvedLab:
-    """Return the record of a lab that does not exist yet."""
+    """Return the state to store for a lab that does not exist yet; its "auto" values are still open."""
     require_supported(described)
     until = reachable_stage(described, request.until, is_explicit=bool(request.options.until))
     timeout_factor = configured_timeout_factor()
-    # The timeouts of VMs are set by machines.choose(), which may measure a higher timeout factor.
+    # fitted() adapts the cluster's timeouts to a slow host. For VMs, vms.choose() does that later, because it
+    # may measure a higher timeout factor.
     lab = described if described.has_vms else vms.fitted(described, timeout_factor, {})
     return ResolvedLab(
         options=options, described=described, lab=lab, until=until, container_pace=timeout_factor
@@ -97,7 +98,12 @@ def _new_lab(request: UpRequest, options: LabOptions, described: LabSpec) -> Res
 def _changed_lab(
     request: UpRequest, before: ResolvedLab, options: LabOptions, described: LabSpec, note: ProgressCallback
 ) -> ResolvedLab:
-    """Return an existing lab's record with the changes that can be applied, and report the others."""
+    """Return an existing lab's stored state, updated with the changes that can be applied.
+
+    described: the lab as its file and options describe it now. Changes that require a new lab are `held`:
+    they keep their old values, and are reported to `note`.
+    """
+    # Nodes may be added or removed only if this call names a lab file or scenario.
     redescribed = request.options.redescribes
     changes = compare(
         before.described, described, made=before.lab, whole=redescribed, is_bare=before.until is Until.NODES
@@ -122,9 +128,10 @@ def _changed_lab(
 
 
 def _require_compatible_cib(before: LabSpec, now: LabSpec, changes: LabChanges, options: LabOptions) -> None:
-    """Raise UsageError if the file's isolation or CIB does not fit the existing lab.
+    """Raise UsageError if the file's network isolation or CIB (cib_text) does not fit the existing lab.
 
-    A CIB must never be loaded into a lab that differs from the one that its file describes.
+    A CIB must never be loaded into a lab that differs from the one that its file describes. The lab would
+    differ if there are `held` changes, which cannot be applied without recreating it.
     """
     same_nodes = [node.name for node in before.nodes] == [node.name for node in now.nodes]
     isolation_changed = before.isolated != now.isolated
@@ -172,6 +179,7 @@ def mode_of(lab: LabSpec) -> str:
 def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hypervisor) -> None:
     """Raises UsageError for an option that would require recreating the lab."""
     lab, image, uri = before.lab, options.vm_image, options.libvirt_uri
+    # Reject an unusable URI first, so that the error below does not suggest it.
     if uri:
         require_usable(uri)
     for option, wanted, current in (

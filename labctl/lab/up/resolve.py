@@ -33,7 +33,10 @@ BRING_IMAGE_BACK = Text(
 def hypervisor_for(
     asked: ResolvedLab, request: UpRequest, paths: LabPaths, progress: UpProgress
 ) -> Hypervisor:
-    """Return the lab's hypervisor. For a new lab of VMs, first check that it is usable. Raises HostLacks."""
+    """Return the lab's hypervisor. For a new lab of VMs, first check that it is usable. Raises HostLacks.
+
+    asked.machines is the VMs' hardware, which is set only once the lab has been created.
+    """
     if asked.machines or not asked.lab.has_vms:
         return hypervisor_of(paths)
     hypervisor = new_hypervisor(paths, request.options.libvirt_uri)
@@ -48,6 +51,7 @@ def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
     its containers need an image that is gone: a new build cannot replace their layers.
     """
     image = stored_image(asked.image, asked.lab.family, store=store)
+    # A plain node runs the user's base image; any other runs labctl's image of a distribution (family).
     has_first_family_node = image and is_plain(image) and not asked.lab.is_plain
     if has_first_family_node:  # all nodes were plain until now, so the lab needs its family's image
         return None
@@ -57,6 +61,7 @@ def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
 
 
 def image_missing(lab: str, image: str) -> HostLacks:
+    """Return the error for a lab whose containers need an image that is no longer in the store."""
     return HostLacks(
         Text("The node image of lab {lab} has been removed from the image store.", lab=lab),
         details=Text(
@@ -70,8 +75,9 @@ def image_missing(lab: str, image: str) -> HostLacks:
 def resolve(
     asked: ResolvedLab, request: UpRequest, hypervisor: Hypervisor, store: ImageStore, progress: UpProgress
 ) -> tuple[ResolvedLab, BuiltImage]:
-    """Choose all values that are still open, and build any missing image.
+    """Choose the values that the request leaves open: the images, storage driver and VM hardware.
 
+    Any missing image is built. Returns the completed lab and its node image.
     Raises HostLacks, and for a cloud image UsageError, BadFile, ActionFailed.
     """
     lab, hardware, base_disk = asked.lab, asked.machines, None
@@ -84,6 +90,7 @@ def resolve(
             if request.options.vm_image:
                 from labctl.image.prepare import prepared
 
+                # The user's cloud image becomes the base disk, and determines the distribution (family).
                 base_disk = prepared(request.options.vm_image, lab.family, store=store, say=progress.say)
                 lab = settled(lab, base_disk.family, lab.storage.driver)
     images = NodeImages(asked.images, store, progress)

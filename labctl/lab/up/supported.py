@@ -13,7 +13,10 @@ CODE = "lab.unsupported_profile"
 
 
 def require_supported(lab: LabSpec) -> None:
-    """Raise UsageError if a node's profile does not fit its runtime or the lab."""
+    """Raise UsageError if a VM has an image of its own, or a member cannot use the lab's shared disks.
+
+    A plain node runs the user's base image instead of a labctl image, and so has no iSCSI initiator.
+    """
     for node in lab.nodes:
         has_own_image = node.is_plain or node.family not in ("", lab.family)
         if has_own_image and node.runtime.engine != "podman":

@@ -38,6 +38,7 @@ class VmForecast:
     @property
     def text(self) -> str:
         """The estimate as a paragraph for the user: sizes, memory, KVM and duration."""
+        # The only machine that is not a node is the iSCSI target.
         nodes = [machine for machine in self.machines if machine.node]
         sizes = [
             Text(
@@ -84,6 +85,7 @@ def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
     host = capacity.read_host(directory).with_freed(freed_mib)
     guests, disks_mib = guests_of(lab)
     emulated = acceleration.Acceleration("tcg", "", EMULATED_BOOT_SECONDS)
+    # Use the cached result of an earlier KVM test. Without one, assume emulation if KVM is ruled out.
     detected = acceleration.remembered(acceleration.cache_file())
     if detected is None and acceleration.excluded():
         detected = emulated
@@ -91,6 +93,7 @@ def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
     best = detected or acceleration.Acceleration("kvm", "", REFERENCE_BOOT_SECONDS)
     worst = detected or emulated
     fit = capacity.fit(guests, host, best.kind, disk=directory, disks_mib=disks_mib)
+    # QEMU's own memory for each VM: its devices and, under emulation (TCG), its cache of translated code.
     overhead = capacity.DEVICES_MIB + (fit.translations_mib if best.kind == "tcg" else 0)
 
     def minutes(speed: acceleration.Acceleration) -> float:

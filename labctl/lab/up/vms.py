@@ -48,7 +48,10 @@ def names(lab: LabSpec) -> list[str]:
 
 
 def require_host(lab: LabSpec, hypervisor: Hypervisor) -> None:
-    """Raise HostLacks for the problems of choose() that can be detected before anything is built."""
+    """Raise HostLacks if the host lacks the software, memory or disk space for the lab's VMs.
+
+    This runs before anything is built, so KVM is not tested yet. It is assumed to work if it may be present.
+    """
     from labctl.host import acceleration, capacity, vm_needs
 
     vm_needs.require()
@@ -80,7 +83,8 @@ def choose(
 ) -> tuple[LabSpec, Hardware]:
     """Return the lab with its VMs sized for the host, and their hardware. Builds the base disk if needed.
 
-    base: the disk to use instead of the family's.  factor: the user's timeout factor.
+    base: the disk to use instead of the one built from `image`.
+    factor: the user's timeout factor. Hardware.pace is that factor, or the measured one if it is higher.
     Raises HostLacks: no QEMU or libvirt, too little memory or disk.
     """
     from labctl.host import capacity
@@ -130,8 +134,9 @@ def sizes(lab: LabSpec) -> dict[str, tuple[int, int]]:
 def fitted(lab: LabSpec, factor: float, given: Mapping[str, tuple[int, int]]) -> LabSpec:
     """Return the lab with these VM sizes, and with cluster timeouts and a load-threshold that suit `factor`.
 
-    factor: the timeout factor.
-    given: the sizes, as sizes() returns them. Nodes that it omits keep their size.
+    factor: the multiplier for timeouts on a slow host. Up to EMULATED, the cluster's defaults are kept.
+    Values from the lab file always take precedence.
+    given: the memory (MiB) and number of CPUs by node. Nodes that it omits keep their size.
     """
     sized_nodes = []
     for node in lab.nodes:

@@ -71,10 +71,15 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
     pending = Pending(context)
 
     def await_node(node: NodeSpec) -> None:
+        """Wait until one node has booted. On a timeout, add the end of its log to the error."""
         member = NodeFacts()
         restart_deadline: Deadline | None = None
 
         def booted() -> bool:
+            """Poll the node, and return whether it has booted. Raises ActionFailed if it never will.
+
+            A node that is off gets OFF_SECONDS to come back, because it may be rebooting or fenced.
+            """
             nonlocal member, restart_deadline
             member = state.ask_until(context.engine.node(node.name), lambda now: now.booted, state.BOOT_TOOLS)
             is_off = member.failure and not context.engine.is_on(node.name)
@@ -197,8 +202,12 @@ class _ClusterFormation:
         self._fencing_deadlines: dict[tuple[str, ...], Deadline] = {}
 
     def is_complete(self) -> bool:
-        """Query the members in turn, and return whether all clusters have formed."""
+        """Query the members in turn, and return whether all clusters have formed.
+
+        Also updates last_seen, the state shown in messages. Raises ActionFailed if a node stays powered off.
+        """
         lab = self._context.lab
+        # A fenced node is off for a moment; fail if one has not restarted by its deadline.
         _require_restarts(self._context, self._restart_deadlines)
         self.last_seen = Text("Pacemaker does not answer on any node")
         memberships: dict[str, Membership] = {}
@@ -210,6 +219,8 @@ class _ClusterFormation:
             memberships[node.name] = member.membership
             if member.failure and not any(membership.view for membership in memberships.values()):
                 self.last_seen = Joined(": ", [node.name, member.failure])
+            # The roster is the node's cluster according to the answers so far. Judge it only if this node is
+            # its reference, the node with the most reliable Pacemaker status (view).
             roster = roster_of(rosters_from(lab, memberships), node.name)
             if roster is None or roster.view is None or roster.reference != node.name:
                 continue
@@ -217,6 +228,7 @@ class _ClusterFormation:
                 formed.update(roster.machines)
             else:
                 self._pending.report(self.last_seen)
+        # Every member of every cluster must be in a cluster that has formed.
         for cluster in rosters_from(lab, memberships):
             if not formed.issuperset(node.name for node in cluster.lab.nodes):
                 self._pending.report(self.last_seen)
@@ -224,6 +236,10 @@ class _ClusterFormation:
         return True
 
     def _query(self, node: NodeSpec) -> NodeFacts:
+        """Poll the node for a few seconds, until its cluster is ready, and return its latest facts.
+
+        In a new cluster, raise ActionFailed if the node's console shows that its boot is stuck.
+        """
         context = self._context
         member = state.ask_until(
             context.engine.node(node.name), lambda now: has_settled(now, context.fencing)
@@ -233,7 +249,11 @@ class _ClusterFormation:
         return member
 
     def _has_formed(self, roster: Roster, view: ClusterView, reference: str) -> bool:
-        """Whether one cluster has formed, as its reference node sees it. Also updates last_seen."""
+        """Whether one cluster (`roster`) has formed and is neither fencing nor starting fence devices.
+
+        view: Pacemaker's status, as the node `reference` reports it.
+        Also updates last_seen and offline_machines, for the error after a timeout.
+        """
         missing = missing_members(roster)
         self.offline_machines = [member.machine for member in missing]
         self.last_seen = _cluster_summary(view, missing)
@@ -242,6 +262,7 @@ class _ClusterFormation:
             return False
         if not is_formed(roster):
             return False
+        # Keep waiting while the cluster may still start a stopped fence device.
         return not _devices_may_start(self._context, reference, view, is_new=self._is_new)
 
     def _is_fencing(self, view: ClusterView) -> bool:
@@ -253,6 +274,7 @@ class _ClusterFormation:
 
 
 def _cluster_summary(view: ClusterView, missing: Sequence[ClusterMember]) -> Text:
+    """Describe a cluster's status (`view`) in one line. missing: the members that are not online."""
     return Text(
         "cluster state: DC {dc}, {quorum}; nodes not online: {offline}; fence devices not started: {stopped}",
         dc=view.dc or Text("not elected"),
@@ -299,9 +321,10 @@ def missing_members(roster: Roster) -> list[ClusterMember]:
 
 
 def is_formed(roster: Roster) -> bool:
-    """Whether a cluster has a DC and quorum, and all its members in the lab are online.
+    """Whether a cluster (`roster`) has a DC and quorum, and all its members in the lab are online.
 
-    Quorum is not required if the cluster also has members that are not machines of the lab.
+    Quorum is not required if the cluster also has members that are not machines of the lab, because labctl
+    cannot start those. roster.view is Pacemaker's status, or None if no member answers.
     """
     view = roster.view
     if view is None or not view.dc or missing_members(roster):
@@ -313,6 +336,7 @@ def is_formed(roster: Roster) -> bool:
 def _devices_may_start(context: UpContext, node: str, view: ClusterView, *, is_new: bool) -> bool:
     """Whether a stopped fence device is worth waiting for, because the cluster may still start it.
 
+    An idle cluster will not start it. view: the cluster's status, as `node` reports it.
     Raises ActionFailed if a new cluster is idle and one of its devices has failed.
     """
     failures = [failure for failure in view.failures if failure.resource in view.stopped_devices]
@@ -360,13 +384,17 @@ def await_storage(context: UpContext) -> None:
     if driver is None:
         return
     wanted = {disk.name for disk in context.lab.storage.disks}
+    # `pending` prints a progress message at intervals if the wait is long.
     question, pending = driver.question(context.lab), Pending(context)
 
     def await_node(node: NodeSpec) -> None:
+        """Wait until one node has all shared disks. On a timeout, add its storage log to the error."""
         missing = set(wanted)
 
         def has_all_disks() -> bool:
+            """Query the node's shared disks, update `missing`, and return whether none is missing."""
             nonlocal missing
+            # `question` is a shell fragment that prints the node's disks, and answered() parses its output.
             argv = ["sh", "-c", question + "exit 0\n"]
             answer = context.engine.node(node.name).run(argv, timeout=QUERY_SECONDS)
             missing = wanted - driver.answered(answer.stdout.splitlines()).disks

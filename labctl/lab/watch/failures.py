@@ -28,12 +28,15 @@ class CauseWatch:
     def causes(
         self, clusters: Sequence[Roster], reports: Mapping[str, NodeFacts]
     ) -> dict[str, FailureCauses]:
-        """Return the causes of failed actions by cluster name, and start a new search if needed.
+        """Return the causes of failed actions by cluster name, and start a background search if needed.
 
-        The previous causes are returned until that search has finished.
+        A search is needed if the failed actions or the nodes' mounts have changed since the last one. The
+        previous causes are returned until it has finished.
+        reports: the latest facts of each node.
         """
         operations = []
         for roster in clusters:
+            # The view is Pacemaker's status of this cluster; it is None if no member answers.
             if roster.view:
                 operations += [failed for failed in failed_operations(roster.view) if failed.needs_repair]
         if self._search and self._search.done():
@@ -51,10 +54,12 @@ class CauseWatch:
         self._pool.shutdown(wait=wait)
 
     def _examine(self) -> dict[str, FailureCauses]:
+        """Query the nodes, and return the causes of their failed actions by cluster name."""
         try:
             facts = examine_resources(self._engine, self._known, since=0).facts
         except LabError:  # the observer reports a lab that does not answer
             return {}
         clusters = rosters(self._known.lab, facts)
         causes = failure_causes(self._engine, clusters, facts)
+        # `causes` is keyed by the node whose status was used for each cluster (its reference), if any.
         return {roster.name: causes.get(roster.reference or "", {}) for roster in clusters}

@@ -61,14 +61,17 @@ class Feed:
     def __init__(
         self, transport: Transport, node: NodeSpec, engine: Engine, on_change: Callable[[], object]
     ) -> None:
+        """Start a thread that reads the node's status reports, and calls on_change when there is news."""
         self.report: NodeFacts | None = None
         self.heard = time.monotonic()
         self.ended: float | None = None
         self.crash: str | None = None
+        # The end of the script's standard error, to recognize a crash.
         self._errors = b""
         self._transport, self._node, self._engine, self._on_change = transport, node, engine, on_change
         self._journal: list[tuple[str, float]] = []
         self._lock = threading.Lock()
+        # Whether this node reports changes of Pacemaker's status without delay.
         self._leads = False
         self._channel: CommandChannel | None = None
         self._thread = ThreadPool(1)
@@ -97,6 +100,7 @@ class Feed:
             code = self._stream(cancel)
             if code == SSH_FAILED and self.report is None:
                 self._poll_guest_agent(cancel)
+            # The pattern recognizes a crash of the node's Python by its exit code and error output.
             elif PYTHON_FAILED.search(ending := f"{code}\n{self._errors.decode(errors='replace').strip()}"):
                 self._note_crash(ending)
         except (Interrupted, LabError, OSError) as error:  # a node may lose power at any time
@@ -114,7 +118,12 @@ class Feed:
         self.crash = crash_message(self._node.name, reason)
 
     def _command(self) -> list[str]:
-        """Return the command that runs the stream script in the node."""
+        """Return the command that runs the stream script, which prints the node's state as JSON lines.
+
+        The request names the tools to run ("only"), the journal lines to forward ("markers"), the timeout
+        factor ("pace"), the seconds of past journal to send ("history"), and the interval of unprompted
+        updates.
+        """
         request = {
             **BASIC_REQUEST,
             "member": True,
@@ -132,6 +141,7 @@ class Feed:
         try:
             self._read(channel, cancel)
         finally:
+            # If the node had been reporting, record the loss now, without waiting for the channel to close.
             if self.report is not None:
                 self.ended = time.time()
                 self._on_change()
@@ -150,6 +160,7 @@ class Feed:
         while not cancel.cancelled and len(partial_line) < MAX_REPORT_BYTES:
             if heartbeat.expired:
                 heartbeat = Deadline.fixed(HEARTBEAT_SECONDS)
+                # The node's script exits if the host falls silent; this one-byte message keeps it running.
                 self._send_role()
             if not poller.poll(READ_TIMEOUT_MS):
                 continue
@@ -174,7 +185,9 @@ class Feed:
             done = self._engine.node(self._node.name).run(self._command(), timeout=AGENT_SECONDS)
             for line in done.stdout.encode().splitlines():
                 self._receive(line)
-            self.heard += scaled(AGENT_SECONDS, self._engine)  # no heartbeat comes before the next poll
+            # `heard` is the time of the node's last message. Advance it, so that the node does not count as
+            # silent between polls.
+            self.heard += scaled(AGENT_SECONDS, self._engine)
             if self._transport.reaches(self._node):
                 self._stream(cancel)
                 return
@@ -189,6 +202,7 @@ class Feed:
         self.heard = time.monotonic()
         if not message:  # a heartbeat has only the time
             return
+        # A small difference may be transmission delay, so only a larger one corrects the journal's times.
         if abs(clock_lag) <= scaled(CLOCK_TOLERANCE_SECONDS, self._engine):
             clock_lag = 0.0
         with self._lock:

@@ -20,7 +20,11 @@ class ReportedJournals:
         self._events: list[LogEvent] | None = None  # None if the lines must be parsed again
 
     def add(self, node: str, lines: Iterable[tuple[str, float]]) -> None:
-        """Add a node's new lines, each given with the seconds to add to its time. Known lines are ignored."""
+        """Add a node's journal lines, and keep the newest MAX_LINES. Known lines are ignored.
+
+        lines: each line with the seconds by which the node's clock was behind the host's. shifted() adds
+        these to the line's time, and returns "" if it is not a journal line.
+        """
         known = self._lines.setdefault(node, {})
         for line, behind in lines:
             if line not in known and (corrected := shifted(line, behind)):
@@ -32,8 +36,13 @@ class ReportedJournals:
                 del known[line]
 
     def events(self, rosters: Sequence[Roster]) -> list[LogEvent]:
-        """Return the events of all clusters, with the lab's names for nodes, including "busy" and "idle"."""
-        # The events of a node that has been removed keep its name.
+        """Parse the stored journal lines into the events of all clusters (`rosters`).
+
+        Nodes get their machine names from the lab. The events include the DC becoming "busy" and "idle". The
+        result is cached until lines are added or node names change.
+        """
+        # Map corosync ids to names for each cluster. Earlier entries are kept, so that the events of a
+        # removed node keep its name, unless the number of clusters has changed.
         earlier = self._names if len(self._names) == len(rosters) else [{}] * len(rosters)
         names = [
             known | {member.id: member.name for member in roster.members}
@@ -56,5 +65,6 @@ def _renamed(event: LogEvent, roster: Roster) -> LogEvent:
         by_hostname = (node.name for node in roster.lab.nodes if node.hostname == name)
         return roster.machine_of(name) or next(by_hostname, name)
 
+    # The subject of an event is a node for the kinds in OF_NODES, and otherwise a resource.
     about = machine(event.about) if event.kind in OF_NODES else event.about
     return replace(event, about=about, node=machine(event.node))

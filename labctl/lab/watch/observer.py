@@ -102,6 +102,7 @@ class Observer:
             seen = replace(
                 seen, known=self._known, running=bool(self._run), snapshots=tuple(snapshot.names(self._paths))
             )
+            # While the lab runs, _run adds the state of its machines and clusters.
             seen = self._run.observe(seen) if self._run else seen
             crash = crashes.lasting(self._paths)
             return replace(seen, problem=crash.message) if crash else seen
@@ -116,9 +117,14 @@ class Observer:
             self._run = None
 
     def _follow_lab(self) -> None:
-        """Reload lab.json if it has changed, and end or begin a _Run if the lab has stopped or started."""
+        """Reload the lab's state file if it has changed, and connect to or disconnect from the lab.
+
+        A _Run holds the connections for one lifetime of the lab's namespaces (its bubble). It is replaced if
+        the lab is restarted or its description changes.
+        """
         mtime = self._paths.record.stat().st_mtime_ns if self._paths.record.exists() else None
         if mtime != self._record_mtime:
+            # Forget the old state first, in case loading fails.
             self._known = None
             self._known, self._record_mtime = resolved.load(self._paths), mtime
         run, known = self._run, self._known
@@ -132,8 +138,10 @@ class _Run:
     """One run of the lab, from the start of its bubble to its end."""
 
     def __init__(self, transport: Transport, known: ResolvedLab, changed: threading.Event) -> None:
+        """Prepare to watch a running lab. `changed` is set whenever there is something new to observe."""
         self._transport, self._known, self._changed = transport, known, changed
         self._engine: Engine = engine_of(transport.paths, known)
+        # A feed is the stream of status reports from one node.
         self._feeds: dict[str, Feed] = {}
         self._crashes: dict[str, str] = {}  # by node; they outlast the feed, which is replaced
         self._journal = ReportedJournals()
@@ -150,6 +158,7 @@ class _Run:
         return same and not processes.has_exited(self._transport.bubble.init)
 
     def close(self, *, wait: bool) -> None:
+        """Stop reading the nodes' status streams (feeds). wait: also wait for the threads to end."""
         for feed in self._feeds.values():
             feed.close()
         if wait:  # all feeds are cancelled by now, so they end in parallel
@@ -159,9 +168,14 @@ class _Run:
         self._engine.close()
 
     def observe(self, seen: WatchedLab) -> WatchedLab:
-        """Return `seen` completed with the faults, machines, reports, clusters and events of this run."""
+        """Return `seen` completed with the live state: faults, machines, node reports, clusters and events.
+
+        Each node streams its reports through a feed. The machine list and the clusters are reused from the
+        last call unless they may have changed. The _note methods record events for the differences.
+        """
         last = self._last or seen
         faults = record.active(self._transport.paths)
+        # The intent lists the machines that are meant to be in standby or maintenance.
         seen = replace(seen, intended=intent.load(self._transport.paths))
         seen = replace(seen, faults=faults, machines=last.machines, target=last.target, problem=last.problem)
         self._note_faults(last.faults, faults)
@@ -204,14 +218,15 @@ class _Run:
         return tuple(sorted(events, key=lambda event: event.at))
 
     def _with_machines(self, seen: WatchedLab) -> WatchedLab:
-        """List the machines, and update the feeds.
+        """Return `seen` with the current power states, and connect to or disconnect from nodes accordingly.
 
-        If the engine does not answer, keep the last known states.
+        If the engine (podman or libvirt) does not answer, keep the last known states.
         """
         self._listed_at = time.monotonic()
         try:
             machines, target = self._engine.observe(), self._engine.appliances().get(TARGET)
         except LabError as error:
+            # The error is expected while another command holds the lab's lock and changes the lab.
             return replace(seen, problem=None if seen.holder else error.message)
         self._note_power(seen.machines, machines)
         self._update_feeds(seen.machines, machines)
@@ -220,7 +235,11 @@ class _Run:
         )
 
     def _clusters(self, reports: Mapping[str, NodeFacts]) -> tuple[tuple[Roster, tuple[Partition, ...]], ...]:
-        """Derive the clusters and their partitions, and make each partition's reference node its leader."""
+        """Return each cluster (roster) with its partitions, according to the nodes' reports.
+
+        One node of each partition, preferably its DC, is told to lead: to report changes of Pacemaker's
+        status without delay. The others report them only every few seconds.
+        """
         memberships = {name: report.membership for name, report in reports.items()}
         clusters = tuple(
             (roster, partitions(roster, memberships)) for roster in rosters_from(self._known.lab, memberships)
@@ -234,7 +253,11 @@ class _Run:
         return time.monotonic() > feed.heard + scaled(seconds, self._known)
 
     def _should_list(self, last: WatchedLab, seen: WatchedLab) -> bool:
-        """Whether to list the machines now: at once after a sign of change, and otherwise at intervals."""
+        """Whether to query the machines' power states now: after a sign of change, or else at intervals.
+
+        The signs are the end of a node's status stream (feed), and a change of the injected faults or of the
+        holder of the lab's lock. The query is expensive, so the interval is longer while nothing happens.
+        """
         has_lost_feed = any(feed.ended and name in last.reports for name, feed in self._feeds.items())
         if has_lost_feed or (last.faults, last.holder) != (seen.faults, seen.holder):
             return True
@@ -255,7 +278,11 @@ class _Run:
     def _update_feeds(
         self, before: Mapping[str, ObservedMachine], machines: Mapping[str, ObservedMachine]
     ) -> None:
-        """Give each node that is on a working feed, replacing stale ones. A frozen node keeps its feed."""
+        """Give each node that is on a working status stream (feed). A frozen node keeps its feed.
+
+        A feed is dropped if it has ended or hangs, or if its machine was powered off or restarted between the
+        listings `before` and `machines`. Its remaining journal lines are saved first.
+        """
         for node in self._known.lab.nodes:
             machine, feed = machines.get(node.name), self._feeds.get(node.name)
             is_on = machine is not None and machine.state is State.ON
@@ -275,7 +302,7 @@ class _Run:
         """Record an event for each machine whose power state has changed between two listings."""
         for name, old in before.items():
             new, feed = machines.get(name, ObservedMachine(name, State.MISSING)), self._feeds.get(name)
-            # The feed ends at the moment of a power-off, which the listing may show only later.
+            # The node's status stream (feed) ends at the power-off, which the listing may show only later.
             powered_off_at = feed.ended if feed and feed.ended else time.time()
             for kind in _power_events(old, new):
                 at = powered_off_at if kind == "power-off" else time.time()
@@ -283,7 +310,10 @@ class _Run:
                 self._power_changed_at = time.monotonic()
 
     def _note_duplicates(self, rosters: list[Roster], reports: Mapping[str, NodeFacts]) -> None:
-        """Record an event for each resource that has begun to run twice."""
+        """Record an event for each resource that has begun to run twice in one of the clusters (`rosters`).
+
+        The event's `task` lists the machines that run it.
+        """
         machines_by_resource: dict[str, list[str]] = {}
         for roster in rosters:
             for duplicate in duplicates(roster, reports):
@@ -306,6 +336,7 @@ class _Run:
             self._events.append(LogEvent(injected.since, "fault", injected.id, task=injected.fault.words))
         for fault_id in old.keys() - new.keys():
             ended = old[fault_id]
+            # A fault that does not last, i.e. a one-time action, needs no "healed" event.
             is_momentary = ended.fault.kind in KINDS and not KINDS[ended.fault.kind].lasts
             if not is_momentary:
                 self._events.append(LogEvent(time.time(), "healed", ended.id, task=ended.fault.words))
@@ -320,6 +351,7 @@ def _power_events(old: ObservedMachine, new: ObservedMachine) -> list[LogEventKi
         return ["power-off", "power-on"]
     if new.state is old.state:
         return []
+    # POWER_EVENTS covers off, missing and frozen, so the remaining case is from frozen to on.
     return [POWER_EVENTS.get(new.state, "thawed")]
 
 

@@ -52,9 +52,11 @@ class BootGate:
         self._last_error = ""
 
     def delay(self) -> float:
-        """Return the seconds to wait before asking again, or 0 if the node may start.
+        """Return the seconds to wait before asking again, or 0 if the stopped node may start.
 
-        An error of the engine keeps the gate closed until the deadline.
+        The node waits until its cluster has dropped it from the corosync membership, recovered its resources
+        and finished fencing. Each wait has a deadline. If the other nodes cannot be listed, it waits until
+        the deadline.
         """
         is_overdue = self._deadline.expired
         try:
@@ -64,6 +66,7 @@ class BootGate:
                 log.warning("%s: cannot list the other nodes before starting it: %s", self._name, error)
             self._last_error = str(error)
             return 0 if is_overdue else POLL_SECONDS
+        # No other node runs corosync, so there is no cluster to wait for.
         if peer is None:
             return 0
         if is_member and not is_overdue:

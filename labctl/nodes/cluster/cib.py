@@ -32,7 +32,9 @@ def first_cib(lab: LabSpec, empty: str) -> str:
     """
     cib = parse_xml(empty)
     configuration = child(cib, "configuration")
-    if lab.cib_text:  # without fence devices, an early transition must not wait for a fencing
+    # If the lab file names its own CIB, that is loaded later, and the id AWAITING marks this one as a
+    # placeholder. It has no fence devices, so an early transition must not wait for a fencing.
+    if lab.cib_text:
         waiting = {**cluster_properties(lab), "stonith-enabled": "false"}
         _add_properties(configuration, AWAITING, waiting)
         return ET.tostring(cib, encoding="unicode") + "\n"
@@ -51,6 +53,7 @@ def cluster_properties(lab: LabSpec) -> dict[str, str]:
     return {
         # Nodes start together, so the first election need not wait the default 20 s for more of them.
         "dc-deadtime": lab.cluster.dc_deadtime,
+        # A container reads the whole host's load, which must not throttle Pacemaker.
         **({"load-threshold": LOAD_THRESHOLD} if lab.has_containers else {}),
         "stonith-enabled": "true" if lab.fencing.enabled else "false",
         **lab.cluster.properties,

@@ -55,7 +55,10 @@ def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str, legacy: bool
 
 
 def _totem(lab: LabSpec, cluster_uuid: str, *, legacy: bool) -> list[tuple[str, object]]:
-    """Return the options of the totem section. Those of the lab file take precedence."""
+    """Return the options of the totem section. Those of the lab file take precedence.
+
+    legacy: reproduce an older labctl, which set seqno_unchanged_const only for large labs and long tokens.
+    """
     options: dict[str, object] = {
         "version": 2,
         "cluster_name": lab.cluster.name,
@@ -68,10 +71,12 @@ def _totem(lab: LabSpec, cluster_uuid: str, *, legacy: bool) -> list[tuple[str, 
         options["token"] = lab.cluster.token_ms
     has_long_token = (lab.cluster.token_ms or 0) > TOKEN_MS
     if not legacy or lab.is_large or has_long_token:
+        # Hold an idle token after fewer rotations, to save the CPU time of encrypting it.
         options["seqno_unchanged_const"] = ROUNDS_BEFORE_REST
     if lab.cluster.token_coefficient_ms is not None:
         options["token_coefficient"] = lab.cluster.token_coefficient_ms
     if _effective_token_ms(lab) < SHORTEST_TOKEN_MS:
+        # With the default of 4, the retransmissions would be so close together that corosync exits.
         options["token_retransmits_before_loss_const"] = 2
     options.update(lab.cluster.totem.items())
     return list(options.items())

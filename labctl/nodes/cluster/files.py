@@ -55,7 +55,9 @@ def base_files(lab: LabSpec, node: NodeSpec, secrets: Secrets, paths: Mapping[st
         _text("/root/.ssh/authorized_keys", secrets.ssh_public, mode=0o600),
         *passwords.first_boot_files(lab, node),
         *_settings(node),
+        # Placeholder agents, for a lab that has its own CIB.
         *agent_files(lab),
+        # Disable IPv6, because Debian 12's Booth can hang while it lists IPv6 addresses.
         *([_text("/etc/tmpfiles.d/booth.conf", NO_IPV6)] if lab.has_arbitrator else []),
     ]
     if Service.TIME in node.services:
@@ -164,7 +166,7 @@ def _nodes_by_pcs_name(lab: LabSpec, known_names: Container[str]) -> dict[str, N
 def pcs_files(lab: LabSpec, secrets: Secrets, cluster: LabSpec | None = None) -> list[File]:
     """Return pcsd's token files, and its list of clusters and permissions.
 
-    cluster: the view of the lab for the node's cluster; None for a machine that belongs to no cluster.
+    cluster: the lab limited to the node's cluster; None for a machine that belongs to no cluster.
     """
     clusters = []
     if cluster:
@@ -220,10 +222,11 @@ def cluster_files(
 ) -> list[File]:
     """Return the files that make a node a cluster member and start the cluster at boot.
 
-    lab: the view of the lab for the node's cluster.
+    lab: the lab limited to the node's cluster.
     first: the cluster is new, so the node gets the first CIB. A node that joins a running cluster gets the
     CIB from the other members.
-    living: the content of the SHARED files in the running cluster that the node joins, by path.
+    living: the corosync.conf and keys of the running cluster that the node joins, by path. They replace the
+    generated contents.
     whole: the entire lab, so that pcs knows all of its machines.
     """
     conf = corosync_conf(lab, cluster_uuid=secrets.cluster_uuid, logfile=corosync_log)

@@ -21,8 +21,9 @@ MAX_DELAY_SECONDS = 30.0
 
 
 def for_lab(element: ET.Element, lab: LabSpec, live: Mapping[str, str]) -> ET.Element:
-    """Change a configuration to fit the lab's cluster. live: that cluster's current properties.
+    """Adapt the <configuration> of a user's CIB to the lab's cluster, in place, and return it.
 
+    live: that cluster's current properties, of which those that Pacemaker sets itself are kept.
     The lab file's properties take precedence over the CIB's, and those over labctl's defaults.
     """
     configuration = CibConfiguration(element)
@@ -35,7 +36,11 @@ def for_lab(element: ET.Element, lab: LabSpec, live: Mapping[str, str]) -> ET.El
 
 
 def _set_properties(configuration: CibConfiguration, lab: LabSpec, live: Mapping[str, str]) -> None:
-    """Set the properties of the running cluster and the lab file, and add the defaults that are missing."""
+    """Write the cluster properties into the configuration.
+
+    Those that Pacemaker maintains, such as dc-version, are copied from the running cluster (`live`). They and
+    the lab file's properties replace existing values; labctl's defaults only fill gaps.
+    """
     overrides = {name: live[name] for name in OF_RUNNING_CLUSTER if name in live}
     overrides |= dict(lab.cluster.properties)
     section = configuration.section("crm_config")
@@ -64,10 +69,12 @@ def _set_nodes(configuration: CibConfiguration, lab: LabSpec) -> None:
 def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
     """Return the configurations to load in turn, so that resources run where the CIB's status shows them.
 
-    The last one is `element` itself. A probe finds a stub on the node where `up` has put it. Fence devices,
+    The first stage only probes most resources, and the last is `element`, the final configuration. A stub (a
+    placeholder agent) is already marked as running on its node, where the probe finds it. Fence devices,
     remote connections and real agents have to be started, so temporary constraints pin them to their nodes.
     """
     configuration = CibConfiguration(copy.deepcopy(element))
+    # This marker makes the next `up` repeat the load if it is interrupted before the last stage.
     configuration.add(configuration.section("crm_config"), PROPERTIES, AWAITING)
     top_level = {}  # the outermost group or clone of each resource, or the resource itself, by its id
     for outermost in configuration.section("resources"):
@@ -89,6 +96,7 @@ def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
             constraints = configuration.section("constraints")
             configuration.add(constraints, "rsc_location", f"{AWAITING}-{resource.id}", **location)
     pinned = configuration.element
+    # Real agents are unmanaged in the first stage, so they need a second one to start while pinned.
     if has_real_agents:
         return [_unmanaged(pinned), pinned, element]
     return [_unmanaged(pinned), element]
@@ -106,9 +114,11 @@ def _unmanaged(element: ET.Element) -> ET.Element:
     """
     configuration = CibConfiguration(copy.deepcopy(element))
     for primitive in configuration.primitives():
+        # Remote connections and fence devices stay managed.
         if not _starts_early(configuration.agent(primitive)):
             name = f"{primitive.get('id')}-{AWAITING}"
             block = configuration.add_set(primitive, "meta_attributes", name, {"is-managed": "false"})
+            # The highest score makes this set override the resource's own meta attributes.
             block.set("score", "INFINITY")
     return configuration.element
 
@@ -126,10 +136,12 @@ class NodeState:
 
 
 def initial_state(cib: ET.Element) -> dict[str, NodeState]:
-    """Return the initial state of each node, by lowercase name.
+    """Return the resource roles and transient attributes with which each node starts, by lowercase name.
 
-    Roles are read only from the probe records that labctl.labfile.twin.state writes.
+    Roles are returned only for stubs, the placeholder agents that replace those of an imported cluster. They
+    are read from the probe records that the import has written into the status section.
     """
+    # The names of the node attributes that stubs set. Only these and promotion scores are restored.
     maintained_by_stubs = maintained(CibConfiguration(cib))
     states = {}
     for name, node in node_records(cib).items():

@@ -51,6 +51,8 @@ class RemoteDaemonState:
 
 def ask(node: NodeAccess, timeout_factor: float) -> RemoteDaemonState:
     """Query the state of pacemaker-remoted. Raises LabError if the machine does not respond."""
+    # ASK prints "key DIGEST" for the authkey, and a line for each flag below that is true. Its argument is
+    # the timeout of the CIB query with which it tests the connection to the cluster.
     seconds = f"{scaled(5, timeout_factor):.0f}"
     lines = node.run(["sh", "-c", ASK, "sh", seconds], timeout=ASK_SECONDS).stdout.splitlines()
     key = next((line.removeprefix("key").strip() for line in lines if line.startswith("key")), "")

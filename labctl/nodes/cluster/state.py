@@ -23,10 +23,11 @@ PAUSE_PER_ANSWER_TIME = 3
 
 
 def ask(node: NodeAccess, question: str = "", *, only: Iterable[str] = TOOLS) -> NodeFacts:
-    """Query one node. If it does not answer, only `failure` is set.
+    """Run the probe script in one node, and return its facts. If it does not answer, only `failure` is set.
 
     question: a shell fragment to run as well.  only: the probe's programs to run.
     """
+    # "pace" is the multiplier for the programs' timeouts. facts.silent has the error of each that failed.
     request = {"only": [*only], "units": UNITS, "question": question, "pace": scaled(TOOL_TIME_FACTOR, node)}
     facts = probe_node(node, request, timeout=ASK_TIMEOUT, fresh=False)
     if not isinstance(facts, NodeFacts):
@@ -59,7 +60,10 @@ def membership(node: NodeAccess) -> Membership | None:
 
 
 def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
-    """Yield each node whose Pacemaker answers, with its view. Nodes are queried one by one."""
+    """Yield the name of each node whose Pacemaker answers, with the cluster status that it reports.
+
+    Nodes are queried one by one, so a caller that needs only the first does not wait for the others.
+    """
     try:
         machines = engine.observe()
     except LabError:

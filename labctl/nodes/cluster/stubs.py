@@ -18,9 +18,11 @@ PLAIN = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@-]{0,199}")
 
 
 def agent_files(lab: LabSpec) -> list[File]:
-    """Return the stub agents, fence_labctl and its settings for a lab that has its own CIB; else nothing.
+    """Return the agents that a lab with its own CIB needs on each node; nothing for any other lab.
 
-    lab: the whole lab, not the view of one cluster.
+    These are the stubs, placeholder resource agents that only simulate a service, and fence_labctl, which
+    fences through the lab's BMCs.
+    lab: the whole lab, not limited to one cluster.
     """
     if not lab.cib_text:
         return []
@@ -38,9 +40,10 @@ def agent_files(lab: LabSpec) -> list[File]:
 
 @functools.lru_cache(maxsize=1)  # every node gets the same
 def _stubs(cib_text: str) -> tuple[File, ...]:
-    """Return a script for each ocf:stub agent that the CIB names.
+    """Return a script for each placeholder agent (ocf:stub:TYPE) that the CIB names.
 
-    Each stub declares the parameters that the CIB gives it, because pcs refuses undeclared ones.
+    Each script declares the parameters that the CIB gives the agent, because pcs refuses undeclared ones, and
+    then sources the shared implementation, BODY. Names that would need quoting (not PLAIN) are skipped.
     """
     configuration = CibConfiguration(parse_xml(cib_text))
     parameters: dict[str, set[str]] = {}

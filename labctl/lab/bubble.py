@@ -77,8 +77,9 @@ def prepare(
 ) -> BubbleSettings:
     """Write the configuration of the lab's podman and libvirt, and return the bubble's settings.
 
+    The bubble is the set of Linux namespaces in which the lab runs.
     images: the graph root of the shared image store.  hardware: that of the lab's VMs; None without VMs.
-    timeout_factor: used only for a lab without VMs.
+    timeout_factor: multiplies timeouts on a slow host. A lab with VMs runs with `hardware.pace` instead.
     Raises HostLacks if VMs are needed and libvirtd is not installed.
     """
     paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -104,6 +105,7 @@ def prepare(
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },
         callers=callers(),
+        # The command that connects the bubble to external networks.
         outside=[] if lab.isolated else outside.command(),
         forwards=[
             BubbleForward(*port.host_ports, str(node.address(lab.cluster.links[0])), port.port)
@@ -130,7 +132,7 @@ def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
     """Choose the host port that is forwarded to each node's sshd.
 
     The ports are derived from a hash of the lab's cgroup path, so they usually stay the same after a restart:
-    the user may have written them down.
+    the user may have written them down. If a node's port is taken, it gets the next free one up to `highest`.
     """
     lowest, highest = SSH_PORTS
     ports_per_lab = lab.scale.max
@@ -168,6 +170,7 @@ def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) 
         env={"NETAVARK_FW": "none"} if can_disable_firewall else {},
         exit_command_delay=round(scaled(EXIT_COMMAND_DELAY, timeout_factor)),
     )
+    # RESOLVER forwards to the name server of the host, which an isolated lab cannot reach.
     return text + CONTAINERS.format(resolver="127.0.0.1" if isolated else RESOLVER)
 
 
@@ -189,13 +192,14 @@ def _write_networks(lab: LabSpec, paths: LabPaths) -> None:
 
 
 def _bridges(lab: LabSpec) -> list[Bridge]:
+    """Describe the Linux bridge of each of the lab's networks."""
     return [
         Bridge(
             bridge_name(network.name),
             mac("bridge", network.name),
             f"{network.bridge}/{network.subnet.prefixlen}",
-            outside=not network.internal,
-            shared=lab.has_containers,
+            outside=not network.internal,  # gets outbound NAT
+            shared=lab.has_containers,  # podman connects containers to it
             mtu=network.mtu,
         )
         for network in lab.networks

@@ -41,6 +41,7 @@ class HostTerminal:
     def __init__(
         self, argv: Sequence[str], size: tuple[int, int], environment: Mapping[str, str] | None = None
     ) -> None:
+        """Start the command with a new pseudo-terminal as its controlling terminal. size: columns, rows."""
         self._master, child_end = os.openpty()
         try:
             self.resize(*size)
@@ -97,6 +98,7 @@ def open_channel(
         environment = TERMINAL_ENVIRONMENT if size else {}
         return ContainerExec(paths.lab, paths.socket, node.name, argv, environment=environment, size=size)
     if size is None:
+        # The node is a VM, and session() returns the ssh command that runs argv in it.
         return HostPipe(transport.session(node, argv, terminal=False))
     locale = f"LANG={TERMINAL_ENVIRONMENT['LANG']}"
     return HostTerminal(transport.session(node, ["env", locale, *argv], terminal=True), size)

@@ -51,6 +51,8 @@ def record(engine: Engine, known: ResolvedLab) -> LabBaseline:
     power = _power_states(engine)
     powered_on = [node.name for node in known.lab.nodes if power.get(node.name) is State.ON]
     members = _await_members(engine, known, powered_on, lambda _, member: _has_joined(member))
+    # A roster lists one cluster's nodes. Its reference is the node whose Pacemaker has the most reliable
+    # status, so the cluster is queried there.
     rosters = rosters_from(known.lab, {name: member.membership for name, member in members.items()})
     reference_nodes = [roster.reference for roster in rosters if roster.reference]
     states = in_parallel(lambda name: _query_state(engine, name, _idle_wait_command(engine)), reference_nodes)
@@ -60,7 +62,11 @@ def record(engine: Engine, known: ResolvedLab) -> LabBaseline:
 def reset(
     engine: Engine, known: ResolvedLab, baseline: LabBaseline, power_on: Callable[[str], object]
 ) -> None:
-    """Return the lab to the baseline. Raises LabError if that fails; the lab then needs a restore."""
+    """Return the lab to the baseline: power on its lost nodes, wait for them, and roll back each CIB.
+
+    `baseline.members` has the nodes that were on. Raises LabError on failure; the lab then needs a snapshot
+    restore.
+    """
     power = _power_states(engine)
     for name, wanted in baseline.power.items():
         if name in baseline.members and power.get(name) is State.OFF:
@@ -94,6 +100,7 @@ def _await_members(
     The field `answers` of each node's facts lists its shared disks.
     """
     driver = storage.driver(known.lab, known.until)
+    # A shell fragment that prints the node's storage state; its output lines become `answers`.
     question = driver.question(known.lab) if driver else ""
     members: dict[str, NodeFacts] = {}
     pending = list(names)
@@ -118,8 +125,8 @@ def _await_members(
 
 def _has_joined(member: NodeFacts) -> bool:
     """Whether the node has finished starting its services and, if it runs Pacemaker, joining its cluster."""
-    view = member.cluster
-    if member.has_pcsd != member.runs("pcsd"):
+    view = member.cluster  # the status from crm_mon; None if Pacemaker does not answer
+    if member.has_pcsd != member.runs("pcsd"):  # pcsd is still starting
         return False
     if view is None:
         return not member.runs("pacemaker")
@@ -141,6 +148,7 @@ def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
         raise _incomplete(
             Text("corosync.conf or the running cluster services of {node} are different", node=name)
         )
+    # `answers` has one line for each shared disk that the node sees.
     has_its_disks = set(member.answers) >= set(earlier.answers)
     if not (_has_joined(member) and has_its_disks):
         return False
@@ -179,10 +187,12 @@ def _roll_back(engine: Engine, name: str, goal: ClusterState) -> None:
         return run_and_compare("\n".join([*lines, _idle_wait_command(engine)]), configuration)
 
     rollback = run_and_compare()
+    # Stop new resources before deleting them, or Pacemaker would ignore their order and timeouts.
     if rollback.added:
         rollback = run_until_idle(
             rollback.stopping_configuration(), REPLACE_CONFIGURATION, *rollback.stopping_commands()
         )
+    # Repeat, because resources can fail meanwhile, and node attributes change asynchronously.
     for _ in range(ROUNDS):
         commands = (*rollback.preparing_commands(), REPLACE_CONFIGURATION, *rollback.commands())
         rollback = run_until_idle(goal.configuration_text, *commands)
@@ -203,6 +213,7 @@ def _query_state(engine: Engine, name: str, script: str, stdin: str | None = Non
         output = engine.node(name).run(argv, stdin=stdin, timeout=IDLE_SECONDS).stdout
     except TimedOut:
         raise _incomplete(Text("the cluster is still starting or stopping resources")) from None
+    # The output is crm_mon's XML, which ends with the tag END_OF_STATUS, followed by the CIB.
     status, _, cib = output.partition(END_OF_STATUS)
     view = parse_crm_mon(status + END_OF_STATUS)
     if view is None:

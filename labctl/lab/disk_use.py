@@ -44,7 +44,7 @@ def what_to_delete(paths: LabPaths) -> str:
 
 
 def _snapshots(paths: LabPaths) -> Iterator[Consumer]:
-    """Yield the lab's snapshots, except the start states, which the next reset would have to build again."""
+    """Yield the lab's snapshots, except the initial ones, which an exercise would have to build again."""
     for name in set(snapshot.names(paths)).difference(INITIAL_SNAPSHOTS.values()):
         command = f"labctl snapshot delete {name}{lab_flag(paths.lab)}"
         yield Consumer(

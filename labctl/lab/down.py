@@ -38,10 +38,10 @@ def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) ->
         existed = paths.root.exists() or paths.gone.exists()
         hypervisor_of(paths).forget_logs()
         _remove_libvirt_mount_points(paths.root.parent)
-        lent_key.take_back(paths)
+        lent_key.take_back(paths)  # deletes the users' copies of the lab's ssh key
         _remove_directory(paths)
-    images.remove_custom()
-    loops.tidy(labs_root(), last=not labs())
+    images.remove_custom()  # only those that no lab or snapshot uses
+    loops.tidy(labs_root(), last=not labs())  # removes the unused loop devices that labs have created
     with contextlib.suppress(OSError):  # it is empty only after the last lab
         labs_root().rmdir()
     return was_running or existed
@@ -51,13 +51,13 @@ def end_processes(paths: LabPaths) -> bool:
     """End the lab's processes and VMs, and release its kernel resources. Returns whether any was running.
 
     Raises ActionFailed if a kernel resource cannot be released, and HostLacks if the libvirtd that runs the
-    lab's VMs does not answer.
+    lab's VMs does not answer. The processes run in the bubble, the lab's set of Linux namespaces.
     """
     if CLAIMS.exists():  # some lab on this host uses LIO, the kernel's iSCSI target
         from labctl.nodes.storage import lio
 
         with contextlib.suppress(LabError):  # cleanup() below removes whatever remains
-            lio.cut_all(paths.lab, paths)
+            lio.cut_all(paths.lab, paths)  # disconnects the nodes from the shared disks
         was_running = bubble.stop(paths)
         lio.cleanup(paths.lab, paths)
     else:
@@ -85,6 +85,7 @@ def _remove_libvirt_mount_points(labs_directory: Path) -> None:
 def _remove_directory(paths: LabPaths) -> None:
     """Delete the lab's directory. Raises ActionFailed."""
     try:
+        # `paths.gone` is the name that the directory has while it is being deleted.
         if paths.gone.exists():  # left by a labctl that was killed
             force_remove(paths.gone)
         # Rename the directory first, so that a `check` that ends now cannot write its result into it.

@@ -22,9 +22,10 @@ DISK_WITHOUT_CLUSTER = DiskSettings(size_mib=16384)  # the size of a VM's disk
 
 
 def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
-    """The lab's engine. The bubble must run for its calls to succeed. Raises BadFile.
+    """Return the engine that creates and powers the lab's nodes: podman, libvirt, or both.
 
-    known: the resolved lab. By default it is loaded from the lab's directory.
+    Its calls succeed only while the bubble, the lab's set of Linux namespaces, is running.
+    known: the lab's stored description; by default it is loaded from lab.json. Raises BadFile.
     """
     known = known or resolved.load(paths)
 
@@ -47,7 +48,7 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
         proc=bubble_proc_directory,
         default_disk=_default_disk(paths, known),
     )
-    if known is None or known.machines is None:
+    if known is None or known.machines is None:  # the lab has no VMs
         return containers
     from labctl.nodes.engine.libvirt import LibvirtEngine
     from labctl.nodes.engine.mixed import MixedEngine

@@ -58,23 +58,28 @@ class Examined:
 def examine(
     engine: Engine, known: ResolvedLab, *, active_tests: bool, question: str = "", since: float = 0.0
 ) -> Examined:
-    """Query every node and the target, and run the checks.
+    """Query every node and the iSCSI target, and run the lab's health checks.
 
-    active_tests: reuse no result of the nodes' monitors; also query an external DNS server, write to the
-    shared disks, and try an unauthorised login.
-    If a tool then times out, as on a busy host, everything is examined once more.
-    question, since: see labctl.diagnose.gather.  Raises ActionFailed, also for a failure of labctl itself.
+    active_tests: reuse no cached result; also query an external DNS server, write to the shared disks, and
+    try an unauthorised login. If a tool then times out, as on a busy host, everything is examined once more.
+    question: a shell fragment that the cluster members also run.
+    since: how many seconds of the nodes' journals to read.
+    Raises ActionFailed, also for a failure of labctl itself.
     """
     with internal_failures.raising(lab_paths(known.lab.name)):
         examined = _examine(engine, known, active_tests, question, since)
         if active_tests and any(TIMED_OUT in result.message for result in examined.failures):
-            internal_failures.check()
+            internal_failures.check()  # raises if labctl itself has failed, which a retry cannot fix
             examined = _examine(engine, known, active_tests, question, since)
         return examined
 
 
 def examine_for_status(engine: Engine, known: ResolvedLab, *, since: float) -> Examined:
-    """As examine(), but a failure of labctl itself is among the results, so the rest is still shown."""
+    """As examine(), but a failure of labctl itself is among the results, so the rest is still shown.
+
+    The failure is raised only if it has ended the examination.
+    since: how many seconds of the nodes' journals to read.
+    """
     paths, examined = lab_paths(known.lab.name), None
     warn_of_restart(paths)
     with internal_failures.watching(paths) as watch:
@@ -96,7 +101,10 @@ def warn_of_restart(paths: LabPaths) -> None:
 
 
 def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Examined:
-    """Collect only the facts and events that explain where resources run, and run no checks."""
+    """Collect only the facts and events that explain where resources run, and run no checks.
+
+    since: how many seconds of the nodes' journals to read.
+    """
     with internal_failures.raising(lab_paths(known.lab.name)):
         machines = engine.observe()
         facts = gather(
@@ -127,7 +135,8 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     """Gather the facts of the nodes and the shared disks in parallel, and run the checks. See examine()."""
     lab, until, paths = known.lab, known.until, lab_paths(known.lab.name)
     faults = [_injected_fault(active) for active in record.active(paths)]
-    # The lab's daemon serves the BMCs. It rewrites this file whenever it starts or gets new settings.
+    # The nodes reuse successful connection tests while this value stays the same; "" prevents that. The lab's
+    # daemon, which serves the BMCs, rewrites the file whenever it starts or gets new settings.
     daemon_started = "" if faults else str(files.read_object(paths.ready).get("since", ""))
     with ThreadPool(2) as pool:
         storage_query = pool.submit(storage.look, engine, lab, until, try_it=active_tests)
@@ -152,7 +161,9 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     any_failed = any(answer.failed_units for answer in facts.values() if isinstance(answer, NodeFacts))
     tolerated = verdicts.tolerated_units(known.image) if any_failed else ()
     clusters = rosters(lab, facts)
-    intended = intent.load(paths)
+    intended = intent.load(paths)  # the nodes that are meant to be in standby or maintenance
+    # Ask each cluster's scheduler why resources are not running. A roster lists one cluster's nodes, and its
+    # reference is the node with the most reliable Pacemaker status.
     diagnoses = {
         roster.reference: Diagnostician(engine, roster, facts, fresh=active_tests).placements(intended)
         for roster in clusters
@@ -178,9 +189,11 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
 def failure_causes(
     engine: Engine, clusters: Sequence[Roster], facts: Facts, *, fresh: bool = False
 ) -> dict[str, FailureCauses]:
-    """Return the causes of failed actions, by the name of each cluster's reference node.
+    """Return the causes of each cluster's failed resource actions.
 
+    The key is the cluster's reference: the node with the most reliable Pacemaker status, if any answers.
     The result is empty during an exam, because finding the causes is then the student's task.
+    fresh: reuse no cached diagnosis.
     """
     return {
         roster.reference: Diagnostician(engine, roster, facts, fresh=fresh).failure_causes()
@@ -197,7 +210,7 @@ def _events(lab: LabSpec, facts: Facts) -> tuple[LogEvent, ...]:
     if not lab.cluster.enabled:
         return ()
     journals = {name: answer.journal for name, answer in facts.items() if isinstance(answer, NodeFacts)}
-    first, *others = rosters(lab, facts)
+    first, *others = rosters(lab, facts)  # one list of nodes per cluster
     events: list[LogEvent] = []
     for roster in others:
         of_cluster = {name: journals.pop(name) for name in roster.machines if name in journals}

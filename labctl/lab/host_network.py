@@ -92,11 +92,12 @@ class HostNetwork:
 
     def _mirror_contents(self, node: NodeSpec) -> dict[str, str]:
         """Return the files that make the node use the user's package mirror; none if there is no mirror."""
+        # `suite` is the Debian code name, or "". A plain node runs the user's image, whose dnf is left alone.
         suite = node.suite if node.is_plain else self._lab.family_of(node).suite
         if suite and (sources := mirror_sources(suite)):
             return {
                 "/etc/apt/sources.list": "\n".join(sources) + "\n",
-                "/etc/apt/sources.list.d/debian.sources": "",
+                "/etc/apt/sources.list.d/debian.sources": "",  # disables the default sources
             }
         if not suite and not node.is_plain and (url := enterprise_linux_mirror()):
             return {DNF_MIRROR: f"{url}\n"}
@@ -108,14 +109,17 @@ class HostNetwork:
         They include the host's CA bundle, which saves the node the second that it takes to generate one.
         """
         wanted = self._contents(node)
-        wanted.pop(DNF_MIRROR, None)  # left to update()
+        wanted.pop(DNF_MIRROR, None)  # update() installs it, because a running node must apply it
         self._save_digests(node, wanted)
         if self._authorities and not _is_mounted(node, self._trust_store(node).bundle):
             wanted[self._trust_store(node).bundle] = self._authorities.bundle
         return [_file(path, text) for path, text in wanted.items()]
 
     def update(self, node: NodeSpec, engine: Engine) -> None:
-        """Replace the files of a running node whose settings are outdated."""
+        """Bring a running node's proxy, search domain, CA and package mirror files up to date.
+
+        Changes are detected by the digests that the host has recorded for the node's files.
+        """
         wanted = self._contents(node)
         installed_digests = files.read_object(self._digests_file(node)).get("digests", {})
         changed = {
@@ -129,20 +133,20 @@ class HostNetwork:
             return
         access = engine.node(node.name)
         access.put([_file(path, text) for path, text in changed.items()])
-        if self._trust_store(node).anchor in changed:
+        if self._trust_store(node).anchor in changed:  # regenerate the CA bundle
             access.run([self._trust_store(node).update], timeout=UPDATE_SECONDS, check=False)
-        if changed.get(DNF_MIRROR):
+        if changed.get(DNF_MIRROR):  # write the mirror's URL into dnf's repository files
             access.run(["sh", "-c", SAVE_DNF_MIRROR], timeout=UPDATE_SECONDS)
         self._save_digests(node, wanted)
 
     def configure_relay(self) -> None:
-        """Pass the host's current proxy settings to the running lab's relay."""
+        """Pass the host's proxy settings to the relay, which forwards the nodes' requests to that proxy."""
         # If the relay has a log, the host had a proxy earlier, and the relay must learn that it is gone.
         needs_relay = self._proxy or (self._paths.logs / "proxy.log").exists()
         if not needs_relay:
             return
         running = bubble.find(self._paths)
-        if running is None:
+        if running is None:  # the lab is off
             return
         from labctl.bubble import proxy  # imports asyncio, which most hosts do not need
 
@@ -152,7 +156,10 @@ class HostNetwork:
         proxy.configure(self._paths, running, settings, PROXY_PORT)
 
     def _contents(self, node: NodeSpec) -> dict[str, str]:
-        """Return the contents of the files that the node should have, by path."""
+        """Return the node's proxy, search domain, CA and package mirror files: their contents by path.
+
+        Files inside a volume of the lab file are omitted, because they belong to the user.
+        """
         contents = self._proxy_contents(node)
         if self._domains:
             search = SEARCH.format(domains=" ".join(self._domains))
@@ -171,6 +178,7 @@ class HostNetwork:
         )
         if self._proxy is None or outbound is None or sets_proxy_itself:
             return {}
+        # The nodes use the lab's relay on the bridge's address, which forwards to the host's proxy.
         url, contents = f"http://{outbound.bridge}:{PROXY_PORT}", {}
         if self._trust_store(node) is DEBIAN:
             contents["/etc/apt/apt.conf.d/99zz-labctl-proxy"] = APT_PROXY.format(url=url)

@@ -73,7 +73,11 @@ def remove_custom() -> None:
 def prune(
     store: ImageStore, say: ProgressCallback, *, everything: bool, dry_run: bool
 ) -> tuple[list[ImageInfo], int]:
-    """Remove unused images; returns them and the bytes freed. Raises Busy while a lab is being changed."""
+    """Remove unused images, and return them and the bytes freed.
+
+    everything: also remove unused images that are up to date, or that labctl did not build.
+    Raises Busy while a lab is being changed.
+    """
     # Slow to import, and `down` needs neither.
     from labctl.image.transaction import transaction
     from labctl.image.transfer import transfer
@@ -88,9 +92,10 @@ def prune(
             return removed, freed
         store.clear_leftovers()
         shutil.rmtree(store.archives())
-        _require_idle_labs()
+        _require_idle_labs()  # again, because a command may have started meanwhile
         ids, step = [image.id for image in removed], Text("removing images")
         say(step)
+        # transfer() runs any podman image command on the store; here its progress output is dropped.
         transfer(current, lambda cli: cli.remove(ids, force=True, prune=False), step, lambda _: None)
         current.begin_changes()  # the cleanup then removes the layers that no image has
     return removed, freed

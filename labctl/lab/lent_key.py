@@ -13,14 +13,14 @@ from labctl.nodes.cluster.secrets import ssh_key_file
 
 
 def lend(paths: LabPaths, user: int) -> Path:
-    """Return the path of a copy of the lab's key that this user can read. An outdated copy is replaced."""
+    """Return the path of a copy of the lab's ssh key that this uid can read. An outdated copy is replaced."""
     original = ssh_key_file(paths.secrets)
     folder, key = paths.lent, original.read_bytes()
     if user == 0:  # root can read the original
         return original
     folder.mkdir(parents=True, exist_ok=True)
     for directory in (folder, *folder.parents[:2]):
-        directory.chmod(0o755)  # whatever the umask is
+        directory.chmod(0o755)  # the user must be able to enter labctl's directories, whatever the umask is
     path = folder / str(user)
     with contextlib.suppress(FileNotFoundError):
         if path.read_bytes() == key and path.stat().st_uid == user:

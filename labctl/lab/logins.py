@@ -74,6 +74,7 @@ class Logins:
             return results
         key = secrets.load_or_make(self.paths.secrets, self.lab.name).ssh_public.strip()
         password_checks = [check for check in to_test if check in BY_PASSWORD]
+        # This runs even without password checks, because it also looks for the key in authorized_keys.
         errors, key_listed = self._log_in_by_password(node, key, password_checks)
         if KEY in to_test:
             errors[KEY] = self._log_in_by_key(node)
@@ -91,6 +92,7 @@ class Logins:
 
     def _why_inconclusive(self, check: str, node: NodeSpec, error: str) -> str:
         """Return the reason why a failed login does not show a problem of the node; "" if it does."""
+        # A plain node runs the user's own image, which need not contain sshpass.
         if node.is_plain and "'sshpass'" in error:
             return Text("{node} has no sshpass to test the login with.", node=node.name)
         if error == REJECTED and self._has_other_password(node, check):
@@ -106,6 +108,8 @@ class Logins:
 
     def _has_other_password(self, node: NodeSpec, check: str) -> bool:
         """Whether the account has a usable password that is not the lab's. A locked one starts with "!"."""
+        # A usable hash starts with "$". has_password.py ($0) then compares the account's ($1) hash with the
+        # password on standard input, and prints "match" or "mismatch".
         script = """grep -q "^$1:[$]" /etc/shadow && python3 -IS -c "$0" "$1" """
         argv = ["sh", "-c", script, scripts.source("has_password.py"), BY_PASSWORD[check].account]
         try:
@@ -144,6 +148,7 @@ class Logins:
             f"ConnectTimeout={timeout / 2:.0f}",
             *ssh_options(self.paths),
         ]
+        # The nodes' addresses are reachable only in the lab's network namespace.
         argv = [*self.bubble.enter("--net"), "ssh", *options, root_at(self.lab, node), "true"]
         try:
             done = run(argv, timeout=timeout, check=False)
@@ -165,6 +170,7 @@ class Logins:
         try:
             done = self.engine.node(node.name).run(argv, stdin=json.dumps(request), timeout=3 * LOGIN_SECONDS)
         except LabError as error:
+            # authorized_keys could not be read, so do not report the key as missing.
             return dict.fromkeys(checks, error.message), True
         answer = json.loads(done.stdout)
         errors = {check: answer["errors"][BY_PASSWORD[check].service] for check in checks}

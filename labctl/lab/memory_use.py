@@ -28,6 +28,7 @@ def held_mib(paths: LabPaths) -> int:
             pids.update(files.read(Path(directory, "cgroup.procs")).split())
     kib = 0
     for pid in pids:
+        # Count only anonymous and shared memory; cached file pages are already available to the host.
         kib += sum(map(int, _UNRECLAIMABLE.findall(files.read(processes.PROC / pid / "smaps_rollup"))))
     return kib // 1024
 

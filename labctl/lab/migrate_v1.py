@@ -13,14 +13,16 @@ MACHINES = "machines.json"  # the hardware of the VMs
 
 
 def converted(raw: dict[str, Any], folder: Path, lab: str) -> dict[str, Any]:
-    """The fields of a ResolvedLab, from an old lab.json and the files next to it.
+    """Convert a lab.json of labctl 0.1.0 (`raw`) into the fields of a ResolvedLab.
 
+    That format has only the options of `up`, so the lab's description is rebuilt from them.
+    folder: the directory of lab.json, which also has the VMs' hardware file.
     Raises BadFile or UsageError for the lab file; ValueError, TypeError or KeyError for damaged state.
     """
     given_options = {key: raw[key] or None for key in ("file", "scenario", "nodes", "mode")}
     options = LabOptions.model_validate({**given_options, "overrides": raw["overrides"]})
     described = options.describe(lab)
-    resolved_lab = settled(described, raw["family"], raw["storage"])
+    resolved_lab = settled(described, raw["family"], raw["storage"])  # fills in these two choices
     hardware = None
     if (folder / MACHINES).exists():
         hardware = json.loads((folder / MACHINES).read_text())
@@ -29,7 +31,7 @@ def converted(raw: dict[str, Any], folder: Path, lab: str) -> dict[str, Any]:
         hardware.pop("alone")
         timeout_factor = hardware["pace"]
         sizes = {name: (memory[name], cpus[name]) for name in memory}
-        resolved_lab = fitted(resolved_lab, timeout_factor, sizes)
+        resolved_lab = fitted(resolved_lab, timeout_factor, sizes)  # sets VM sizes and cluster timeouts
     return {
         **{key: raw[key] for key in ("version", "until", "image")},
         "options": options,

@@ -63,7 +63,11 @@ class ContainerTrialResult:
     said: str = ""
 
     def error(self) -> HostLacks:
-        """The error for a container that did not start."""
+        """Return the error for a test container that did not start.
+
+        `said` is the error output. `at_fault` is the key in `parts` of the program that failed, or "" if
+        unknown.
+        """
         if not self.at_fault:
             return HostLacks(
                 self.said, fix=Text("run podman info for details"), code="host.container_start_failed"
@@ -81,7 +85,7 @@ class ContainerTrialResult:
 
     def finding(self) -> RequirementFinding:
         """Return the result as a finding of `doctor`, with the packages to install if the trial failed."""
-        if not self.said:
+        if not self.said:  # there is no error output, so the container ran
             ran = ", ".join(map(str, self.parts.values()))
             return RequirementFinding(
                 ID, True, Text("a test container started successfully with {parts}", parts=ran)
@@ -103,7 +107,11 @@ def _failed(reason: str, fix: str, **more: Any) -> RequirementFinding:
 
 
 def finding(state: Path) -> RequirementFinding:
-    """Start a test container as `up` would, in a temporary bubble below `state`, and remove both again."""
+    """Start a test container as `up` would, remove it again, and return the result for `doctor`.
+
+    It runs in a temporary bubble (a lab's set of Linux namespaces), with its files in the directory `state`.
+    If the path of podman's socket would be too long there, the system's temporary directory is used.
+    """
     socket_path_fits = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
     with tempfile.TemporaryDirectory(prefix=".try-", dir=state if socket_path_fits else None) as folder:
         paths = LabPaths("trial", Path(folder, "x"))
@@ -126,6 +134,8 @@ def why_refused(paths: LabPaths) -> HostLacks | None:
 
     Returns None if no program is found to be at fault, so the cause may be the node itself.
     """
+    # The test container is modelled on a node of the default lab. Any one of the real lab's networks is
+    # enough to test netavark.
     lab = load_lab("trial")
     node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
     networks = sorted(path.stem for path in paths.networks.glob("lab-*.json"))
@@ -138,11 +148,16 @@ def why_refused(paths: LabPaths) -> HostLacks | None:
     if not verdict.at_fault:
         return None
     state_directory = paths.root.parent.parent
+    # An unsuitable file system also makes these programs fail, so it is reported first.
     return doctor.unusable_state(state_directory) or verdict.error()
 
 
 def _run_trial(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
-    """Run a container like this node in the lab's podman. If that fails, find the program at fault."""
+    """Run a container like this node in the lab's podman. If that fails, find the program at fault.
+
+    node: podman's specification of the node's container. The test runs the host's /usr/bin/true, not an
+    image.
+    """
     api = Api(paths.lab, paths.socket)
     root = paths.conf / "trial"
     try:
@@ -157,7 +172,7 @@ def _run_trial(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult
         with _finished_container(api, on_host_network) as (second_error, container_id):
             if not second_error:
                 return ContainerTrialResult(parts, "netavark", error)
-            if not container_id:
+            if not container_id:  # it was not even created, so the program at fault is unknown
                 return ContainerTrialResult(parts, "", error)
             runtime_error = _run_with_runtime(paths, parts["runtime"], container_id)
         if runtime_error:
@@ -179,7 +194,10 @@ def _netavark() -> Program:
 
 
 def _run_with_runtime(paths: LabPaths, runtime: Program, container_id: str) -> str:
-    """Run the container's bundle directly with the runtime. Returns the error output; "" on success."""
+    """Run the container's bundle directly with the runtime. Returns the error output; "" on success.
+
+    It bypasses podman and conmon, but runs in the same namespaces as the lab's podman (the bubble).
+    """
     running_bubble = bubble.find(paths)
     if running_bubble is None:
         raise ActionFailed(Text("The lab's podman service has exited."), code="podman.unreachable")
@@ -205,7 +223,10 @@ def _run_with_runtime(paths: LabPaths, runtime: Program, container_id: str) -> s
 
 
 def _create_root(folder: Path) -> list[dict[str, Any]]:
-    """Create a root file system with the host's programs, and return the bind mounts that it needs."""
+    """Create a root file system with the host's programs, and return the bind mounts that it needs.
+
+    Directories such as /bin and /lib are recreated if they are symlinks on the host, and otherwise mounted.
+    """
     folder.mkdir(parents=True, exist_ok=True)
     mounted = ["/usr"]
     for top in (Path("/", name) for name in TOP_DIRECTORIES):
@@ -242,7 +263,10 @@ def _finished_container(api: Api, document: Mapping[str, Any]) -> Iterator[tuple
 
 
 def _run(api: Api, path: str, document: Mapping[str, Any]) -> tuple[str, str]:
-    """Create and start a container, and wait for its exit. Returns what _finished_container() yields."""
+    """Create and start a container, and wait for its exit. path: its URL path in podman's API.
+
+    Returns the error ("" on success) and the container's id ("" if it could not be created).
+    """
     created = api.call("POST", "/containers/create", document=document, timeout=SECONDS, accept=ANY_ERROR)
     if created.status_code >= 400:
         return reason_of(created), ""

@@ -65,8 +65,9 @@ def _add_boot(paths: LabPaths, lab: LabSpec, unsaved: Sequence[str]) -> None:
 def confirm_saved_state(paths: LabPaths, engine: Engine) -> None:
     """Mark the saved volatile state as valid in the nodes that are about to boot. Raises LabError.
 
-    A node restores its state only with this mark. If labctl was killed between saving and powering off, the
-    node has kept running, and the saved state would undo later work.
+    The volatile state is what a node would lose in a power-off. `paths.power_off` lists the nodes that saved
+    it, and a node restores it at boot only with this mark. A node that is not off gets no mark: labctl was
+    killed between saving and powering off, and the saved state would undo later work.
     """
     if power_off := _read(paths.power_off, PowerOffRecord):
         for name, machine in engine.observe().items():

@@ -43,7 +43,7 @@ def power_off(name: str, *, say: ProgressCallback, warn: ProgressCallback, lock_
     """
     paths = lab_paths(name)
     with lock.held(name, f"labctl down --keep --lab {name}", lock_timeout=lock_timeout, on_wait=say):
-        if bubble.find(paths):
+        if bubble.find(paths):  # the lab is running
             try:
                 files.write(paths.power_off, save_volatile_state(paths, say, warn).model_dump_json())
             except (LabError, OSError) as error:
@@ -58,6 +58,7 @@ def power_off(name: str, *, say: ProgressCallback, warn: ProgressCallback, lock_
 def save_volatile_state(paths: LabPaths, say: ProgressCallback, warn: ProgressCallback) -> PowerOffRecord:
     """Save the volatile state of each running node, flush the caches, and return which nodes were saved.
 
+    The volatile state is what a node would lose in a power-off, e.g. /tmp and transient node attributes.
     The next boot ignores the saved state unless the caller stores the returned record.
     """
     capture.resume_if_frozen(paths, say)
@@ -88,6 +89,8 @@ def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
     query = ["timeout", f"{scaled(QUERY_SECONDS, engine):.0f}", "cibadmin", "--query"]
 
     def save(attributes: dict[str, str], then: str) -> str:
+        # SAVE installs the script from standard input at the path $0, and runs it with the other arguments.
+        # It prints only to stderr, so the result is the output of the shell command `then`.
         arguments = [str(volatile_state.SCRIPT), "save", json.dumps(attributes), *volumes]
         return node.run(
             ["sh", "-ec", f"{SAVE}; {then}", *arguments], timeout=SAVE_SECONDS, stdin=source
@@ -104,7 +107,11 @@ def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
 
 
 def kept_attributes(cib: str, spec: NodeSpec) -> dict[str, str]:
-    """Return the node's transient attributes that must survive a power-off."""
+    """Return the node's transient attributes that must survive a power-off.
+
+    These are health, failure, standby and maintenance attributes. Others, such as promotion scores, must not
+    outlive their resource. cib: the CIB's XML; empty if Pacemaker is not running.
+    """
     root = xml_or_none(cib)
     records = {} if root is None else node_records(root)
     names = (spec.member_name, spec.hostname, spec.name)  # a user's cluster may use any of them

@@ -31,4 +31,5 @@ class UpProgress:
         try:
             yield
         finally:
+            # pop() moves a repeated stage to the end, so the stages are in the order in which they ended.
             self.times[name] = self.times.pop(name, 0.0) + time.monotonic() - start

@@ -47,7 +47,8 @@ def has_cluster(paths: LabPaths) -> bool:
 def container_named(paths: LabPaths, name: str) -> str | None:
     """Return the name of the container node that has this name or host name.
 
-    Returns None in all other cases; the caller must then load the validated record.
+    This is a shortcut that reads lab.json without validating it. It returns None for a VM, an unknown name or
+    a damaged file; the caller must then load the validated record.
     """
     with contextlib.suppress(BadFile, KeyError, TypeError):
         for node in (read(paths.record, paths.lab) or {})["lab"]["nodes"]:
@@ -57,7 +58,7 @@ def container_named(paths: LabPaths, name: str) -> str | None:
 
 
 def read(path: Path, lab: str) -> dict[str, Any] | None:
-    """Return the parsed file; None if it does not exist.
+    """Return a lab's state file (lab.json) as plain JSON; None if it does not exist.
 
     Raises BadFile if it is damaged or has an unknown format, and HostLacks if it cannot be read.
     """
@@ -68,6 +69,7 @@ def read(path: Path, lab: str) -> dict[str, Any] | None:
     except (OSError, ValueError) as error:
         raise_if_unreadable(path, error)
         raise damaged(path, lab, error) from None
+    # FORMAT_WITH_PROFILES is the newest format that this version knows.
     if not isinstance(raw, dict) or raw.get("format") not in range(1, FORMAT_WITH_PROFILES + 1):
         version = raw.get("version", "?") if isinstance(raw, dict) else "?"
         raise BadFile(

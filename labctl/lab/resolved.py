@@ -95,7 +95,7 @@ def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
         converted = ResolvedLab.model_validate(migrate_v1.converted(raw, path.parent, paths.lab))
     except (ValueError, TypeError, KeyError) as error:
         raise record.damaged(path, paths.lab, error) from None
-    if folder is None:
+    if folder is None:  # store the conversion from format 1, but never modify a copy
         _save_converted(paths, raw, converted)
     return converted
 
@@ -118,7 +118,7 @@ def save(paths: LabPaths, resolved: ResolvedLab) -> None:
 
 
 def _oldest_format(lab: LabSpec) -> int:
-    """The oldest format that holds this lab, so that older versions can open it."""
+    """Return the oldest format of lab.json that can hold this lab, so that older versions can open it."""
     if any(node.family or node.base_image for node in lab.nodes):
         return record.FORMAT_WITH_PROFILES
     if any(node.disk_mib is not None or node.memory_limit_mib for node in lab.nodes):
@@ -129,7 +129,10 @@ def _oldest_format(lab: LabSpec) -> int:
 
 
 def _save_converted(paths: LabPaths, raw: dict[str, Any], converted: ResolvedLab) -> None:
-    """Save the converted state of an older lab, unless another process is changing the lab."""
+    """Save the converted state of an older lab, unless another process is changing the lab.
+
+    raw: the content of lab.json that was converted. If the file has changed since, nothing is written.
+    """
     try:
         with lock.held(paths.lab, f"labctl, reading lab {paths.lab}"):
             if record.read(paths.record, paths.lab) == raw:

@@ -46,19 +46,20 @@ def lab_status(
     """Build the result of `status` from the machines' states and the nodes' facts.
 
     storage: None if the lab is not running.
-    causes: the causes of failed actions, by the name of each cluster's reference node.
+    causes: the causes of failed actions, by each cluster's reference (the node whose status is used).
     """
     states = {node.name: machine_state(machines, node.name) for node in lab.nodes}
     gone = {name for name, state in states.items() if state in GONE}
-    clusters = rosters(lab, facts)
+    clusters = rosters(lab, facts)  # the nodes of each cluster that actually exists
     names = [roster.lab.cluster.name for roster in clusters]
     has_duplicate_names = len(set(names)) < len(names)
     if has_duplicate_names:  # a user has built more clusters than the lab file names
-        names = [roster.name for roster in clusters]
+        names = [roster.name for roster in clusters]  # the names in corosync.conf
     named_clusters = list(zip(names, clusters, strict=True))
 
     def node_status(node: NodeSpec) -> NodeStatus:
         status = _node_status(node, states[node.name], facts, clusters)
+        # The role and the cluster's name are shown only if they can differ between nodes.
         if lab.is_one_cluster and len(clusters) == 1:
             return status
         cluster = next((name for name, roster in named_clusters if roster.entry(node.name)), None)
@@ -107,7 +108,11 @@ def _answering_nodes(lab: LabSpec, facts: Facts) -> list[NodeFacts]:
 
 
 def _is_healthy(roster: Roster, facts: Facts) -> bool:
-    """Whether a cluster is one partition with quorum and a DC, and all its nodes are online."""
+    """Whether a cluster is one partition with quorum and a DC, and all its nodes are online.
+
+    roster: the cluster's nodes (`entries`) and its crm_mon status (`view`). Its `lab.nodes` are the corosync
+    members, on all of which Pacemaker must answer. Guest nodes are not required, because they are resources.
+    """
     view = roster.view
     with_pacemaker = [answer for answer in _answering_nodes(roster.lab, facts) if answer.cluster]
     if view is None or len(with_pacemaker) < len(roster.lab.nodes):
@@ -122,7 +127,11 @@ def machine_state(machines: Mapping[str, ObservedMachine], name: str) -> State:
 
 
 def _node_status(node: NodeSpec, state: State, facts: Facts, clusters: Sequence[Roster]) -> NodeStatus:
-    """Build one node's status: its power state, its addresses and its state in its cluster."""
+    """Build one node's status: its power state, its addresses and its state in its cluster.
+
+    clusters: one roster per cluster, with its nodes (entries) and its crm_mon status (`view`). A roster is
+    `found` if it comes from a node's corosync.conf; otherwise it only repeats the lab file.
+    """
     roster = roster_of(clusters, node.name)
     entry = roster.entry(node.name) if roster and roster.found else None
     membership: MemberState | None = None
@@ -174,6 +183,7 @@ def _cluster_status(
 ) -> ClusterStatus:
     """Build one cluster's status.
 
+    roster: the cluster's nodes (`entries`) and its crm_mon status (`view`; None if no Pacemaker answers).
     gone: the machines that are off. They are shown as offline even if the cluster has not noticed yet.
     """
     view = roster.view
@@ -199,6 +209,7 @@ def _cluster_status(
         duplicates=duplicates(roster, facts),
         failures=[FailedAction.of(failure, failure.node, causes, roster.lab.name) for failure in failures],
         configured=any(answer.corosync_conf or answer.cluster for answer in answers) if answers else None,
+        # The name that the running cluster reports, which may differ from `name`.
         found=next(filter(None, names_in_corosync + names_in_pacemaker), None),
     )
 
@@ -225,8 +236,9 @@ def _resource_status(resource: Resource, dead: Container[str]) -> ResourceStatus
 
 
 def clone_statuses(view: ClusterView | None, facts: Facts, dead: Container[str]) -> list[CloneStatus]:
-    """Build the clones' statuses from the facts of the node that reported `view`.
+    """Build the status of each clone resource in `view`, a cluster's status from crm_mon.
 
+    The clones' definitions come from the CIB of the node that reported that status.
     dead: nodes that are off.
     """
     for answer in facts.values():
@@ -236,7 +248,10 @@ def clone_statuses(view: ClusterView | None, facts: Facts, dead: Container[str])
 
 
 def _clone_status(clone: Clone, view: ClusterView, dead: Container[str]) -> CloneStatus:
-    """Build a clone's status. An instance of a cloned group has the role of the member that starts last."""
+    """Build a clone's status. An instance of a cloned group has the role of the member that starts last.
+
+    view: the cluster's status from crm_mon.  dead: nodes that are off; their instances are omitted.
+    """
     roles: list[tuple[str, str]] = []
     for instance in view.resources:
         if primitive_of(instance.id) == clone.members[-1] and instance.runs and not instance.failed:
@@ -246,7 +261,7 @@ def _clone_status(clone: Clone, view: ClusterView, dead: Container[str]) -> Clon
         id=clone.id,
         resources=list(clone.members),
         promotable=clone.promotable,
-        max=len(view.nodes) if clone.most is None else clone.most,
+        max=len(view.nodes) if clone.most is None else clone.most,  # clone-max
         promoted_max=clone.most_promoted if clone.promotable else None,
         running=[node for node, role in roles if role not in ("Starting", "Stopping")],
         promoted=[node for node, role in roles if role in PROMOTED],

@@ -71,6 +71,10 @@ class FailedAction(Result):
 
     @classmethod
     def of(cls, failure: ActionFailure, node: str, causes: FailureCauses, lab: str) -> Self:
+        """Describe a failed resource action, with its cause if `causes` has one.
+
+        lab: the lab's name, for the --lab option of the command that shows the evidence.
+        """
         cause = causes.get(failure_key(failure))
         return cls(
             resource=failure.resource,

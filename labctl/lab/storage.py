@@ -20,7 +20,10 @@ from labctl.nodes.storage.trial import trial
 
 
 def choice(lab: LabSpec) -> DriverChoice:
-    """Choose the storage driver for this lab on this host. Raises HostLacks."""
+    """Choose the storage driver for this lab on this host. Raises HostLacks.
+
+    An obstacle is the reason why the host cannot run a driver; it is empty if the host can.
+    """
     wanted = lab.storage.driver
     if lab.has_vms:
         return choose_for_vms(wanted, userspace_lacks() if lab.has_containers else "")
@@ -44,7 +47,10 @@ def resolved(lab: LabSpec) -> LabSpec:
 
 
 def driver(lab: LabSpec, until: Until = Until.ALL) -> Driver | None:
-    """The lab's driver; None without storage, or when `up` stops before it."""
+    """Return the driver of the lab's shared disks; None if it has none, or `until` stops `up` before them.
+
+    VMs always use LIO, the kernel's iSCSI target. Only a lab of containers has a choice.
+    """
     if lab.storage.driver == NONE or not until.with_storage:
         return None
     if lab.has_vms:
@@ -62,8 +68,9 @@ def driver(lab: LabSpec, until: Until = Until.ALL) -> Driver | None:
 
 
 def serve(driver: Driver, engine: Engine, lab: LabSpec, paths: LabPaths, image: str) -> None:
-    """Create the target's machine, or replace it if its description has changed, and start it.
+    """Create the iSCSI target's machine, or replace it if its description has changed, and start it.
 
+    That machine is an appliance: a container or VM of the lab that is not a node.
     image: the id of the node image, or of the base disk if the target is a VM.
     Raises ActionFailed, HostLacks.
     """
@@ -122,7 +129,7 @@ def log_out_notice(
 
 def look(engine: Engine, lab: LabSpec, until: Until, *, try_it: bool) -> StorageFacts:
     """Collect facts about the shared disks. try_it: also test writing, reading and an unauthorised login."""
-    if lab.is_plain:
+    if lab.is_plain:  # all nodes run the user's own images
         return StorageFacts(NONE, Text("the nodes are plain"))
     if not until.with_storage:
         return StorageFacts(NONE, Text("the lab was started with --until {until}", until=until))
@@ -135,7 +142,10 @@ def look(engine: Engine, lab: LabSpec, until: Until, *, try_it: bool) -> Storage
 
 
 def reason_of(lab: LabSpec) -> str:
-    """Explain why the lab has its storage driver, judging by the host's current state."""
+    """Explain why the lab has its storage driver, judging by the host's current state.
+
+    The original reason is not stored, so this compares the driver with the one that `auto` would choose now.
+    """
     try:
         automatic_choice = choice(settled(lab, lab.family, "auto"))
     except LabError as error:
@@ -151,6 +161,8 @@ def why_none(lab: LabSpec) -> tuple[str, str]:
     """Return the reason why this host cannot provide shared disks, and a command that fixes it."""
     reason = reason_of(lab)
     recreate = f"labctl down{lab_flag(lab.name)} && labctl up{lab_flag(lab.name)}"
+    # Either driver would do. Suggest LIO (the kernel's target) if only its packages are missing, and
+    # otherwise the kernel modules of the userspace driver.
     lacks = _lio_lacks(lab)
     lacks_only_packages = len(lacks) == 1 and lacks[0].fix == lio_host.install_command()
     if lacks_only_packages:

@@ -58,17 +58,20 @@ def _unreadable(store: ImageStore, error: LabError) -> RequirementFinding:
 
 
 def _problems(paths: LabPaths, images: Set[str]) -> Iterator[RequirementFinding]:
-    """Yield a warning if the lab's record is unreadable or its image is gone, and for each bad snapshot."""
+    """Yield a warning if the lab's record is unreadable or its image is gone, and for each bad snapshot.
+
+    images: the ids of the images in the store.
+    """
     try:
-        record = resolved.load(paths, paths.root)
+        record = resolved.load(paths, paths.root)  # with a directory given, an old format is not rewritten
     except LabError as error:
         record = None
         yield _warning("lab-state", paths, error)
     try:
         if record:
-            vms.require_disk(paths.lab, record.machines)
+            vms.require_disk(paths.lab, record.machines)  # the base disk of the VMs, if there are any
             if missing := record.container_images - images:
-                raise image_missing(paths.lab, min(missing))
+                raise image_missing(paths.lab, min(missing))  # one warning per lab is enough
     except LabError as error:
         yield _warning("lab-image", paths, error)
     for name in snapshot.names(paths):

@@ -50,7 +50,7 @@ def root_at(lab: LabSpec, node: NodeSpec) -> str:
 def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
     """Return the ssh options for the lab's nodes.
 
-    shared: reuse one connection, which a process in the bubble keeps open for a minute after its last use.
+    shared: reuse one connection, which a background ssh process keeps open for a minute after its last use.
     """
     from labctl.nodes.cluster.secrets import ssh_key_file
 
@@ -119,7 +119,10 @@ class Transport:
     def command(
         self, node: NodeSpec, argv: Sequence[str], *, terminal: bool = False, stdin: bool = True
     ) -> list[str]:
-        """Return the command that runs argv as root in the node's /root."""
+        """Return the host command that runs argv as root in the node's /root: ssh or `podman exec`.
+
+        terminal: allocate a pseudo-terminal.  stdin: pass standard input on to the command.
+        """
         if node.runtime.transport == "ssh":
             options = [] if stdin else ["-n"]
             options.append("-tt" if terminal else "-T")
@@ -141,7 +144,10 @@ class Transport:
         return [*ssh, *options, "-tt" if terminal else "-T", root_at(self.lab, node), shlex.join(argv)]
 
     def copy(self, source: CopyEndpoint, target: CopyEndpoint) -> list[str]:
-        """Return the command that copies a file or a directory tree."""
+        """Return the host command that copies a file or directory: scp if the lab has VMs, else podman.
+
+        An endpoint without a node is a path on the host. scp runs in the lab's network namespace (`bubble`).
+        """
         if self.lab.has_vms:
             # -3: data passes through the host, so the nodes need not trust each other.
             scp = [*self.bubble.enter("--net"), "scp", "-3", "-r", "-p", *ssh_options(self.paths)]
@@ -151,6 +157,7 @@ class Transport:
         is_existing_file = local.exists() and not local.is_dir()
         is_special_file = is_existing_file and (local.is_symlink() or not local.is_file())
         if source.node and not target.node and is_special_file:
+            # Write through a shell redirection instead, which opens the existing target.
             cat = podman_client(self.paths, "exec", source.node.name, "cat", "--", source.path)
             return ["sh", "-c", 'to=$1; shift; exec "$@" >"$to"', "sh", target.path, *cat]
         ends = [f"{end.node.name}:{end.path}" if end.node else end.path for end in (source, target)]

@@ -20,7 +20,11 @@ from labctl.nodes.facts import Facts, NodeFacts
 
 
 def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
-    """The results of all checks. Waits for a pcsd that is still starting. Raises BadFile, ActionFailed."""
+    """Run all checks of a running lab, including real logins, and return their results.
+
+    If pcsd is still starting, this waits for it and checks again. A failure of labctl itself is among the
+    results. bubble: the lab's running namespaces. Raises BadFile, ActionFailed.
+    """
     known = resolved.known(paths)
     results: list[CheckResult] = []
     warn_of_restart(paths)
@@ -29,6 +33,7 @@ def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
         if known.lab.cluster.enabled and _awaited_pcsd(engine, examined.facts):
             examined = examine(engine, known, active_tests=True)
         login_results = Logins(known.lab, paths, bubble, engine, examined.facts).check()
+        # Give each failure that merely follows from another one a link to its root cause.
         results = linked([*examined.results, *login_results])
     return after_internal_failure(results, watch.failure())
 
@@ -37,6 +42,7 @@ def _awaited_pcsd(engine: Engine, facts: Facts) -> bool:
     """Wait for pcsd on nodes that have just booted. Returns whether the facts are out of date."""
     waited = False
     for name, answer in facts.items():
+        # `silent` lists the queries that failed; without "units", the state of pcsd is unknown.
         if isinstance(answer, NodeFacts) and "units" not in answer.silent and not answer.runs("pcsd"):
             try:
                 waited |= await_pcsd(engine.node(name))

@@ -70,10 +70,11 @@ class AcceptanceVerdict(Frozen):
 
 
 def load(combination: Combination) -> AcceptanceVerdict | None:
-    """The cached verdict; None if there is none, or if it is damaged or of another format.
+    """Return the cached result of an image's acceptance test; None if it is missing, unreadable or expired.
 
-    A pass is valid for all commits of a version. A failure expires when the code of the checks changes: the
-    change may have fixed it, and otherwise `auto` would never try the combination again.
+    A pass is valid for all commits of a version. A failure expires when the code of the checks changes
+    (`judge` is its hash): the change may have fixed it, and otherwise `auto` would never try the combination
+    again.
     """
     verdict = _read(combination.file)
     return verdict if verdict and (verdict.passed or verdict.judge == judge_digest()) else None
@@ -84,7 +85,7 @@ def load_all() -> list[AcceptanceVerdict]:
 
 
 def latest_passed() -> list[AcceptanceVerdict]:
-    """For each family and mode, the verdict of the last test that passed."""
+    """Return the newest passed acceptance test for each distribution family and mode (container or VM)."""
     try:
         oldest_first = sorted(directory().glob("*.json"), key=lambda path: path.stat().st_mtime_ns)
     except OSError:  # `doctor` also runs without root

@@ -227,8 +227,10 @@ Facts: TypeAlias = Mapping[str, NodeFacts | ProbeFailure]
 
 
 def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0, 0.0)) -> NodeFacts:
-    """Parse the probe's document.
+    """Parse the JSON document of the probe, the script that collects a node's state.
 
+    Its "commands" has the exit code ("rc"), output ("out") and error output ("err") of each program it ran.
+    clock: the lower and upper bound of the seconds by which the node's clock is ahead of the host's.
     Raises ValueError if the document has another format version, and KeyError or TypeError if it is not from
     the probe. labctl.nodes.probe_client converts these into a ProbeFailure.
     """
@@ -247,7 +249,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if cib.startswith("<cib"):  # the probe has read the status too
         cib, whole_cib = _configuration_section(cib), cib
     depends_on_time = "<date_expression" in cib  # the result must not be cached then
-    parse = _configuration.__wrapped__ if depends_on_time else _configuration
+    parse = _configuration.__wrapped__ if depends_on_time else _configuration  # __wrapped__ has no cache
     fencing, policy, clones = parse(cib)
 
     controller = controller_state(succeeded.get("controller", ""))
@@ -299,6 +301,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         journal=tuple(_rows(succeeded, "journal")),
         clones=clones,
         hosts=parse_hosts(str(document.get("hosts", ""))),
+        # If the CIB was not requested, the probe attaches it to a crm_mon result that has remote nodes.
         connections=parse_connections(cib or commands.get("crm_mon", {}).get("cib", "")),
         disk_mounts=dict(document.get("disk_mounts", {})),
     )
@@ -354,7 +357,10 @@ def _rows(outputs: Mapping[str, str], name: str) -> list[str]:
 
 
 def _units(text: str, now: float) -> dict[str, Unit]:
-    """Parse the output of `systemctl show`. An alias such as sshd appears under the unit's real name."""
+    """Parse the output of `systemctl show`. An alias such as sshd appears under the unit's real name.
+
+    now: the node's monotonic clock, in seconds. systemd's timestamps are in microseconds, and 0 means never.
+    """
     units = {}
     for block in text.split("\n\n"):
         values = dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
@@ -424,7 +430,7 @@ def _reason(answer: Mapping[str, Any]) -> str:
 
 
 def _documents(outputs: Mapping[str, str], name: str) -> list[Mapping[str, Any]]:
-    """The objects in the JSON of ip(8) or lsblk(8); none for any other output."""
+    """Return the objects in the JSON that the ip(8) or lsblk(8) command `name` printed; [] if invalid."""
     try:
         parsed = json.loads(outputs.get(name, ""))
         items = parsed["blockdevices"] if isinstance(parsed, dict) else parsed

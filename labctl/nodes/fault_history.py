@@ -58,6 +58,7 @@ def read(paths: LabPaths) -> FaultHistory:
 
 @functools.lru_cache(maxsize=1)  # a web page asks twice a second
 def _parse(text: str) -> FaultHistory:
+    """Parse the history file, which has one JSON object per line. Skip damaged lines and other formats."""
     events, outages = [], []
     for line in text.splitlines():
         with contextlib.suppress(ValueError, KeyError, TypeError):

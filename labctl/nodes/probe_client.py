@@ -51,10 +51,11 @@ _parsing = threading.Lock()  # so that each node finds the others' identical CIB
 def probe_node(
     node: NodeAccess, request: Mapping[str, Any], *, timeout: float, fresh: bool
 ) -> NodeFacts | ProbeFailure:
-    """Return a node's facts, or a ProbeFailure if it does not answer or the probe crashes.
+    """Run the probe, the script that collects a node's state, and return the node's facts.
 
-    request: the keys that differ from BASIC_REQUEST.
-    fresh: run every tool in a new process, and do not start a monitor.
+    Returns a ProbeFailure if the node does not answer or the probe crashes.
+    request: the keys that differ from BASIC_REQUEST. "pace" multiplies the probe's timeouts.
+    fresh: run every tool anew, instead of asking the monitor, a process in the node that caches results.
     """
     request = {**BASIC_REQUEST, "pace": node.timeout_factor, **request}
     try:
@@ -63,7 +64,7 @@ def probe_node(
         except _ProbeCrash:  # a node that is losing power can make the probe fail, but not twice
             return _collect(node, request, timeout, fresh=True)
     except _ProbeCrash as crash:
-        reason = internal_failures.noted(crash).message
+        reason = internal_failures.noted(crash).message  # also reports it as a failure of labctl itself
     except LabError as error:
         # The details end with the last line of the output. They begin with the probe's source.
         last_line = error.details.strip().splitlines()[-1:]
@@ -79,6 +80,7 @@ class _ProbeCrash(ActionFailed):
     code = internal_failures.PROBE_CRASHED
 
     def __init__(self, node: str, reason: str, details: str = "") -> None:
+        """Describe a crash of the Python script that collects a node's state."""
         super().__init__(
             crash_message(node, reason),
             details=details,
@@ -89,7 +91,11 @@ class _ProbeCrash(ActionFailed):
 
 
 def _collect(node: NodeAccess, request: Mapping[str, Any], timeout: float, *, fresh: bool) -> NodeFacts:
-    """Get the probe's document from the monitor or from a direct run, and parse it. Raises LabError."""
+    """Get a node's state as JSON from the probe script, and parse it. Raises LabError.
+
+    Unless `fresh` is set, this first asks the monitor, a process in the node that runs the probe and caches
+    its results.
+    """
     before = time.time()
     output = None if fresh else _ask_monitor(node, request, timeout)
     if output is None:
@@ -101,9 +107,9 @@ def _collect(node: NodeAccess, request: Mapping[str, Any], timeout: float, *, fr
         answer = json.loads(output)
         # The probe ran between `before` and `after`, which bounds the offset of the node's clock.
         clock = (float(answer["ended"]) - after, float(answer["started"]) - before)
-        if answer.get("commands", {}) is None:
+        if answer.get("commands", {}) is None:  # the probe sends null for a part that timed out
             raise TimedOut(Text("The probe's programs did not finish in time."))
-        with _parsing:
+        with _parsing:  # one thread at a time, so that the nodes' identical CIB is parsed only once
             return parse_node(answer, clock=clock)
     except (ValueError, KeyError, TypeError, IndexError) as error:
         reason = Text("the node returned invalid state data: {error!r}", error=error)
@@ -119,6 +125,7 @@ def run_script(node: NodeAccess, argv: Sequence[str], timeout: float, stdin: str
         return node.run(argv, timeout=timeout, stdin=stdin).stdout
     except CommandFailed as error:
         ending = error.details.rpartition("\nexit code ")[2]  # see RunResult.describe()
+        # The pattern matches a traceback, a missing interpreter, and a crash by a signal.
         if not PYTHON_FAILED.search(ending):
             raise
         ending = f"exit code {ending}"
@@ -137,7 +144,12 @@ class MonitorRunner:
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> RunResult:
-        """Run a command, with the arguments and errors of NodeAccess.run()."""
+        """Run a command through the monitor, labctl's resident process in the node, or else directly.
+
+        The arguments and errors are those of NodeAccess.run(). `timeout` applies only to the direct run,
+        because the monitor has its own short limit, and answers null if the command exceeds it or cannot
+        start.
+        """
         request = {"pace": self._node.timeout_factor, "argv": list(argv), "stdin": stdin or ""}
         done = json.loads(_ask_monitor(self._node, request, START_SECONDS) or "null")
         if done is None:
@@ -147,9 +159,10 @@ class MonitorRunner:
 
 
 def access_version(node: NodeAccess) -> str | None:
-    """Return a value that changes whenever something in the node can affect votes or connections.
+    """Return a value that changes whenever something in the node can affect quorum votes or connections.
 
-    Returns None if the node's monitor cannot provide it.
+    Callers reuse the results of connection tests while it stays the same. Returns None if the monitor,
+    labctl's resident process in the node, cannot provide it.
     """
     with contextlib.suppress(LabError):
         version = _ask_monitor(node, {"pace": node.timeout_factor, "access": True}, START_SECONDS)
@@ -158,9 +171,10 @@ def access_version(node: NodeAccess) -> str | None:
 
 
 def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -> str | None:
-    """Send a request to the node's monitor, which is started if necessary, and return its answer.
+    """Send a request to the monitor, labctl's resident process in the node, and return its answer as JSON.
 
-    Returns None if the node must be asked directly.
+    The monitor is started if necessary. Returns None if the node must be asked directly: it is a VM, or the
+    monitor is busy or has crashed. An answer that reports a crash is MONITOR_CRASHED followed by the reason.
     """
     directory, name = node.run_directory(), _socket_name(node.name)
     if directory is None:
@@ -183,6 +197,7 @@ def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -
 
 @functools.lru_cache
 def _warn_once(node: str, reason: str) -> None:
+    """Warn that a node's monitor has crashed. The cache suppresses repeats of the same warning."""
     message = Text(
         "labctl's monitor crashed on {node}, so the node is queried directly: {reason}",
         node=node,
@@ -202,8 +217,11 @@ def _socket_name(node: str) -> str:
 
 
 def _exchange(path: Path, request: Mapping[str, Any], timeout_factor: float, deadline: Deadline) -> str:
-    """Send a request to the monitor and return the answer. Raises OSError, also if that is truncated."""
-    # The host must not follow a link that was made in the node.
+    """Send a request to the Unix socket of a node's monitor process, and return its one-line answer.
+
+    Raises OSError, also if the answer is truncated.
+    """
+    # The host must not follow a symlink that was made in the node. connect() would, so it gets a descriptor.
     descriptor = os.open(path, os.O_PATH | os.O_NOFOLLOW)
     with contextlib.ExitStack() as stack, socket.socket(socket.AF_UNIX) as monitor:
         stack.callback(os.close, descriptor)

@@ -16,7 +16,10 @@ KEPT = 3
 
 
 def save(paths: LabPaths, change: Text, say: ProgressCallback) -> None:
-    """Take the next snapshot. change: the reason, as a clause. Raises LabError; `up` must stop then."""
+    """Take a numbered snapshot before `up` makes a change that discards work.
+
+    change: the reason, as a clause that follows "because". Raises LabError; `up` must stop then.
+    """
     name = snapshot.next_numbered(paths, PREFIX)
     say(Text("saving the lab as snapshot {name}, because {change}", name=name, change=change))
     try:
@@ -44,8 +47,8 @@ def names(paths: LabPaths) -> list[str]:
 def conclude(paths: LabPaths, earlier: Sequence[str], note: ProgressCallback) -> None:
     """Report the snapshots that this `up` has taken, and delete the oldest beyond KEPT.
 
-    earlier: names() before this `up`. Only an `up` that has applied its changes calls this, so failed
-    attempts do not displace the state from before them.
+    earlier: the automatic snapshots that existed before this `up`. Only an `up` that has applied its changes
+    calls this, so failed attempts do not displace the state from before them.
     """
     current = names(paths)
     new = [name for name in current if name not in earlier]

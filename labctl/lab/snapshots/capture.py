@@ -53,7 +53,7 @@ def create(
         name = new_name(paths, wanted)
         remove_incomplete(paths)
         resume_if_frozen(paths, say)
-        undo.recover(paths, say)
+        undo.recover(paths, say)  # cleans up after an interrupted restore
         record = resolved.load(paths)
         if record is None:
             raise ActionFailed(
@@ -61,6 +61,7 @@ def create(
                 fix=f"labctl up --lab {paths.lab}",
                 code="lab.never_started",
             )
+        # Injected faults are in effect only while the lab is running.
         if bubble.find(paths) and (faults := active(paths)):
             raise ActionFailed(
                 Text(
@@ -87,6 +88,7 @@ def snapshot_initial_state(paths: LabPaths, record: ResolvedLab, *, say: Progres
 
     Returns None if the snapshot exists or cannot be created; the lab works without it.
     """
+    # The name depends on the stage at which `up` has stopped; not every stage has a snapshot.
     name = INITIAL_SNAPSHOTS.get(record.until)
     if name is None or name in names(paths):
         return None
@@ -109,11 +111,12 @@ def take(
 ) -> Snapshot:
     """Copy the lab into a new snapshot. The caller must hold the lab's lock.
 
+    The copy is made under a hidden name and then renamed, so an incomplete snapshot is never listed.
     fast: skip the cluster query and the disk flushes, which a new lab does not need.
     """
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
     used = copying.usage(paths.root, swap.content(paths))
-    fix = free_space(paths)
+    fix = free_space(paths)  # the advice for a full disk
     copying.require_space(paths.snapshots, used.disk, Text("creating snapshot {name}", name=name), fix)
     partial = paths.snapshots / f".{name}{PARTIAL}"
     with copying.on_disk_full(
@@ -127,7 +130,8 @@ def take(
             with contextlib.closing(engine_of(paths, record)) as engine:
                 observed = copy_lab(engine, record.lab, paths, partial / TREE, say, used=used, fast=fast)
             if fast or not record.lab.cluster.enabled:
-                observed = replace(observed, quorate=record.with_cluster)  # `up` has just waited for it
+                # There is no measured quorum. A new cluster has it, because `up` has just waited for it.
+                observed = replace(observed, quorate=record.with_cluster)
             created = write_metadata(record, partial, name, note, observed)
             if not fast:
                 say(Text("writing the snapshot to disk"))
@@ -143,7 +147,10 @@ def take(
 def write_metadata(
     record: ResolvedLab, partial: Path, name: str, note: str, observed: StateDuringCopy, *, created: str = ""
 ) -> Snapshot:
-    """Write meta.json into the directory that is about to become a snapshot. created: defaults to now."""
+    """Write and return the metadata (meta.json) of `partial`, a directory about to become a snapshot.
+
+    observed: the lab's machines, quorum and pause during the copy.  created: defaults to now.
+    """
     lab, tree = record.lab, partial / TREE
     entry_names = sorted(path.name for path in tree.iterdir())
     used = copying.usage(tree, entry_names)

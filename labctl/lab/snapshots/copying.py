@@ -124,7 +124,7 @@ def flush(folder: Path) -> None:
 
 
 def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = False) -> None:
-    """Copy these entries of a directory. Raises OSError (full disk), ActionFailed.
+    """Copy the entries `names` of the directory `top` into `copy`. Raises OSError (full disk), ActionFailed.
 
     moving: the source may change during the copy; files that disappear are skipped.
     """
@@ -143,7 +143,7 @@ def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = Fals
 
 
 def changes(top: Path, names: Collection[str], copy: Path, *, since: float | None) -> TreeChanges:
-    """Compare the entries with their copy by type, size, owner, mode and modification time.
+    """Compare the entries `names` of `top` with those in `copy` by type, size, owner, mode and mtime.
 
     since: the time of a flush() before the last copy. Files changed after it count as different even if their
     attributes match, because a write through mmap(2) only updates the timestamps when it first dirties a
@@ -165,9 +165,10 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
 
 
 def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChanges, *, moving: bool) -> None:
-    """Apply the changes to the copy. Raises OSError (full disk), ActionFailed.
+    """Update `copy`, a copy of the entries `names` of the directory `top`, with the differences in `found`.
 
-    moving: the source may change during the copy.
+    moving: the source may change during the copy, so errors other than a full disk are ignored.
+    Raises OSError (full disk), ActionFailed.
     """
     for path in found.gone:
         remove(copy / path)
@@ -260,7 +261,10 @@ def _differs(info: os.stat_result, copy: Path, since: float | None, fields: Sequ
 
 
 def _copy_files(top: Path, paths: Iterable[str], copy: Path, *, moving: bool) -> None:
-    """Replace these entries of the copy. Hard links among them stay hard links."""
+    """Copy these files from `top` to `copy`, replacing what is there. Hard links among them stay hard links.
+
+    moving: the source may change during the copy, so errors other than a full disk are ignored.
+    """
     first_copies: dict[tuple[int, int], Path] = {}
     for path in paths:
         cancellation().check()
@@ -281,8 +285,8 @@ def _copy_files(top: Path, paths: Iterable[str], copy: Path, *, moving: bool) ->
 def _copy_errors(target: Path, *, moving: bool) -> Iterator[None]:
     """Handle the errors of copying one entry.
 
-    A full disk raises OSError. Other errors raise ActionFailed, but are ignored if `moving` is set, because a
-    later pass copies the entry again.
+    A full disk raises OSError. Other errors raise ActionFailed, but are ignored if the source is still in use
+    (`moving`), because a later pass copies the entry again.
     """
     try:
         yield

@@ -50,7 +50,7 @@ def copy_attributes(source: Path, info: os.stat_result, copy: Path) -> None:
             else:
                 os.removexattr(copy, name, follow_symlinks=False)
         except OSError:
-            if name not in KERNEL_XATTRS:
+            if name not in KERNEL_XATTRS:  # the kernel may refuse to change its own, e.g. SELinux labels
                 raise
     if not stat.S_ISLNK(info.st_mode):
         copy.chmod(stat.S_IMODE(info.st_mode))

@@ -61,10 +61,11 @@ def copy_lab(
 ) -> StateDuringCopy:
     """Copy the lab's files to `tree`, and return the lab's state during the copy.
 
-    used: the size of the lab's files.  fast: see capture.take().
-    Raises ActionFailed if the files change too fast to be copied.
+    Most of a running lab is copied while it runs, and the rest while its processes are frozen. A guard thaws
+    them after a time limit; this then raises ActionFailed, because the files change too fast to be copied.
+    used: the size of the lab's files.  fast: skip the flush of the shared disks and the quorum query.
     """
-    if bubble.find(paths) is None:
+    if bubble.find(paths) is None:  # the lab is off
         say(Text("copying {amount} of lab data", amount=copying.format_size(used.disk)))
         copying.copy_all(paths.root, swap.content(paths), tree)
         return StateDuringCopy()
@@ -74,13 +75,14 @@ def copy_lab(
         vms, disks = machines_of_lab.names(lab), _node_disks(paths)
         if vms:
             _sync_vms(engine, vms, say)
-        if vms or disks:
+        if vms or disks:  # flushing makes their image files grow, so measure again
             in_parallel(NodeDisk.flush, disks)
             used = copying.usage(paths.root, swap.content(paths))
         # With reflinks, the whole copy is fast enough to be made while the lab is frozen.
         since = None if copying.can_clone(tree) else _copy_most(paths, tree, used, say)
         say(Text("pausing the lab briefly"))
         began = time.monotonic()
+        # In a lab of only VMs, this also pauses them and saves their RAM.
         with memory.saved(engine, lab, paths, tree.parent / memory.MEMORY, say):
             freezer.freeze()
             try:
@@ -140,9 +142,10 @@ def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> No
 
 
 def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: ProgressCallback) -> float | None:
-    """Copy while the lab runs, until little remains.
+    """Copy the running lab's files to `tree` in passes, until the rest is small enough to copy while frozen.
 
-    Returns the time of the last flush, or None if the lab is so small that nothing was copied.
+    Returns the time of the last flush, after which changed files must be copied again, or None if the lab is
+    so small that nothing was copied.
     """
     remaining_bytes, since = used.disk, None
     changes: copying.TreeChanges | None = None
@@ -154,6 +157,7 @@ def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: Progre
                 "copying {amount} of lab data while the lab runs", amount=copying.format_size(remaining_bytes)
             )
         )
+        # File timestamps come from the kernel's coarse clock, which lags by up to one tick.
         since = time.time() - CLOCK_TICK_SECONDS
         copying.flush(paths.root)
         content = swap.content(paths)
@@ -169,7 +173,7 @@ def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: Progre
 def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
     """Complete the copy while the lab is frozen.
 
-    since: the result of _copy_most(); None copies everything.
+    since: when the last pass over the running lab began; None if there was none, so everything is copied.
     """
     content = swap.content(paths)
     if since is None:
@@ -177,7 +181,7 @@ def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
     else:
         changes = copying.changes(paths.root, content, tree, since=since)
         copying.apply_changes(paths.root, content, tree, changes, moving=False)
-    # A kernel target may still complete writes that it had received before the freeze.
+    # The kernel's iSCSI target may still complete writes that it had received before the freeze.
     for _ in range(ROUNDS):
         changes = copying.changes(paths.root, content, tree, since=None)
         if not changes:

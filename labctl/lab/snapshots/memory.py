@@ -42,9 +42,10 @@ def saved(
     if not is_supported or not isinstance(engine, LibvirtEngine):
         yield
         return
-    states = {**engine.observe(), **engine.appliances()}
+    states = {**engine.observe(), **engine.appliances()}  # the nodes and the iSCSI target
     running_vms = [name for name, machine in states.items() if machine.state is State.ON]
     active_vms = [name for name, machine in states.items() if machine.state is not State.OFF]
+    # With this list, the next command resumes the VMs if labctl is killed meanwhile.
     _paused_vms_file(paths).write_text(json.dumps(running_vms))
     try:
         in_parallel(engine.freeze, running_vms)
@@ -101,7 +102,7 @@ def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
         say(Text("could not resume the VMs; booting them instead: {refused}", refused=error.text))
         in_parallel(engine.power_off, names)
         return
-    in_parallel(engine.thaw, names)
+    in_parallel(engine.thaw, names)  # engine.wake() has left them paused
     in_parallel(lambda name: _set_clock(engine, name, say), names)
 
 

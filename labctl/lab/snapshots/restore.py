@@ -65,7 +65,8 @@ def restore(
     for_start: the snapshot is an exercise's start state. The lab then keeps its current description, which
     must describe the same machines.
     discard_first: delete the current state first if there is no space for both.
-    fencing: also wait until the fence devices are running.  boot_only: as for UpRequest.
+    fencing: also wait until the fence devices are running.
+    boot_only: only start the machines, and do not set up their cluster, services and logins.
     on_swap: called when the lab has the snapshot's files, before it starts.
     UsageError, BadFile, HostLacks and Busy leave the lab unchanged. Errors of `up` are passed on.
     """
@@ -75,7 +76,7 @@ def restore(
         with progress.during(Text("restore")):
             chosen = snapshot.load(paths, name)
             snapshot.remove_incomplete(paths)
-            undo.recover(paths, progress.say)
+            undo.recover(paths, progress.say)  # cleans up after an interrupted restore
             record = verify(paths, chosen)
             if for_start and (current_record := resolved.load(paths)):
                 require_same_machines(paths, chosen, current_record.lab)
@@ -95,10 +96,10 @@ def restore(
         memory_directory = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
         request = UpRequest(
             paths.lab,
-            reread=False,
+            reread=False,  # ignore changes to the user's lab file
             until=record.until,
             fencing=fencing,
-            replaces=was_running,
+            replaces=was_running,  # the machines then need no additional memory
             boot_only=boot_only,
             is_restore=True,
         )
@@ -172,7 +173,10 @@ def verify(paths: LabPaths, chosen: Snapshot, has_image: Callable[[str], bool] =
 def _verify_images(
     paths: LabPaths, chosen: Snapshot, record: ResolvedLab, has_image: Callable[[str], bool]
 ) -> None:
-    """Check that the base images of the machines still exist. Raises HostLacks."""
+    """Check that the base images of the snapshot's machines still exist. Raises HostLacks.
+
+    The VMs' base disk (`record.machines.image`) is a file outside the image store, so it is checked apart.
+    """
     vms.require_disk(paths.lab, record.machines)
     base_disk = {record.machines.image} if record.machines else set()
     # The snapshot of a lab that was off names only the node image.
@@ -194,7 +198,7 @@ def _verify_images(
 
 
 def _require_same_nodes(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> None:
-    """Check that the lab has the snapshot's node names and family. Raises UsageError, BadFile."""
+    """Check that the lab has the snapshot's node names and distribution. Raises UsageError, BadFile."""
     lab_nodes = [node.name for node in lab.nodes]
     if sorted(chosen.nodes) != sorted(lab_nodes):
         raise UsageError(
@@ -223,6 +227,7 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> No
     Otherwise the next `up` would recreate the machines that differ.
     """
     _require_same_nodes(paths, chosen, lab)
+    # `chosen.nodes` has the hash of each node's definition, or "" if the snapshot has recorded none.
     changed = [node.name for node in lab.nodes if chosen.nodes[node.name] not in ("", node.spec_hash(lab))]
     if changed:
         raise UsageError(
@@ -254,7 +259,7 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
     If there is no space for the copy and discard_first is set, nothing is copied yet. The returned function
     then deletes the lab's content before it copies.
     """
-    needed = chosen.size - chosen.memory  # memory is read in place
+    needed = chosen.size - chosen.memory  # the VMs' saved RAM is read from the snapshot, not copied
     what = Text("restoring snapshot {name}", name=chosen.name)
     lab = paths.lab
     fix = Text(
@@ -280,6 +285,7 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
             except BaseException:
                 swap.abort(paths)
                 raise
+        # If the calling command can be undone, the swap keeps the replaced files for that.
         return partial(swap.commit, undoable=undo.claim_content(paths))
     except HostLacks as error:
         if not discard_first:
@@ -287,6 +293,7 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
         shortage = error
     current_bytes = copying.usage(paths.root, swap.content(paths)).disk
     copying.require_space(paths.root, needed, what, snapshot.free_space(paths), freed=current_bytes)
+    # The calling command can no longer be undone. This raises if the current work must be saved.
     undo.release_content(paths, shortage)
     progress.say(
         Text(

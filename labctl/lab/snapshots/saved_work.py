@@ -35,7 +35,7 @@ class WorkLabel(Frozen):
 
 
 def labels(paths: LabPaths) -> dict[str, WorkLabel]:
-    """The saved work by the name of its snapshot, oldest first.
+    """Return the labels of the snapshots that hold a student's unfinished work, by name, oldest first.
 
     A user's snapshot with such a name is not among them, nor is one whose label cannot be read.
     """
@@ -52,16 +52,18 @@ def attempt_directory(paths: LabPaths, name: str) -> Path:
 
 
 def commit(paths: LabPaths, label: WorkLabel) -> str:
-    """End the transaction by turning the replaced content into a snapshot, and return its name.
+    """Turn the student's work that a command has just replaced into a snapshot, and return its name.
 
-    The caller must hold the lab's lock.
+    `paths.undo` holds the lab's previous files for a rollback. It gets a snapshot's metadata and is renamed,
+    so nothing is copied and the rollback is no longer possible. The caller must hold the lab's lock.
     """
     name = snapshot.next_numbered(paths, PREFIX)
     note = (
         snapshot.WORK_ON_EXERCISE.format(exercise=label.exercise) if label.exercise else snapshot.WORK_ON_EXAM
     )
+    # Use the current lab.json if the previous files include none.
     record = resolved.load(paths, paths.undo / undo.TREE) or resolved.known(paths)
-    undo.record_power_off(paths)
+    undo.record_power_off(paths)  # lets a restore bring back the nodes' saved run-time state
     (paths.undo / LABEL).write_text(label.model_dump_json(indent=1) + "\n")
     capture.write_metadata(record, paths.undo, name, note, StateDuringCopy(), created=label.created)
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
@@ -70,7 +72,7 @@ def commit(paths: LabPaths, label: WorkLabel) -> str:
 
 
 def prune(paths: LabPaths) -> list[str]:
-    """Delete saved work until KEPT snapshots remain, and return the deleted names.
+    """Delete snapshots of students' unfinished work until KEPT remain, and return the deleted names.
 
     The caller must hold the lab's lock.
     """
@@ -88,7 +90,7 @@ def _least_needed(subjects: Sequence[tuple[str, str]]) -> int:
     """Return the index of the saved work to delete. subjects: each one's (student, exercise), oldest first.
 
     It prefers the oldest one whose subject also has a newer snapshot, so that repeated resets of one exercise
-    do not displace the work on others.
+    do not displace the work on others. The newest PROTECTED are never chosen; the fallback is the oldest.
     """
     for index, subject in enumerate(subjects[:-PROTECTED]):
         if subject in subjects[index + 1 :]:

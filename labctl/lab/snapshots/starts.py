@@ -40,9 +40,10 @@ def snapshot_name(start: str) -> str:
 def go_to(
     paths: LabPaths, start: str, progress: UpProgress, *, fencing: bool = True, lock_timeout: float = 0.0
 ) -> bool:
-    """Reset the lab to a start state, discarding its current state. Return whether it was recreated.
+    """Reset the lab to an exercise's start state, discarding its current state.
 
-    fencing: also wait until the fence devices are running.
+    The state's snapshot is restored if it is usable. Otherwise the lab is recreated, and True is returned.
+    start: "nodes", "cluster" or "fresh".  fencing: also wait until the fence devices are running.
     Raises UsageError, BadFile, HostLacks, Busy, and the errors of `up`.
     """
     name = snapshot_name(start)
@@ -67,7 +68,7 @@ def go_to(
 
 
 def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
-    """Delete everything except the lab's secrets and record, and bring the lab up to the stage `until`.
+    """Delete everything except the lab's secrets and lab.json, and bring the lab up to the stage `until`.
 
     This also works if the lab has filled the disk. UsageError and BadFile leave the lab unchanged; HostLacks
     and the errors of `up` do not.
@@ -79,10 +80,10 @@ def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
             fix=f"labctl up --lab {paths.lab}",
             code="lab.never_started",
         )
-    vms.require_disk(paths.lab, record.machines)
+    vms.require_disk(paths.lab, record.machines)  # the VMs' base disk; check before anything is deleted
     freeze.thaw_if_frozen(paths)
     snapshot.remove_incomplete(paths)
-    undo.recover(paths, progress.say)
+    undo.recover(paths, progress.say)  # cleans up after an interrupted restore
     was_running = bubble.find(paths) is not None
     _clear(paths)
     with copying.on_disk_full(
@@ -94,17 +95,18 @@ def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
 
 
 def _clear(paths: LabPaths) -> None:
-    """Remove everything from the lab except its secrets and record.
+    """Stop the lab, and remove everything from its directory except its secrets and description.
 
-    The removed content is moved to the open transaction (undo.py) if that keeps it, and is otherwise deleted.
+    If the calling command can be undone (undo.py), the old files are moved aside for that, and copies of the
+    kept ones take their place. Otherwise, or if disk space is short, the old files are deleted.
     """
     kept = [name for name in swap.content(paths) if name in (paths.secrets.name, *swap.IDENTITY_FILES)]
     try:
         needed = 2 * _initial_size(paths)  # for the new lab and its snapshot
         copying.require_space(paths.root, needed, Text("recreating lab {lab}", lab=paths.lab), "")
     except HostLacks as error:
-        undo.release_content(paths, error)
-    if undo.claim_content(paths):
+        undo.release_content(paths, error)  # gives up the undo; raises if the work must be saved
+    if undo.claim_content(paths):  # the old files must be kept
         copying.copy_all(paths.root, kept, swap.prepare(paths))
         swap.commit(paths, kept, undoable=True)
     else:

@@ -75,8 +75,10 @@ def deleting_old_content(paths: LabPaths) -> Iterator[None]:
 
 
 def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> None:
-    """Stop the lab, delete its content, then copy the snapshot in.
+    """Stop the lab, delete its content, then copy the snapshot in. This needs no space for both.
 
+    _mark() records the plan in a marker file, and finish_interrupted() performs it, as it would after a kill.
+    names: the snapshot's top-level entries.  `whole=False` means that they still have to be copied.
     Raises HostLacks if there is still no space; a later command then completes the swap.
     """
     remove_tree(_work_directory(paths))
@@ -93,7 +95,11 @@ def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> Non
 
 
 def clear(paths: LabPaths, kept: Sequence[str]) -> None:
-    """Stop the lab and delete its content, except for these entries. Works on a full disk."""
+    """Stop the lab and delete its content, except for these entries. Works on a full disk.
+
+    _mark() records the entries to keep in a marker file, with no snapshot to copy from. finish_interrupted()
+    then deletes the others, as it would after a kill.
+    """
     try:
         _mark(paths, kept, "", whole=True)
         finish_interrupted(paths)
@@ -138,7 +144,11 @@ def finish_interrupted(paths: LabPaths) -> bool:
 
 
 def _swap_if_marked(paths: LabPaths) -> bool:
-    """Perform or resume the swap that the marker describes. Returns False if there is no marker."""
+    """Stop the lab and replace its files as the marker file describes. Returns False if there is no marker.
+
+    The marker lists the new top-level entries and the snapshot that they come from. It is removed last, so an
+    interrupted swap can be resumed. If it says "undoable", the old files are kept for a rollback.
+    """
     try:
         marker = json.loads(_marker(paths).read_text())
     except FileNotFoundError:
@@ -157,7 +167,10 @@ def _swap_if_marked(paths: LabPaths) -> bool:
 
 
 def _exchange_entries(paths: LabPaths, new_names: Collection[str], old_tree: Path) -> None:
-    """Move the lab's entries to old_tree, and the prepared ones into the lab. This can be repeated."""
+    """Move the lab's entries to old_tree, and the prepared ones into the lab. This can be repeated.
+
+    new_names: all entries that the lab has afterwards. Those without a prepared replacement stay in place.
+    """
     new_tree = _work_directory(paths) / "tree"
     old_tree.mkdir(exist_ok=True)
     for name in [*content(paths), *sorted(new_names)]:
@@ -181,7 +194,10 @@ def _mark(
 
 
 def _copy_in_place(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
-    """Delete the old content and copy the snapshot. Can be repeated after an interruption."""
+    """Delete the lab's old files, and copy the snapshot's entries `names` to the staging directory.
+
+    The caller then moves them into the lab. This can be repeated after an interruption.
+    """
     lab, origin, tree = paths.lab, paths.snapshots / snapshot / "tree", _work_directory(paths) / "tree"
     if not origin.is_dir():
         raise ActionFailed(
@@ -208,7 +224,7 @@ def _copy_in_place(paths: LabPaths, names: Collection[str], snapshot: str) -> No
         try:
             copying.copy_all(origin, sorted(names), tree)
         except OSError:
-            remove_tree(tree)
+            remove_tree(tree)  # do not leave the disk full
             raise
 
 

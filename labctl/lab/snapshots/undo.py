@@ -40,7 +40,7 @@ class ContentTransaction:
     is_discarded: bool = False
 
     def give_up(self, reason: str) -> None:
-        """Continue without the ability to undo, for lack of space. Raises HostLacks if `save` is True."""
+        """Delete the undo data for lack of space. Raises HostLacks instead if the work must be saved."""
         if self.save:
             raise HostLacks(
                 Text("There is not enough disk space to save the work in lab {lab}.", lab=self.paths.lab),
@@ -71,7 +71,11 @@ def is_running(paths: LabPaths) -> bool:
 
 
 def begin(paths: LabPaths) -> None:
-    """Open the transaction by saving copies of the attempt's files. Raises OSError."""
+    """Open an undo transaction by copying the files that describe the student's attempt at an exercise.
+
+    The transaction counts as open once the directory ATTEMPT exists, so that is renamed into place last.
+    Raises OSError.
+    """
     partial = paths.undo / f".{ATTEMPT}"
     for folder in (paths.undo, partial):
         folder.mkdir(mode=0o700)
@@ -91,9 +95,11 @@ def has_content(paths: LabPaths) -> bool:
 
 
 def claim_content(paths: LabPaths) -> bool:
-    """Return whether the next swap must keep the content that it replaces.
+    """Return whether the lab's files, which are about to be replaced, must be kept for a rollback.
 
-    If the running transaction does not keep the content, this also discards that transaction.
+    Only the first replacement in an undo transaction keeps them, and only if saving is not turned off (`save`
+    is True or None) and the undo data still exists. If that replacement keeps nothing, the undo data is
+    deleted.
     """
     transaction = _awaiting_content(paths)
     if transaction is None:
@@ -105,9 +111,9 @@ def claim_content(paths: LabPaths) -> bool:
 
 
 def release_content(paths: LabPaths, error: HostLacks) -> None:
-    """Give up keeping the lab's content. Call this before deleting it to free space.
+    """Give up keeping the lab's files for a rollback. Call this before deleting them to free space.
 
-    Raises HostLacks if the content must be saved.
+    error: the shortage of space. Raises HostLacks if the files must be saved.
     """
     if transaction := _awaiting_content(paths):
         transaction.give_up(error.details)
@@ -144,16 +150,20 @@ def recover(paths: LabPaths, say: ProgressCallback) -> None:
 
 
 def roll_back(paths: LabPaths) -> bool:
-    """Undo the open transaction. Returns True if the lab's content was put back; the lab is then off."""
+    """Undo the open transaction: put back the lab's replaced files and the student's exercise records.
+
+    Returns True if the lab's files were put back; the lab is then off. This can be repeated after a kill.
+    """
     if not is_open(paths):
-        discard(paths)
+        discard(paths)  # the remains of a transaction that was being opened or ended
         return False
     swap.finish_interrupted(paths)
     returning = paths.undo / _RETURNING
-    if has_content(paths):
+    if has_content(paths):  # the replaced files are in TREE
         end_processes(paths)
         swap.empty(paths)  # first, because the new content may have filled the disk
-        record_power_off(paths)
+        record_power_off(paths)  # lets the next boot restore the nodes' saved run-time state
+        # After this rename, a repeated rollback does not delete the files that are already back.
         (paths.undo / TREE).rename(returning)
     if is_replaced := returning.is_dir():
         for entry in list(returning.iterdir()):
@@ -179,6 +189,7 @@ def _put_back(copy: Path, file: Path) -> None:
     if not copy.exists():
         file.unlink(missing_ok=True)
         return
+    # The link gets a temporary name first, so that the file is replaced atomically.
     link = copy.parent.with_name("link")
     link.unlink(missing_ok=True)
     link.hardlink_to(copy)

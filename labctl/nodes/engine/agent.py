@@ -60,7 +60,7 @@ Ask = Callable[[dict[str, Any]], Any]
 def execute(
     ask: Ask, argv: Sequence[str], stdin: bytes, timeout: float, *, timeout_factor: float = 1.0
 ) -> tuple[int, bytes, bytes]:
-    """Run a command, and return its exit code, stdout and stderr. Raises TimedOut, ActionFailed.
+    """Run a command in a VM, and return its exit code, stdout and stderr. Raises TimedOut, ActionFailed.
 
     ask: sends one command of the agent's protocol, and returns its result.
     timeout: how long to wait, in seconds. The command is not terminated.
@@ -80,6 +80,8 @@ def execute(
             _write_file(ask, f"{prefix}.in.gz", gzip.compress(stdin, compresslevel=6))
             transfer(["/bin/gzip", "--decompress", f"{prefix}.in.gz"])
             stdin = b""
+        # WRAPPER feeds PREFIX.in to the command if that file exists. It passes on the first chunk of each
+        # output stream and one more byte, and stores the rest in PREFIX.out and PREFIX.err.
         wrapped = ["/bin/bash", "-c", WRAPPER, prefix, *argv]
         code, out, err = _guest_exec(ask, wrapped, stdin, timeout, timeout_factor, program=argv[0])
         if max(len(out), len(err)) > CHUNK_BYTES:
@@ -92,7 +94,7 @@ def execute(
 
 
 def _write_file(ask: Ask, path: str, data: bytes) -> None:
-    """Append data to a file in the VM, in chunks that fit a request."""
+    """Append data to a file in the VM, in chunks that fit a request. ask: calls the guest agent."""
 
     def call(command: str, **arguments: Any) -> Any:
         return ask({"execute": f"guest-file-{command}", "arguments": arguments})
@@ -110,7 +112,8 @@ def _write_file(ask: Ask, path: str, data: bytes) -> None:
 def _complete_output(transfer: Callable[[Sequence[str]], bytes], beginning: bytes, file: str) -> bytes:
     """Return all of a command's stdout or stderr, given the beginning that the agent has captured.
 
-    If the beginning is longer than a chunk, the rest is read from `file` in the VM (see WRAPPER).
+    If the beginning is longer than a chunk, the rest is in `file` in the VM, where WRAPPER has stored it.
+    transfer: runs a command in the VM, and returns its stdout.
     """
     if len(beginning) <= CHUNK_BYTES:
         return beginning
@@ -122,7 +125,10 @@ def _complete_output(transfer: Callable[[Sequence[str]], bytes], beginning: byte
 
 
 def _transfer(ask: Ask, timeout_factor: float, argv: Sequence[str]) -> bytes:
-    """Run a command that handles the files in SPOOL, and return its stdout. Raises ActionFailed."""
+    """Run a helper command on the VM's temporary input and output files, and return its stdout.
+
+    Raises ActionFailed if it fails, which is assumed to mean that their directory, SPOOL, is full.
+    """
     code, out, err = _guest_exec(ask, argv, b"", scaled(CHUNK_SECONDS, timeout_factor), timeout_factor)
     if code != 0:
         raise ActionFailed(

@@ -56,7 +56,10 @@ UNUSED_GENERATORS = (
 
 
 def appliance_files(appliance: Appliance) -> list[File]:
-    """Return the appliance's /etc/hostname, and the units that set its address and run its program."""
+    """Return the appliance's /etc/hostname, and the units that set its address and run its program.
+
+    An appliance is a machine that runs a single program, such as the iSCSI target.
+    """
     program_unit = PROGRAM_UNIT.format(
         name=appliance.name,
         address=f"{appliance.address}/{appliance.prefix}",
@@ -67,5 +70,6 @@ def appliance_files(appliance: Appliance) -> list[File]:
         File(f"{UNITS}/{APPLIANCE_TARGET}", TARGET_UNIT.encode()),
         File(f"{UNITS}/labctl-agent.service", AGENT_UNIT.encode()),
         File(f"{UNITS}/labctl-appliance.service", program_unit.encode()),
+        # A link to /dev/null disables a systemd generator, which shortens the boot.
         *(File(f"{GENERATORS}/{name}", b"", link_to="/dev/null") for name in UNUSED_GENERATORS),
     ]

@@ -27,9 +27,10 @@ Limits = Mapping[str, tuple[int, int]]
 def of_node(
     name: str, lab: LabSpec, node: NodeSpec, image: str, limits: Limits, *, journal: Path | None = None
 ) -> dict[str, Any]:
-    """Describe a node's container. name: the lab's name. limits: see PodmanEngine.
+    """Return podman's specification of a node's container. name: the lab's name.
 
-    journal: the directory for the journal, on the node's disk.
+    journal: the directory for the journal, on the node's disk; None if the node has no disk of its own.
+    limits: the resource limits, (soft, hard) by name.
     """
     nics = {
         network_name(interface.network): {
@@ -54,6 +55,7 @@ def of_node(
         "sysctl": dict(extras.sysctls),
         "networks": nics,
         "mounts": [*_binds(journal_directories), *_mounts(extras.volumes)],
+        # _BLANKED empties the image's long labels, which podman would log for every command.
         "labels": {**_BLANKED, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
         "systemd": "always",
         "stop_signal": SIGRTMIN_3,
@@ -62,7 +64,10 @@ def of_node(
 
 
 def of_appliance(name: str, appliance: Appliance, image: str, limits: Limits) -> dict[str, Any]:
-    """Describe an appliance's container. name: the lab's name."""
+    """Return podman's specification of a container that runs one program, such as the iSCSI target.
+
+    name: the lab's name.
+    """
     nic = {
         "static_ips": [appliance.address],
         "static_mac": mac(appliance.name, "eth0"),
@@ -73,6 +78,7 @@ def of_appliance(name: str, appliance: Appliance, image: str, limits: Limits) ->
         "networks": {network_name(appliance.network): nic},
         "mounts": _binds(appliance.mounts),
         "labels": {
+            # This empties the image's long labels, which podman would log for every command.
             **_BLANKED,
             LABEL_LAB: name,
             LABEL_SPEC: appliance.spec_hash(image),
@@ -128,7 +134,10 @@ def _common(name: str, hostname: str, image: str, limits: Limits) -> dict[str, A
 
 
 def _binds(folders: Sequence[tuple[str, str]]) -> list[dict[str, Any]]:
-    """Return the bind mounts of /proc/sys (read-only except for net), and of these host directories."""
+    """Return the bind mounts of /proc/sys (read-only except for net), and of these host directories.
+
+    folders: pairs of a directory on the host and its path in the container.
+    """
     binds = [("/proc/sys", "/proc/sys", "ro"), ("/proc/sys/net", "/proc/sys/net", "rw")]
     binds += [(source, inside, "rw") for source, inside in folders]
     return [

@@ -101,7 +101,7 @@ def of_node(lab: LabSpec, node: NodeSpec, image: str, folder: Path) -> DomainSpe
 
 
 def of_appliance(appliance: Appliance, image: str, folder: Path) -> DomainSpec:
-    """The VM of an appliance. It starts only its program, and no cluster services."""
+    """Describe the VM of an appliance, a machine that starts one program and no cluster services."""
     nics = (DomainNic(bridge_name(appliance.network), "eth0"),)
     kernel_arguments = f"systemd.unit={APPLIANCE_TARGET}"
     spec = appliance.spec_hash(image)
@@ -111,11 +111,12 @@ def of_appliance(appliance: Appliance, image: str, folder: Path) -> DomainSpec:
 
 
 def document(vm: DomainSpec, hardware: Hardware) -> ET.Element:
-    """The domain's XML for the lab's private libvirtd."""
+    """Build the libvirt domain XML of a VM. Labs that use another libvirtd adapt it afterwards."""
     domain = ET.Element("domain", type="kvm" if hardware.kind == "kvm" else "qemu")
     _add(domain, "name", vm.name)
     _add(domain, "memory", str(vm.memory_mib), unit="MiB")
     _add(domain, "vcpu", str(vm.cpus))
+    # labctl reads this metadata back to recognise its VMs, and the settings that they were created from.
     about = {"role": vm.role, "spec": vm.spec, "image": vm.image}
     ET.SubElement(_add(domain, "metadata"), f"{{{NAMESPACE}}}machine", about)
     system = _add(domain, "os")
@@ -181,8 +182,8 @@ def _add_disks(devices: ET.Element, vm: DomainSpec) -> None:
     """Add the VM's system disk, and the read-only disk with the files that it unpacks at boot."""
     # The system's disk is sda, so that the shared ones are sdb, sdc and sdd, as in the course.
     _add(devices, "controller", type="scsi", model="virtio-scsi")
-    # Flushed writes reach the host's page cache, so they survive a killed VM. Only the appliance, which
-    # has the shared disks, also flushes them to the host's disk.
+    # Flushed writes reach the host's page cache, so they survive a killed VM. Only the iSCSI target's
+    # VM (the appliance), which has the shared disks, also flushes them to the host's disk.
     cache = "writeback" if vm.role == APPLIANCE else "unsafe"
     disk = _add_disk(devices, vm.disk, SYSTEM_DISK, "scsi", type="qcow2", cache=cache, discard="unmap")
     _add(disk, "serial", "root")

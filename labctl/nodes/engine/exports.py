@@ -33,7 +33,7 @@ Disks = Mapping[str, Mapping[str, Any]]
 
 
 def command(program: Path, paths: LabPaths) -> list[str]:
-    """The argv of the export daemon."""
+    """Return the argv of qemu-storage-daemon, with one Unix socket for QMP and one for the NBD exports."""
     qmp, nbd = option_value(paths.remote / "qmp"), option_value(paths.remote / "nbd")
     # fmt: off
     return [
@@ -65,7 +65,7 @@ def export_name(vm: str, disk: str) -> str:
 
 
 def serve(paths: LabPaths, vm: str, *, careful: bool) -> None:
-    """Export the current disk files of a VM that is off. Raises ActionFailed.
+    """Export the disk files of a VM that is off over NBD, for a remote host. Raises ActionFailed.
 
     careful: pass the guest's flushes on to the host's disk.
     """
@@ -86,7 +86,7 @@ def forget(paths: LabPaths, vm: str) -> None:
 
 
 def served(paths: LabPaths) -> set[str]:
-    """The names of the current exports. A restarted daemon has none."""
+    """Return the names of the storage daemon's NBD exports; none if it has restarted or does not answer."""
     from qemu.qmp import QMPError
 
     async def ask() -> set[str]:
@@ -122,7 +122,11 @@ def _replace_exports(paths: LabPaths, vm: str, disks: Disks) -> None:
 
 
 async def _serve(socket: Path, vm: str, disks: Disks) -> None:
-    """Replace the exports of one VM with these disks. The exports of other VMs are not affected."""
+    """Replace the exports of one VM with these disks. The exports of other VMs are not affected.
+
+    socket: the QMP socket of qemu-storage-daemon.
+    disks: the blockdev-add options of each disk, by its kind (SYSTEM or FILES).
+    """
     async with _connected(socket) as client:
         await _close(client, [export_name(vm, disk) for disk in (SYSTEM, FILES)])
         for disk, about in disks.items():
@@ -153,6 +157,7 @@ def locked(folder: Path) -> contextlib.AbstractContextManager[object]:
 
 @contextlib.asynccontextmanager
 async def _connected(socket: Path) -> AsyncIterator[QMPClient]:
+    """Yield a QMP client that is connected to this socket, and disconnect it afterwards."""
     from qemu.qmp import QMPClient
 
     client = QMPClient("labctl")

@@ -148,6 +148,7 @@ def peer_files(seconds: int = 20) -> list[File]:
 
 def timeout_files(timeout_factor: float) -> list[File]:
     """The files that lengthen the timeouts of a slow node's services and logins; none for a fast node."""
+    # EMULATED is the factor above which a node counts as slow.
     if timeout_factor <= EMULATED:
         return []
     bus_seconds = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
@@ -168,8 +169,10 @@ def timeout_files(timeout_factor: float) -> list[File]:
 def cluster_timeout_files(timeout_factor: float) -> list[File]:
     """The files that lengthen the timeouts of Pacemaker, pcs and pcsd on a slow node; none for a fast one.
 
-    An appliance must not get them, because the timer would start pcsd there.
+    pcsd is started by a timer instead of at boot, because its start would make Pacemaker's daemons time out.
+    A machine that is no node, such as the iSCSI target, must not get these files, because of that timer.
     """
+    # EMULATED is the factor above which a node counts as slow.
     if timeout_factor <= EMULATED:
         return []
     limit = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"

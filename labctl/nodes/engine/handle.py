@@ -51,6 +51,7 @@ class EngineNode:
         """Run a command as root. The scaled timeout applies inside the node, so it ends the command too."""
         limit = scaled(timeout, self.engine)
         data = stdin if isinstance(stdin, bytes) else (stdin or "").encode(errors="replace")
+        # The host waits a little longer, so that timeout(1) in the node expires first.
         host_limit = WallSeconds(limit + scaled(self.grace_seconds, self.engine))
         argv_with_timeout = ["timeout", "-k", "2", f"{limit:.1f}", *argv]
         began = monotonic()

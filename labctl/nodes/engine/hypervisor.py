@@ -111,6 +111,7 @@ class Hypervisor:
         try:
             return api.open(self.address)
         except api.libvirtError as error:
+            # noted() records this as labctl's own failure, even if a caller catches the error.
             raise internal_failures.noted(
                 ActionFailed(
                     Text("The lab's libvirtd is not responding."),

@@ -65,6 +65,7 @@ class HostHypervisor(Hypervisor):
         libvirt_host.require_reachable(existing_parent, account)
 
     def _require_short_path(self) -> None:
+        """Raise HostLacks if a network card's socket path could exceed the limit for Unix sockets."""
         if len(os.fsencode(self.paths.wires / LONGEST_WIRE)) > SOCKET_PATH_MAX:
             raise HostLacks(
                 Text(
@@ -110,14 +111,21 @@ class HostHypervisor(Hypervisor):
         return {"wires": str(self.paths.wires), "seen": str(socket_folder(self.address))}
 
     def define_all(self, boots: Sequence[Path]) -> None:  # noqa: ARG002 (QEMU reads them in place)
+        """Define each of the lab's VMs in libvirt from its stored XML file. Raises LabError.
+
+        boots: the kernel and the initramfs, which only a remote hypervisor needs to copy.
+        """
         lab = self.paths.lab
+        # `wires` is the directory for the sockets of the VMs' network cards.
         self.paths.wires.mkdir(mode=0o700, exist_ok=True)
         with libvirt_host.closing(self.connect()) as connection:
             # A VM without its XML file is incomplete, and `up` creates it again.
             xml_files = sorted(self.paths.vms.glob(f"*/{DESCRIPTION}"))
+            # Give the account that libvirt runs QEMU as access to the VMs' files.
             self._hand_over(self._look(connection), [file.parent for file in xml_files])
             for file in xml_files:
                 document = file.read_text()
+                # For a remote host, this forwards the VM's network sockets; otherwise it does nothing.
                 self._wire(file.parent.name, document)
                 try:
                     connection.defineXML(document)
@@ -134,6 +142,10 @@ class HostHypervisor(Hypervisor):
                     ) from None
 
     def end(self) -> bool:
+        """Stop and undefine the lab's VMs, and remove the directory of their network sockets.
+
+        Returns whether any VM was running. Raises HostLacks.
+        """
         try:
             ran = self._end_all()
         except (HostLacks, CommandFailed, TimedOut, binding().libvirtError) as error:
@@ -145,6 +157,7 @@ class HostHypervisor(Hypervisor):
                     refused=error.message if isinstance(error, LabError) else str(error),
                 ),
                 details=Text("The VMs are managed by libvirt at {uri}.", uri=self.uri),
+                # Without this file, labctl no longer looks for the lab's VMs in that libvirt.
                 fix=self._fix(f"rm {shlex.quote(str(self.paths.libvirt_uri_file))}"),
                 code="libvirt.unreachable",
             ) from None
@@ -182,8 +195,10 @@ class HostHypervisor(Hypervisor):
         return about if about.get("folder") == self.owner else {}
 
     def find(self, connection: Any, vm: str) -> Any:
+        """Return a VM's domain. Raises libvirtError if it is missing, ActionFailed if it is not the lab's."""
         title = self.title(vm)
         found = connection.lookupByName(title)
+        # labctl stores the owning lab's directory in the metadata of each domain.
         if domain.about(found.XMLDesc()).get("folder") != self.owner:
             raise ActionFailed(
                 Text(
@@ -204,9 +219,11 @@ class HostHypervisor(Hypervisor):
     def define(self, connection: Any, vm: domain.DomainSpec, hardware: domain.Hardware) -> None:
         """Define the VM, and store its XML as completed by libvirt."""
         account = self._account(connection)
+        # Give the account that libvirt runs QEMU as access to the VM's files.
         self._hand_over(account, [vm.folder])
         file, text = vm.folder / DESCRIPTION, domain.text(self.document(vm, hardware, account))
         file.write_text(text)  # first, so that every defined VM has this file, even after kill -9
+        # For a remote host, this forwards the VM's network sockets; otherwise it does nothing.
         self._wire(vm.name, text)
         api = binding()
         defined = connection.defineXML(text)
@@ -219,6 +236,7 @@ class HostHypervisor(Hypervisor):
         metadata = {"name": vm.name, "lab": self.paths.lab, "folder": self.owner}
         domain.part(document, domain.ABOUT).attrib.update(metadata)
         devices = domain.part(document, "devices")
+        # This libvirtd cannot see the lab's bridges, so cards on Unix sockets replace the interfaces.
         for bridged in devices.findall("interface"):
             devices.remove(bridged)
         self._add_cards(document, vm)

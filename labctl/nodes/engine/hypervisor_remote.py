@@ -90,13 +90,19 @@ class RemoteHypervisor(HostHypervisor):
         return {**super().services(), "exports": exports.command(exports.program(), self.paths)}
 
     def define_all(self, boots: Sequence[Path]) -> None:
+        """Prepare the lab's directory on the remote host, and define the VMs in its libvirt.
+
+        boots: the kernel and the initramfs, which are uploaded to that directory.
+        """
         self._ensure_ssh()
         folder = str(self.folder)
         with libvirt_host.closing(self.connect()) as connection:
             group = self.ssh.make_folder(folder, self._look(connection).gid)
+        # _account() reads this file, so that new VMs run with the group of the remote directory.
         (self.paths.remote / GROUP).write_text(str(group))
         self.ssh.send(boots, folder, timeout=UPLOAD_SECONDS)
         self.ssh.shell('cd -- "$1" && shift && chmod 640 "$@"', folder, *(file.name for file in boots))
+        # The disks stay on this host. The remote QEMU reaches them through this forwarded NBD socket.
         self.ssh.offer(f"{folder}/{DISKS}", self.paths.remote / DISKS)
         super().define_all(boots)
 
@@ -107,6 +113,10 @@ class RemoteHypervisor(HostHypervisor):
             self.ssh.reach_libvirt()
 
     def _end_all(self) -> bool:
+        """Stop and undefine the lab's VMs, remove their remote files, and close the SSH connection.
+
+        Returns whether any VM was running.
+        """
         try:
             self._ensure_ssh()
             ran = super()._end_all()
@@ -119,8 +129,8 @@ class RemoteHypervisor(HostHypervisor):
             self.ssh.close()
             return ran
         except BaseException:
-            # The bubble has ended, so the connection is no longer needed. If the user now abandons the VMs,
-            # no later command would find and close it.
+            # The lab's local processes have ended, so the connection is no longer needed. If the user now
+            # abandons the VMs, no later command would find and close it.
             with contextlib.suppress(LabError):
                 self.ssh.close()
             raise
@@ -133,7 +143,10 @@ class RemoteHypervisor(HostHypervisor):
         )
 
     def is_lost(self) -> bool:
-        """Whether the SSH connection is down, or the export daemon has restarted and lost its exports."""
+        """Whether the remote VMs have lost access to their disks, which this host exports over NBD.
+
+        That happens if the SSH connection is down, or if the export daemon has restarted without its exports.
+        """
         if not self.ssh.alive:
             return True
         with libvirt_host.closing(self.connect()) as connection:
@@ -145,6 +158,7 @@ class RemoteHypervisor(HostHypervisor):
     # -- VMs ------------------------------------------------------------------------------
 
     def connect(self) -> Any:
+        """Connect to the remote libvirt. Raises HostLacks, with a specific message if SSH is down."""
         try:
             return super().connect()
         except HostLacks as error:
@@ -167,6 +181,7 @@ class RemoteHypervisor(HostHypervisor):
         for tag, file in (("kernel", hardware.kernel), ("initrd", hardware.initramfs)):
             domain.part(document, f"os/{tag}").text = str(self.folder / file.name)
         domain.part(document, "devices/serial/log").set("file", self._log(vm.name))
+        # The system disk and the disk of boot files stay on this host, and are attached over NBD.
         for disk, name in zip(
             document.iterfind("devices/disk"), (exports.SYSTEM, exports.FILES), strict=True
         ):
@@ -174,6 +189,7 @@ class RemoteHypervisor(HostHypervisor):
             source, driver = domain.part(disk, "source"), domain.part(disk, "driver")
             source.attrib = {"protocol": "nbd", "name": exports.export_name(vm.name, name)}
             ET.SubElement(source, "host", transport="unix", socket=str(self.folder / DISKS))
+            # The export daemon has already decoded the qcow2 format.
             driver.set("type", "raw")
             if driver.get("cache"):
                 driver.set("cache", "writeback")  # the export daemon decides whether to honour flushes

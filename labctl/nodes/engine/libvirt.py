@@ -69,6 +69,7 @@ class LibvirtEngine(LibvirtConnection):
         machines = {}
         with self._errors(Text("libvirt failed to list the VMs.")):
             for found in self._connection().listAllDomains():
+                # This is labctl's metadata in the domain XML; it is empty if the domain is not the lab's.
                 about = self._hypervisor.about(found)
                 if about.get("role") == role:
                     name = about.get("name", found.name())
@@ -84,9 +85,11 @@ class LibvirtEngine(LibvirtConnection):
         return machines
 
     def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
+        """Create a node's VM with these files, plus its identity, network and tuning files. It stays off."""
         vm = domain.of_node(lab, node, image, self._folder(node.name))
         tuning = timeout_files(self.timeout_factor)
         if lab.cluster.enabled:
+            # peer_files() makes Pacemaker wait at boot for the other nodes, so that a late one is not fenced.
             tuning += [*cluster_timeout_files(self.timeout_factor), *peer_files()]
         if self._hardware and self._hardware.is_emulated:
             tuning.append(long_time_slices())
@@ -113,17 +116,20 @@ class LibvirtEngine(LibvirtConnection):
             raise ActionFailed(Text("A VM named {node} already exists.", node=vm.name), code="vm.exists")
         shutil.rmtree(vm.folder, ignore_errors=True)
         vm.folder.mkdir(mode=0o700, parents=True)
+        # This file records that the base disk is in use, so that it is not pruned.
         (vm.folder / "base").write_text(f"{hardware.disk}\n")
         # fmt: off
         run(["qemu-img", "create", "-q", "-f", "qcow2", "-F", "raw", "-b", hardware.disk,
              vm.disk, f"{DISK_MIB}M"], timeout=60)
         # fmt: on
+        # The VM unpacks these files at its first boot.
         pending.add(vm.files, files)
         connection = self._connection()
         with self._errors(Text("libvirt failed to create {node}.", node=vm.name)):
             self._hypervisor.define(connection, vm, hardware)
 
     def start(self, name: str) -> None:
+        """Boot a VM that is off, or resume a paused one. Raises HostLacks if the host's disk is full."""
         found = self._domain(name)
         self._require_free_space(name)
         with (
@@ -136,6 +142,7 @@ class LibvirtEngine(LibvirtConnection):
             elif state is State.OFF:
                 # This line separates the boots in the console's log.
                 self._hypervisor.add_to_console(name, f"\n{domain.SWITCHED_ON}\n")
+                # For a remote host, this exports the VM's disks; otherwise it does nothing.
                 self._hypervisor.serve(found, name)
                 try:
                     found.create()
@@ -144,6 +151,7 @@ class LibvirtEngine(LibvirtConnection):
                         raise  # otherwise its BMC has started it meanwhile
 
     def stop(self, name: str, *, timeout: float) -> None:
+        """Shut a VM down cleanly. Cut its power if it is paused, or is still on after the timeout."""
         found = self._domain(name)
         if self._state_of(found) is State.ON:
             with contextlib.suppress(TimedOut):
@@ -157,6 +165,7 @@ class LibvirtEngine(LibvirtConnection):
         self.power_off(name)
 
     def remove(self, name: str) -> None:
+        """Power off a VM, undefine it, and delete its files. It is not an error if it does not exist."""
         found = self._found(name)
         if found is not None:
             self.power_off(name)
@@ -197,6 +206,7 @@ class LibvirtEngine(LibvirtConnection):
         with self._errors(Text("libvirt failed to resume {node}.", node=name)):
             was_full = binding().VIR_DOMAIN_DISK_ERROR_NO_SPACE in found.diskErrors().values()
             found.resume()
+        # QEMU retries the failed write at once, so check that the VM does not pause again.
         if was_full:
             self._require_running(found, name)
 
@@ -270,6 +280,7 @@ class LibvirtEngine(LibvirtConnection):
         return agent.execute(ask, argv, stdin, timeout, timeout_factor=self.timeout_factor)
 
     def put(self, name: str, files: Sequence[File]) -> None:
+        """Write files into a VM through its guest agent. If it is off, queue them for its next boot."""
         if not self._runs(name):
             pending.add(self._folder(name) / pending.NAME, files)
             return
@@ -283,6 +294,10 @@ class LibvirtEngine(LibvirtConnection):
             )
 
     def get(self, name: str, path: str) -> bytes:
+        """Return the content of a file in a VM. Raises ActionFailed.
+
+        While the VM is off, only the files that labctl has queued for a boot can be read.
+        """
         if not self._runs(name):
             found = pending.find(self._folder(name) / pending.NAME, path)
             if found is None:

@@ -96,7 +96,10 @@ def _refusal(uri: str, error: Any) -> LabError:
 
 
 def look(connection: Any, uri: str, folder: Path) -> QemuAccount:
-    """The account that this libvirtd runs QEMU as. Raises HostLacks if its QEMU is too old."""
+    """Check libvirt's QEMU version, and return the account that it runs QEMU as. Raises HostLacks.
+
+    folder: the directory of the daemon's socket. Its owner is assumed if libvirt names no account.
+    """
     api = binding()
     try:
         version, capabilities = int(connection.getVersion()), str(connection.getCapabilities())
@@ -134,6 +137,7 @@ def account_of(capabilities: str, folder: Path) -> QemuAccount:
         if model == "none":
             continue
         models.append(model)
+        # The base label of the DAC security driver is the account, written as "+UID:+GID".
         if model == "dac" and (label := security.findtext("baselabel")):
             uid, gid = (int(word.lstrip("+")) for word in label.split(":"))
     return QemuAccount(uid, gid, tuple(models))

@@ -111,6 +111,7 @@ class LibvirtConnection:
 
     def _require_running(self, found: Any, name: str) -> None:
         """Raise HostLacks if the resumed VM pauses again: QEMU retries the failed write immediately."""
+        # A timeout is the good outcome: the VM has kept running.
         with contextlib.suppress(TimedOut):
             wait_until(
                 Text("{node} to pause", node=name),

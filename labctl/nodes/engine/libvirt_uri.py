@@ -68,6 +68,7 @@ def require_usable(uri: str) -> None:
         raise _invalid_uri(uri)
     is_local = not host and transport in ("", "unix")
     if not is_local:
+        # parse() raises UsageError for an invalid remote URI.
         parse(uri)
         return
     socket = _socket(uri)
@@ -113,6 +114,7 @@ def parse(uri: str) -> RemoteUri:
                 " tunnelled over SSH."
             ),
         )
+    # ssh would read a leading hyphen as an option.
     if not host or host.startswith("-") or user.startswith("-"):
         raise _refused(uri, Text("The URI contains no valid hostname."))
     if unknown := set(parameters) - PARAMETERS:

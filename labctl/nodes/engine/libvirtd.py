@@ -32,7 +32,7 @@ stdio_handler = "file"
 
 
 def command(paths: LabPaths) -> list[str]:
-    """Write libvirtd's configuration and return its argv. Raises HostLacks if it is not installed."""
+    """Write the configuration of the lab's private libvirtd, and return its argv. Raises HostLacks."""
     program = find_program("libvirtd") or find_program("virtqemud")
     if program is None:
         raise HostLacks(

@@ -96,8 +96,11 @@ class NodeDisk:
             os.truncate(self.image, settings.size_mib * 1024**2)
             run([*MKE2FS, self.image], timeout=SECONDS)
             self.mount()
+            # These become the upper and work directories of the container's overlay, and its
+            # /var/log/journal.
             for name in ("diff", "work", "journal"):
                 (self._directory / name).mkdir()
+            # While this marker file exists, cut_power() keeps the unsynced writes.
             if settings.protected_cache:
                 (self._directory / PROTECTED_CACHE).touch()
         except (CommandFailed, OSError, loop_devices.NoLoopDevice) as error:
@@ -125,6 +128,7 @@ class NodeDisk:
         """
         try:
             with files.locked(self.image.parent, Text("the nodes' disks to be mounted"), timeout=SECONDS):
+                # A simulated power loss leaves the file system mounted but shut down, so it is mounted again.
                 if not self._is_writable():
                     self._unmount()
                     self.mount()
@@ -143,12 +147,14 @@ class NodeDisk:
         """
         self._directory.mkdir(parents=True, exist_ok=True)
         with contextlib.ExitStack() as stack:
+            # _released() waits for the image's lock, and yields the locked file.
             backing = stack.enter_context(_released(self.image))
             number, loop = loop_devices.attach(
                 backing, str(self.image), loop_devices.AUTOCLEAR, self._directory
             )
             stack.callback(os.close, loop)
             device = os.makedev(loop_devices.LOOP_MAJOR, number)
+            # mount(8) gets a temporary device file, under the path that it has in the lab's namespaces.
             with loop_devices.device_node(stat.S_IFBLK, device, self._directory.parent) as node:
                 self._run("mount", "-t", "ext4", "-o", MOUNT_OPTIONS, MOUNTS / node.name, self.mount_point)
 
@@ -156,8 +162,9 @@ class NodeDisk:
     def reserve_released(self) -> Iterator[None]:
         """Delete the reserve file during the `with` block, in which the container's overlay is mounted.
 
-        Without space for its work directory, an overlay is read-only (ovl_make_workdir() in Linux), and a
-        node with a full disk would not boot. Files that were put into the node while it was off are synced.
+        The file holds back a little space. Without space for its work directory, an overlay is read-only
+        (ovl_make_workdir() in Linux), and a node with a full disk would not boot. Files that were put into
+        the node while it was off are synced.
         """
         reserve = self._directory / RESERVE
         reserve.unlink(missing_ok=True)
@@ -212,7 +219,7 @@ class NodeDisk:
 
     def _ioctl(self, request: int, argument: bytes | int = 0) -> None:
         """Send an ioctl to the disk's file system. Raises OSError, with EINVAL if it is not mounted."""
-        # Without the mount, the request would reach the bubble's /run.
+        # Without the mount, the request would reach the file system of the mount point, the lab's /run.
         if not self._directory.is_mount():
             raise OSError(errno.EINVAL, os.strerror(errno.EINVAL), str(self._directory))
         directory = os.open(self._directory, os.O_RDONLY | os.O_DIRECTORY)
@@ -241,8 +248,8 @@ def images(lab_directory: Path) -> list[Path]:
 def end_stalls(lab_directory: Path, root: Path | None) -> None:
     """Let the writes to all disks of a lab continue, because a process that waits for one cannot be killed.
 
-    root: as for NodeDisk; None if the lab has no bubble. A killed bubble has lost its mounts, but processes
-    may still wait. Their file system is then mounted once more.
+    root: the root directory of the lab's mount namespace; None if the lab is not running. A killed lab has
+    lost its mounts, but processes may still wait. Their file system is then mounted once more to unfreeze it.
     """
     for image in images(lab_directory):
         if root and (root / "run").exists():

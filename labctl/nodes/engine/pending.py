@@ -21,7 +21,10 @@ LINKS = 8  # the longest chain of symbolic links that is followed
 
 
 def add(disk: Path, files: Sequence[File]) -> None:
-    """Atomically append an archive to the disk."""
+    """Queue files for a VM's next boot, by atomically adding a numbered archive of them to `disk`.
+
+    disk: a tar file of tar archives, which the VM sees as a read-only disk.
+    """
     known = [*_archives(disk), pack(files)]
     # With --libvirt-uri, QEMU reads the disk under its own account (labctl.nodes.engine.hypervisor_host).
     with replacing(disk, mode=0o600) as new, tarfile.open(fileobj=new, mode="w") as outer:
@@ -32,7 +35,10 @@ def add(disk: Path, files: Sequence[File]) -> None:
 
 
 def find(disk: Path, path: str) -> bytes | None:
-    """Return the newest content of a file on the disk, following links; None if there is no such file."""
+    """Return the newest content of a file queued for a VM, following links; None if there is none.
+
+    disk: the tar file of tar archives that the VM unpacks at boot.
+    """
     archives = list(_archives(disk))
     for _ in range(LINKS):
         entry, content = _newest(archives, path)
@@ -53,7 +59,7 @@ def _newest(archives: Sequence[bytes], path: str) -> tuple[tarfile.TarInfo | Non
 
 
 def _archives(disk: Path) -> Iterator[bytes]:
-    """Yield the archives on the disk, oldest first."""
+    """Yield the inner archives of `disk`, a tar file of tar archives, oldest first."""
     if disk.exists():
         with tarfile.open(disk) as outer:
             for member in outer:

@@ -104,7 +104,10 @@ class PodmanEngine:
         return self._machines(appliances=True)
 
     def _machines(self, *, appliances: bool) -> Mapping[str, ObservedMachine]:
-        """Return the lab's appliances, or else its nodes, by name. Incomplete containers are omitted."""
+        """Return the lab's nodes by name; with `appliances`, its other machines, such as the iSCSI target.
+
+        Containers whose creation has not finished are omitted.
+        """
         machines = {}
         for item in self._list_containers():
             name = item["Names"][0]
@@ -124,10 +127,12 @@ class PodmanEngine:
         return machines
 
     def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
+        """Create a node's container and disk, with these files and any tuning files. It stays off."""
         tuning = timeout_files(self.timeout_factor)
         if lab.cluster.enabled:
             tuning += cluster_timeout_files(self.timeout_factor)
         if lab.is_large:
+            # Pacemaker waits at boot for the other nodes, so that a late one is not fenced.
             tuning += peer_files(PEER_SECONDS * len(lab.nodes))
         disk = self._create_disk(node)
         document = container.of_node(
@@ -141,6 +146,7 @@ class PodmanEngine:
             raise ActionFailed(
                 Text("A container named {node} already exists.", node=node.name), code="podman.refused"
             )
+        # A disk without its container remains from an interrupted creation, as may a temporary container.
         if left_behind := self._disk(node.name):
             self.remove(f"{node.name}{INCOMPLETE_SUFFIX}")
             left_behind.remove()
@@ -177,6 +183,7 @@ class PodmanEngine:
         with self._creating:
             self.remove(temporary_name)
             self._api.call("POST", "/containers/create", document={**document, "name": temporary_name})
+            # Move the container's writable overlay layer to the node's own disk.
             if disk:
                 layer = self._layer_directories(temporary_name)
                 disk.take_over(Path(layer["UpperDir"]), Path(layer["WorkDir"]))
@@ -185,14 +192,18 @@ class PodmanEngine:
             self._api.call("POST", f"/containers/{temporary_name}/rename", params={"name": name})
 
     def start(self, name: str) -> None:
+        """Start a container, or resume a paused one. It is not an error if it is already running."""
         if self._state(name) == "paused":
             self.thaw(name)
             return
+        # If a node that is off has its own disk, mount it. `init` then mounts the container's overlay, which
+        # needs the disk's reserved space in case the disk is full.
         if disk := self._provided_disk(name):
             with disk.reserve_released():  # if this fails, so does the start, which reports the error
                 self._api.call("POST", f"/containers/{name}/init", accept=(NOT_MODIFIED, SERVER_ERROR))
         answer = self._api.call("POST", f"/containers/{name}/start", accept=(NOT_MODIFIED, SERVER_ERROR))
         if answer.status_code == SERVER_ERROR:
+            # Prefer an error that names a cause on the host to podman's own message.
             raise (
                 self._limit_out_of_reach(name)
                 or self._diagnose()
@@ -209,6 +220,7 @@ class PodmanEngine:
         return out_of_reach(name, {limit["Name"]: limit["Hard"] for limit in ulimits})
 
     def stop(self, name: str, *, timeout: float) -> None:
+        """Shut a container down, and kill it after the timeout. A paused one is powered off at once."""
         if self._state(name) == "paused":
             self.power_off(name)
             return
@@ -221,8 +233,10 @@ class PodmanEngine:
         )
 
     def remove(self, name: str) -> None:
+        """Remove a container with its anonymous volumes and its disk. It is no error if it is missing."""
         disk = self._disk(name)
         if disk:
+            # A process that waits for a stalled disk cannot be killed.
             disk.set_stalled(stalled=False)
         self._api.call(
             "DELETE",
@@ -247,7 +261,10 @@ class PodmanEngine:
         return NodeDisk(image, self._root()) if image.exists() else None
 
     def _provided_disk(self, name: str) -> NodeDisk | None:
-        """Return the disk of a node that is off, after mounting it if necessary; otherwise None."""
+        """Return the disk of a node that is off, after mounting it if necessary.
+
+        Returns None if the node has no disk of its own, or if its container is already using it.
+        """
         if not self.has_disk(name) or self._state(name) in (*STATES, INITIALIZED):
             return None
         disk = self._disk(name)
@@ -281,10 +298,13 @@ class PodmanEngine:
         return RunningContainer.of(document, proc.parent if proc else INSIDE, self._disk(name))
 
     def power_off(self, name: str) -> None:
+        """Kill a container as a power cut would, and wait until it has stopped."""
         running = self.running_container(name)
         if running is None:
             return
+        # A dying process could hang while it unmounts a shared disk, so the mounts are kept until the end.
         with running.mounts_kept():
+            # If the container's cgroup cannot be killed as a whole, kill its PID 1 instead.
             if not running.cut_power():
                 self._kill_init(name)
             self._wait_off(name)
@@ -361,6 +381,7 @@ class PodmanEngine:
 
     def _run_directory(self, name: str) -> Path | None:
         """Return the host's path to a container's /run; None if the container is not running."""
+        # This is the /proc of the lab's PID namespace, in which podman's process ids are valid.
         proc = self._proc()
         if proc is None:
             return None
@@ -371,6 +392,7 @@ class PodmanEngine:
         return proc / f"{pid}/root/run" if pid else None
 
     def put(self, name: str, files: Sequence[File]) -> None:
+        """Write files into a container. If it is off, its disk is mounted first."""
         self._provided_disk(name)
         self._api.call(
             "PUT",
@@ -380,6 +402,10 @@ class PodmanEngine:
         )
 
     def get(self, name: str, path: str) -> bytes:
+        """Return the content of a file in a container. If it is off, its disk is mounted first.
+
+        Raises ActionFailed, with the code node.not_a_file if only the file is missing.
+        """
         self._provided_disk(name)
         answer = self._api.call(
             "GET", f"/containers/{name}/archive", params={"path": path}, accept=(NOT_FOUND,)
@@ -397,13 +423,18 @@ class PodmanEngine:
     def execute(
         self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
     ) -> tuple[int, bytes, bytes]:
-        """Run a command in a container, and return its exit code, stdout and stderr."""
+        """Run a command in a container, and return its exit code, stdout and stderr.
+
+        If a failure may come from podman rather than from the command, the container runtime is tested, and
+        ActionFailed is raised if it is broken.
+        """
         try:
             code, out, err = self._execute(name, argv, stdin, timeout)
         except ActionFailed as error:
             if error.code in ("podman.refused", "exec.not_started"):
                 self._require_runtime(name)
             raise
+        # Once a command is attached, podman reports its own errors at the start of the output.
         output = err[:500] + out[:500]
         is_podman_error = code in PODMAN_CODES and output.startswith(PODMAN_ERROR)
         is_runtime_error = code != 0 and RUNTIME_ERROR.search(output) is not None
@@ -418,6 +449,7 @@ class PodmanEngine:
         """
         directory = self._run_directory(name)
         is_alive = directory and os.access(directory, os.F_OK) and self._state(name) == "running"
+        # _diagnose() runs the test container, and returns an error if the host is the cause.
         if is_alive and (blamed := self._diagnose()):
             failure = ActionFailed(
                 blamed.message, details=blamed.details, fix=blamed.fix, code="podman.refused"
@@ -443,6 +475,7 @@ class PodmanEngine:
         session = self._api.call("POST", f"/containers/{name}/exec", document=document).json()["Id"]
         start = f"/exec/{session}/start"
         if stdin:
+            # Input needs a two-way connection, so this request bypasses the HTTP client.
             limit = scaled(timeout, self)
             try:
                 with attach(self._socket, session, None, limit) as connection:
@@ -471,6 +504,7 @@ class PodmanEngine:
         return self._api.call("GET", f"/containers/{name}/json").json()["GraphDriver"]["Data"] or {}
 
     def console(self, name: str) -> str:
+        """Return the last 30 lines of a container's output; empty if the container does not exist."""
         answer = self._api.call(
             "GET",
             f"/containers/{name}/logs",

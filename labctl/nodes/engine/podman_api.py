@@ -35,6 +35,7 @@ class Api:
         self._local = threading.local()
 
     def _client(self) -> APIClient:
+        """Return this thread's API client, which is created on first use."""
         client = getattr(self._local, "client", None)
         if client is None:
             from podman.api import APIClient
@@ -79,6 +80,7 @@ class Api:
             # A command may hang because of its node; any other request depends only on podman.
             if what:
                 raise timeout_error from None
+            # noted() records this as labctl's own failure, even if a caller catches the error.
             raise internal_failures.noted(timeout_error) from None
         status = answer.status_code
         if status >= 400 and status not in accept:

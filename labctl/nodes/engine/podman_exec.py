@@ -42,7 +42,11 @@ class ContainerExec:
         environment: Mapping[str, str],
         size: tuple[int, int] | None,
     ) -> None:
-        """Raises ActionFailed, TimedOut."""
+        """Start a command in a container, and attach to it. Raises ActionFailed, TimedOut.
+
+        path: the socket of podman's API.
+        size: the columns and rows of the command's terminal; None for no terminal.
+        """
         self._api = Api(lab, path)
         document = {
             "AttachStdin": True,
@@ -78,7 +82,11 @@ class ContainerExec:
 
 
 def attach(path: Path, session: str, size: tuple[int, int] | None, timeout: float) -> socket.socket:
-    """Start an exec session. Returns the non-blocking socket of its input and output. Raises OSError."""
+    """Start an exec session. Returns the non-blocking socket of its input and output. Raises OSError.
+
+    path: the socket of podman's API.
+    size: the columns and rows of the session's terminal; None for no terminal.
+    """
     columns, rows = size or (0, 0)
     body = json.dumps({"Detach": False, "Tty": size is not None, "w": columns, "h": rows})
     lines = [
@@ -171,7 +179,10 @@ class Frames:
         self._buffer = bytearray()
 
     def split(self, data: bytes) -> tuple[bytes, bytes]:
-        """The standard output and standard error in the frames that this data completes."""
+        """Add data to the buffer, and return the stdout and stderr of the frames that are now complete.
+
+        A frame has a stream number, three zeros and a 32-bit length, followed by its data.
+        """
         self._buffer += data
         out, err = bytearray(), bytearray()
         while len(self._buffer) >= _FRAME_HEADER_BYTES:

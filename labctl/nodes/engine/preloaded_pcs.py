@@ -39,6 +39,10 @@ WITH_PCSD = f"[Service]\nExecStartPost=-/usr/bin/systemctl start --no-block {SER
 
 
 def files() -> list[File]:
+    """Return the files that speed up pcs on an emulated node.
+
+    A socket-activated server keeps pcs imported, and a Python startup hook hands each pcs call to it.
+    """
     return [
         File(f"{DIRECTORY}/server.py", source("pcs_server.py").encode()),
         File(f"{DIRECTORY}/labctl_pcs_client.py", source("pcs_client.py").encode()),

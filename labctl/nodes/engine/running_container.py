@@ -65,7 +65,7 @@ class RunningContainer:
         Linux before 5.14 lacks cgroup.kill (admin-guide/cgroup-v2.rst).
         """
         if not (self._cgroup / "cgroup.kill").exists():
-            if self._cgroup.exists():  # otherwise root is not the bubble's
+            if self._cgroup.exists():  # otherwise self.root does not lead to the lab's namespaces
                 self._disconnect()
             return False
         try:
@@ -80,7 +80,10 @@ class RunningContainer:
         return True
 
     def _disconnect(self) -> None:
-        """Disconnect the ports and the disk. Off its bridge, a port cannot be brought up by set_carrier()."""
+        """Take the container's network ports down and off their bridges, and cut its disk's power.
+
+        Off its bridge, a port cannot be brought up again by set_carrier().
+        """
         try:
             if commands := [f"link set {port} down nomaster\n" for port in self._ports()]:
                 self._ip("-force", "-batch", "-", stdin="".join(commands))
@@ -134,7 +137,8 @@ class RunningContainer:
         forever.
         """
         with contextlib.ExitStack() as descriptors:
-            if self._cgroup.exists():  # otherwise root is not the bubble's, and the pid is another process's
+            # Without the cgroup, self.root does not lead to the lab, and the pid is another process's.
+            if self._cgroup.exists():
                 with contextlib.suppress(OSError):
                     namespace = os.open(self.root / f"proc/{self.pid}/ns/mnt", os.O_RDONLY)
                     descriptors.callback(os.close, namespace)

@@ -86,7 +86,7 @@ class SshConnection:
         return (self.folder / "ssh").exists() and self._control("check", check=False).ok
 
     def open(self, *, lasting: bool = True) -> None:
-        """Connect, unless already connected. Raises HostLacks with ssh's output.
+        """Start the SSH control master, unless it is running. Raises HostLacks with ssh's output.
 
         lasting: the connection outlives this process.
         """
@@ -169,9 +169,11 @@ class SshConnection:
 
         Raises CommandFailed, unless check is False; TimedOut.
         """
+        # The BEGIN line separates the output of the account's startup files from that of the script.
         line = shlex.join(["sh", "-c", f"echo {BEGIN}; {script}", "sh", *words])
         argv = ["ssh", *self._multiplex_options, self.at.destination, line]
 
+        # sshd limits the sessions per connection (MaxSessions), so a refused session is retried.
         def attempt() -> RunResult | None:
             result = run(argv, timeout=timeout, check=False, stdin=stdin)
             has_too_many_sessions = result.rc == _SSH_FAILED and TOO_MANY_SESSIONS in result.stderr
@@ -226,7 +228,11 @@ class SshConnection:
         self.reach(self.libvirt, self.libvirt_socket())
 
     def libvirt_socket(self) -> str:
-        """The path of the remote libvirtd's socket. Raises HostLacks."""
+        """The path of the remote libvirtd's socket. Raises HostLacks.
+
+        FIND_SOCKET prints the first of its arguments that is a socket. IN_SESSION first resolves them against
+        the remote user's runtime directory.
+        """
         if self.at.socket:
             paths = [self.at.socket]
             script = FIND_SOCKET
@@ -260,6 +266,8 @@ class SshConnection:
         qemu: the GID of libvirt's QEMU, used if the account is root. Raises HostLacks if the directory
         belongs to another user, or if the account's primary group is shared.
         """
+        # The script prints the directory's GID. If the account's primary group is not named after the
+        # account, it prints that group's name instead, and exits with SHARED.
         made = self.shell(MAKE_FOLDER, there, str(qemu), check=False)
         if made.rc == SHARED:
             raise HostLacks(

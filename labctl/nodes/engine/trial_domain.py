@@ -61,7 +61,7 @@ PrepareGuest = Callable[[BootFiles, QemuAccount], AbstractContextManager[GuestFi
 
 @contextlib.contextmanager
 def here(image: BootFiles, account: QemuAccount) -> Iterator[GuestFiles]:
-    """Prepare the test VM's files for a libvirtd on this host."""
+    """Yield the test VM's boot files and a temporary serial log, accessible to this host's QEMU account."""
     for folder in image.kernel.parents:  # root's umask may have denied QEMU's account access to them
         if folder.is_relative_to(vm_images()):
             folder.chmod(0o755)
@@ -77,10 +77,11 @@ def here(image: BootFiles, account: QemuAccount) -> Iterator[GuestFiles]:
 
 @contextlib.contextmanager
 def there(ssh: SshConnection, image: BootFiles, account: QemuAccount) -> Iterator[GuestFiles]:
-    """Prepare the test VM's files for a libvirtd on a remote host."""
+    """Upload the test VM's files to a temporary directory on a remote host, and yield their paths."""
     folder = str(FOLDER / f"labctl-trial-{secrets.token_hex(4)}")
     try:
         gid = ssh.make_folder(folder, account.gid)
+        # Remove the directories of tests that were killed over an hour ago.
         ssh.shell(SWEEP, str(FOLDER), check=False)
         ssh.send([image.kernel, image.initramfs], folder, timeout=UPLOAD_SECONDS)
         ssh.shell('cd -- "$1" && : >serial && chmod 660 -- *', folder)
@@ -143,6 +144,7 @@ class LibvirtRunner:
             if boots(guest_files.read_serial, is_running, limit):
                 elapsed_seconds = time.monotonic() - start
                 cpu_seconds = guest.info()[4] / 1e9  # virDomainInfo.cpuTime, in nanoseconds
+                # On a busy host, the CPU time is the smaller one, and does not count the wait for a CPU.
                 return Trial(min(elapsed_seconds, cpu_seconds))
         except api.libvirtError as error:
             return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))

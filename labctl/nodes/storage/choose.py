@@ -90,7 +90,7 @@ def choose_for_vms(wanted: str, containers_lack: str = "") -> DriverChoice:
 def finding(lacks: Sequence[Lack]) -> RequirementFinding:
     """Return the finding of `labctl doctor` about the lio driver. It is optional: labs work without it.
 
-    lacks: the result of lio_host.lacks().
+    lacks: the driver's requirements that this host does not meet, each with its fix.
     """
     if not lacks:
         return RequirementFinding(
@@ -110,6 +110,7 @@ def finding(lacks: Sequence[Lack]) -> RequirementFinding:
 
 def userspace_lacks(*, dev: Path = Path("/dev")) -> str:
     """Return the reason why the userspace driver cannot run on this host; "" if it can."""
+    # The driver presents each disk as a FUSE file behind a loop device.
     for device, module in (("fuse", "fuse"), ("loop-control", "loop")):
         if not (dev / device).exists():
             succeeds(["modprobe", module], timeout=20)  # the module may be installed, but not loaded

@@ -39,7 +39,7 @@ def cut(addresses: Sequence[str], *, proc: Path = Path("/proc")) -> None:
 
 
 def cut_at_vm_target(engine: Engine, addresses: Sequence[str]) -> None:
-    """Like cut(), for a lab whose iSCSI target is a virtual machine.
+    """Make the iSCSI target's VM close all connections from these addresses, and wait until they are gone.
 
     Raises ActionFailed if the target is on, but does not confirm the disconnection.
     """
@@ -51,6 +51,7 @@ def cut_at_vm_target(engine: Engine, addresses: Sequence[str]) -> None:
 
 
 def _unconfirmed(addresses: Sequence[str], details: str) -> ActionFailed:
+    """Return the error for a failed disconnection. The addresses are one node's, so the first is named."""
     return ActionFailed(
         Text(
             "The iSCSI target did not confirm that {address} is disconnected from the shared disks.",
@@ -86,7 +87,10 @@ def _is_frozen_or_gone(process: Path) -> bool:
 
 
 def _disconnect_at(pid: int, addresses: Sequence[str]) -> str:
-    """Ask one target to disconnect the addresses. Returns the error; empty if it confirms."""
+    """Make the tgtd with this process id close the connections from these addresses.
+
+    Returns the error message; empty if the target confirms.
+    """
     enter = ["nsenter", "--target", str(pid), "--mount", "--net", "--uts", "--ipc", "--pid", "--"]
     try:
         done = run([*enter, PROGRAM, "cut", *addresses], timeout=CUT_SECONDS, check=False)

@@ -36,6 +36,7 @@ def prepare(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> None:
 
     The file of an existing disk is not recreated if it is missing or truncated, because that would hide the
     loss of its data. Raises ActionFailed in that case, and HostLacks if the host's disk is full.
+    on_host: the disks are files in the lab's directory. Otherwise the target's VM creates them.
     """
     images = _backing_file_sizes(saveconfig.document(lab), paths) if on_host else {}
     _require_intact(lab, paths, files.read_object(paths.target / CONFIG_NAME), on_host=on_host)
@@ -60,7 +61,7 @@ def prepare(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> None:
 
 @contextlib.contextmanager
 def changing(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
-    """Call prepare() before a block that applies the new configuration to the running target.
+    """Create new disks and write the target's configuration, for a block that applies it to the target.
 
     If the block fails, the previous configuration file is restored. The next `up` would otherwise assume that
     the target is up to date.
@@ -110,7 +111,8 @@ def _backing_file_sizes(configuration: dict[str, Any], paths: LabPaths) -> dict[
 def _require_intact(lab: LabSpec, paths: LabPaths, stored: dict[str, Any], *, on_host: bool) -> None:
     """Raise ActionFailed if a backing file is missing or truncated, or a disk's size has changed.
 
-    stored: the stored configuration. For disks inside the target's VM, only the configured size is checked.
+    stored: the target's configuration as last written, which lists the existing disks.
+    on_host: the disks are files on the host. For disks in the target's VM, only the stored size is checked.
     """
     stored_sizes = _backing_file_sizes(stored, paths)
     problems = []

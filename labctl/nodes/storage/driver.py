@@ -43,7 +43,8 @@ class Driver(ABC):
         """Prepare the host for the target. Idempotent. Raises HostLacks, ActionFailed."""
 
     def appliance(self, lab: LabSpec, paths: LabPaths) -> Appliance:
-        """Describe the target's machine. It runs PROGRAM, which exports the files in paths.disks."""
+        """Describe the machine that serves as the iSCSI target. It exports the files in paths.disks."""
+        # The target gets the DNS domain of the first node, if that has one.
         domain = lab.nodes[0].hostname.partition(".")[2]
         return Appliance(
             name=TARGET,
@@ -83,6 +84,7 @@ class Driver(ABC):
         """End a running node's session with the lab's target. Raises ActionFailed."""
         argv = ["iscsiadm", *_record_arguments(lab), "--logout"]
         done = engine.node(node.name).run(argv, timeout=LOGIN_SECONDS, check=False)
+        # iscsiadm exits with NO_OBJECTS if the node has no such session.
         if done.rc not in (0, NO_OBJECTS):
             what = Text(
                 "{node} could not log out of the iSCSI target {target}.",
@@ -167,6 +169,7 @@ def log_in(node: NodeAccess, lab: LabSpec, files: Sequence[File]) -> None:
 
 
 def _failed(what: Text, node: str, lab: LabSpec, done: RunResult) -> ActionFailed:
+    """Return the error for a node's failed iSCSI login or logout. what: its message."""
     return ActionFailed(
         what,
         details=done.describe(),

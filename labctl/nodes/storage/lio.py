@@ -46,11 +46,14 @@ class Lio(Driver):
                 code="storage.driver_unavailable",
             )
         lio_host.load_modules()
+        # The claim records the lab's host-wide iSCSI resources, for conflict checks and for cleanup.
         claim = _updated_claim(lab, paths)
         claim.save()
+        # The rule keeps the host's LVM, multipathd and udisks away from the disks.
         lio_host.add_udev_rule(lab.name, lab.storage.target, claim.port)
         lio_host.start_iscsid()
         paths.conf.mkdir(mode=0o700, parents=True, exist_ok=True)
+        # The lab's daemon reads these settings to attach and disconnect the nodes.
         access_plan(lab, paths, claim.port).save()
 
     def appliance_files(self, paths: LabPaths) -> list[File]:  # noqa: ARG002 (they are mounted)
@@ -77,7 +80,8 @@ class Lio(Driver):
     def started(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         """Create the node's disk devices, which are missing from its /dev after each start."""
         paths = lab_paths(lab.name)
-        # prepare() runs in parallel with the nodes' start.
+        # prepare() runs in parallel with the nodes' start. Wait until it has saved the lab's reservation of
+        # the target (its claim), which has the portal's port.
         wait_until(
             Text("the iSCSI target to accept connections"),
             lambda: _saved_claim(lab.name, paths),
@@ -105,6 +109,7 @@ class Lio(Driver):
         A node counts as configured if it has received its disks since it last booted.
         """
         del lab
+        # labctl writes this JSON list of the node's disks to its /run when it attaches them.
         file = lio_node.STATE_FILE
         return (
             f"[ -e {file} ] && echo 'storage configured'\n"
@@ -151,6 +156,7 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
     This also works for a damaged lab, and returns quickly for a lab with another driver. Raises ActionFailed
     with a list of the objects that could not be removed.
     """
+    # The claim is the lab's record of the kernel objects that it has created.
     claim = _saved_claim(lab, paths)
     if claim is None and any(other.lab == lab for other in lio_host.read_claims()):
         return  # the objects belong to a lab of the same name in another state directory
@@ -163,6 +169,7 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
         for target in claim.targets:
             problems += lio_kernel.remove_target(target, sys)
         problems += lio_kernel.remove_stores(claim.serials, sys)
+        # The fabric is the iscsi directory in configfs. It is removed only if this lab has created it.
         if claim.made_fabric and not problems:
             problems += lio_kernel.remove_fabric(sys)
     if problems:
@@ -178,9 +185,10 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
 
 
 def _updated_claim(lab: LabSpec, paths: LabPaths) -> Claim:
-    """Return the claim for the lab's current targets and disks.
+    """Return the lab's claim: the record of the host-wide iSCSI resources that it uses and must clean up.
 
-    An existing claim keeps its port, and its record of the host's state before the lab.
+    It lists the current targets and disks. An existing claim keeps its port, and its record of the host's
+    state before the lab.
     """
     previous = _saved_claim(lab.name, paths)
     document = saveconfig.document(lab)
@@ -197,7 +205,10 @@ def _updated_claim(lab: LabSpec, paths: LabPaths) -> Claim:
 
 
 def _release(claim: Claim) -> None:
-    """Delete a claim, and undo the lab's other changes to the host: new directories, and a started iscsid."""
+    """Delete the record of a lab's iSCSI resources, and undo the changes to the host that it lists.
+
+    These are new directories for open-iscsi's records, and an iscsid that was started for the lab.
+    """
     for folder in claim.made_folders:
         with contextlib.suppress(OSError):  # never created, or it holds the host's own records
             Path(folder).rmdir()
@@ -219,7 +230,10 @@ def _saved_plan(paths: LabPaths) -> AccessPlan | None:
 
 
 def _disk_access(lab: LabSpec) -> DiskAccess:
-    """The lab's DiskAccess on the host. Raises ActionFailed before prepare()."""
+    """Return the object that attaches the lab's nodes to their disks and disconnects them.
+
+    Raises ActionFailed unless Lio.prepare() has reserved the lab's target and port.
+    """
     paths = lab_paths(lab.name)
     claim = _saved_claim(lab.name, paths)
     if claim is None:

@@ -90,6 +90,7 @@ class DiskAccess:
         self._await_target(engine)
         session = self.host.session(iface)
         is_of_current_boot = session is not None and self._is_of_current_boot(engine, node, session)
+        # The node may have mounts on this session, so let iscsid recover it rather than replace it.
         if is_of_current_boot:
             self._open_portal()
             self._await_reconnection(iface)
@@ -97,7 +98,7 @@ class DiskAccess:
         with self._locked(node, "session"):
             self._open_portal()
             has_acl = lio_kernel.has_acl(self.plan.target, initiator, self.host.sys)
-            if not has_acl:  # a forced cut has removed it
+            if not has_acl:  # _cut() removes the ACL if a normal logout fails
                 engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
             session = self.host.session(iface)
             is_usable = is_of_current_boot and session is not None and session.state == "LOGGED_IN"
@@ -125,6 +126,7 @@ class DiskAccess:
         """Log a node out cleanly. The caller must ensure that it uses no disk. Raises ActionFailed."""
         iface = iface_name(self.plan.lab, node)
         session = self.host.session(iface)
+        # With empty input, this script removes the disks' device files from the node.
         if session is not None and engine.is_on(node):
             engine.node(node).run(lio_node.argv(), stdin=lio_node.nothing(), timeout=lio_node.SECONDS)
         with self._locked(node, "session"):
@@ -135,6 +137,7 @@ class DiskAccess:
     def suspend(self) -> None:
         """Make the target unreachable. The sessions stay, and their I/O waits. Raises OSError."""
         plan, sys = self.plan, self.host.sys
+        # Lengthen the timeout first, so that I/O waits through the outage instead of failing.
         self._set_recovery_timeouts(OUTAGE_SECONDS)
         lio_kernel.set_serving(plan.target, sys, enabled=False)
         # Without the portal it stays unreachable even if the target's machine enables it again.
@@ -142,7 +145,10 @@ class DiskAccess:
             lio_kernel.portal_folder(plan.target, LOOPBACK, plan.port, sys).rmdir()
 
     def resume(self, engine: Engine) -> None:
-        """Undo suspend(); iscsid reconnects by itself. Raises OSError, ActionFailed."""
+        """Make the target reachable again after suspend(). Raises OSError, ActionFailed.
+
+        iscsid reconnects the sessions by itself. The target stays disabled if its machine is off.
+        """
         self._open_portal()
         is_on = engine.is_on(TARGET)
         lio_kernel.set_serving(self.plan.target, self.host.sys, enabled=is_on)
@@ -168,13 +174,16 @@ class DiskAccess:
             self._cut(node)
 
     def _cut(self, node: str) -> None:
-        """Do the work of cut(). The caller must hold the lock of the node's session."""
+        """End a node's iSCSI sessions, and wait until the target confirms it. Raises ActionFailed.
+
+        The caller must hold the lock of the node's session.
+        """
         initiator = self.plan.initiators[node]
         problems = self.host.end_all(iface_name(self.plan.lab, node))
         for problem in problems:
             log.warning("%s: %s", node, problem)
         if problems or not self._has_no_session(initiator):
-            # iscsid may be gone; the target itself can still shut this initiator out.
+            # iscsid may be gone; the target itself can still shut this initiator out by removing its ACL.
             with contextlib.suppress(OSError):
                 lio_kernel.deny(self.plan.target, initiator, self.host.sys)
         try:
@@ -203,6 +212,7 @@ class DiskAccess:
         return False
 
     def _await_target(self, engine: Engine) -> None:
+        """Wait until the lab's target is enabled in the host kernel. Raises TimedOut."""
         wait_until(
             Text("the iSCSI target to accept connections"),
             lambda: lio_kernel.is_serving(self.plan.target, self.host.sys),

@@ -51,12 +51,14 @@ class LioKeeper:
 
         Never raises: the node runs, the log has the reason, and `up` tries again.
         """
+        # `link` attaches nodes to their disks; it is None unless `up` has set up the lio driver.
         link = self._link()
         if link is None or node not in link.plan.initiators or self._is_suspended:
             return
         last_error = ""
 
         def attempt() -> bool:
+            """Try to attach the disks. Returns True on success, or if the node is off and needs none."""
             nonlocal last_error
             try:
                 if self._engine.is_on(node):
@@ -101,6 +103,7 @@ class LioKeeper:
 
     def _refresh(self, changed: set[str]) -> None:
         """Update the devices of the nodes that own these sessions, which are named as in sysfs."""
+        # `link` attaches nodes to their disks; it is None unless `up` has set up the lio driver.
         link = self._link()
         if link is None:
             return

@@ -82,7 +82,7 @@ class HostFacts:
 
 
 def lacks(host: HostFacts) -> list[Lack]:
-    """The driver's unmet requirements, each with its fix. Pure."""
+    """Return the lio driver's requirements that the host does not meet, each with its fix."""
     found: list[Lack] = []
     if not host.root:
         found.append(Lack(Text("labctl is not running as root"), Text("run ./lab or use sudo")))
@@ -124,7 +124,10 @@ def lacks(host: HostFacts) -> list[Lack]:
 def inspect(
     lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claims: Path = CLAIMS
 ) -> HostFacts:
-    """Collect the facts for lacks(), without changing the host."""
+    """Collect the facts that decide whether the lio driver can run on this host, without changing it.
+
+    lab, root, target: the lab's name, directory and target IQN, to detect conflicts with other labs.
+    """
     return HostFacts(
         root=os.geteuid() == 0,
         first_network=_same_inode("/proc/self/ns/net", "/proc/1/ns/net"),
@@ -144,11 +147,16 @@ def install_command() -> str:
 
 
 def busy(lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claims: Path = CLAIMS) -> str:
-    """Describe the lab or foreign target that conflicts with this target; empty if there is none."""
+    """Describe the lab or foreign target that conflicts with this target; empty if there is none.
+
+    lab, root: the name and directory of the lab that wants the target.
+    claims: the directory in which each lab records the targets that it has reserved.
+    """
     if not target:
         return ""
     others = [claim for claim in read_claims(claims) if (claim.lab, claim.root) != (lab, str(root))]
     for claim in others:
+        # Records and sessions are named after the lab, so another lab of the same name conflicts, too.
         if target in claim.targets or claim.lab == lab:
             return Text(
                 "lab {lab} (state directory {root}) already uses the iSCSI target {target} in the host"
@@ -232,6 +240,7 @@ def stop_iscsid() -> None:
     if SYSTEMD.is_dir():
         run.run(["systemctl", "stop", "iscsid.service"], timeout=60, check=False)
     else:
+        # This tells iscsid to exit (--killiscsid).
         run.run(["iscsiadm", "-k", "0"], timeout=30, check=False)
 
 

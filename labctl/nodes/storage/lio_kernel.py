@@ -61,6 +61,7 @@ def sessions(sys: Path = SYS) -> list[IscsiSession]:
     """All iSCSI sessions of this kernel, by number."""
     found = []
     for entry in _entries(sys / "class/iscsi_session"):
+        # A session may end while it is being read.
         with contextlib.suppress(OSError):
             found.append(
                 IscsiSession(
@@ -136,6 +137,8 @@ def set_offline(session: IscsiSession, sys: Path = SYS) -> None:
         except OSError as error:
             problem = error.strerror or str(error)
         now = files.read(state)
+        # The resulting state decides, not the write: a disk that is gone or being removed takes no I/O
+        # either.
         if now and now not in ("offline", "transport-offline", "cancel", "deleted"):
             raise ActionFailed(
                 Text(

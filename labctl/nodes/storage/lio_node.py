@@ -48,8 +48,10 @@ def nothing() -> str:
 
 
 def placed(session: IscsiSession, names: Sequence[str], portal: str) -> str:
-    """Return the input for argv() that creates the devices of a session's disks.
+    """Return the input for place_disks.sh, which creates a session's disk devices in a node's /dev.
 
+    It consists of DEVICE and LINK lines, an empty line, and the session's state as JSON, which the script
+    stores in the node.
     names: the disk names of LUN 1, LUN 2, … Any other LUN gets the next free name.
     portal: the ADDRESS:PORT for the links in /dev/disk/by-path.
     """
@@ -81,8 +83,9 @@ def placed(session: IscsiSession, names: Sequence[str], portal: str) -> str:
 
 
 def _device_lines(lun: SessionLun, name: str, path_name: str) -> list[str]:
-    """Return the DEVICE and LINK lines of a disk and its partitions.
+    """Return the lines that make place_disks.sh create the devices and links of a disk and its partitions.
 
+    They are "DEVICE NAME MAJOR MINOR" and "LINK NAME TARGET", with names relative to /dev.
     name, path_name: the disk's names in the node's /dev and /dev/disk/by-path.
     """
     links = [f"disk/by-path/{path_name}", *(f"disk/by-id/{disk_id}" for disk_id in ids(lun))]

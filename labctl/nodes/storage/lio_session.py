@@ -78,12 +78,14 @@ class Initiator:
     def log_in(
         self, iface: str, initiator: str, target: str, port: int, chap: ChapCredentials | None
     ) -> IscsiSession:
-        """Create the records and log in. node.startup is manual, so the host never logs in by itself.
+        """Create open-iscsi's iface and node records, log in to the target, and return the session.
 
         Raises ActionFailed if the target refuses the login or does not answer in time.
+        The records have node.startup = manual, so the host never logs in by itself.
         """
         # Without the portal group's tag, all ifaces would share one record file.
         portal = f"{LOOPBACK}:{port},1"
+        # Remove the records of any earlier login.
         self.forget(iface)
         record = ("-m", "iface", "-I", iface)
         self.iscsiadm(*record, "-o", "new")
@@ -92,6 +94,7 @@ class Initiator:
         self.iscsiadm(*node, "-o", "new")
         self._write(iface, _settings(chap))
         result = self.iscsiadm(*node, "--login", timeout=LOGIN_SECONDS, accept=_ANY_EXIT_CODE)
+        # iscsiadm exits with ALREADY if the session exists.
         if not result.ok and result.rc != ALREADY:
             self.forget(iface)
             raise ActionFailed(
@@ -112,17 +115,17 @@ class Initiator:
         return found
 
     def end(self, session: IscsiSession) -> None:
-        """Cut a session, discarding its queued writes and dirty pages. Raises ActionFailed."""
+        """Set a session's disks offline, which discards pending writes, and log out. Raises ActionFailed."""
         try:
             lio_kernel.set_offline(session, self.sys)
         except ActionFailed as error:
             # The kernel refuses this for a disk that is blocked because its connection is down. No I/O passes
-            # in that state, and any that passes before the logout precedes the end of this cut.
+            # in that state, and any that passes before the logout does so before this method returns.
             log.info("%s", error)
         self.log_out(session)
 
     def end_all(self, iface: str) -> list[str]:
-        """Cut every session of an iface. Returns the errors."""
+        """End every session of an open-iscsi iface, discarding pending writes. Returns the error messages."""
         problems = []
         for session in lio_kernel.sessions(self.sys):
             if session.iface == iface:
@@ -135,6 +138,7 @@ class Initiator:
     def log_out(self, session: IscsiSession) -> None:
         """End a session; its record stays. Raises ActionFailed when it is still there after the deadline."""
         result = None
+        # iscsiadm's result only explains a timeout; sysfs shows whether the session has ended.
         with contextlib.suppress(LabError):
             result = self.iscsiadm(
                 "-m", "session", "-r", str(session.sid), "-u", timeout=LOGOUT_SECONDS, accept=_ANY_EXIT_CODE
@@ -152,9 +156,10 @@ class Initiator:
         )
 
     def forget(self, iface: str) -> None:
-        """Remove the iface and all node records that were made through it."""
+        """Delete open-iscsi's files for an iface: its own record, and the node records that use it."""
         for path in self._records(iface):
             path.unlink(missing_ok=True)
+            # Remove the directories of the portal and the target if they are now empty.
             for folder in (path.parent, path.parent.parent):
                 with contextlib.suppress(OSError):
                     folder.rmdir()

@@ -21,9 +21,10 @@ _NAMESPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "labctl.storage")
 
 
 def document(lab: LabSpec) -> dict[str, Any]:
-    """Return the whole configuration: the lab's target, and a hidden one to which `validate` may write.
+    """Return the content of saveconfig.json: the lab's iSCSI target, and a hidden one for write tests.
 
-    It contains the CHAP passwords. Sizes are in bytes.
+    `labctl validate` writes to the hidden target's only disk, CHECK, so that it never touches the lab's
+    disks. The result contains the CHAP passwords. Sizes are in bytes.
     """
     storage = lab.storage
     disks = [(disk.name, disk.size * 1024 * 1024) for disk in storage.disks]
@@ -71,6 +72,7 @@ def image(disk: str) -> str:
 
 
 def _disk(name: str, size: int, serial: str) -> dict[str, Any]:
+    """Describe a disk as a file-backed storage object in LIO's saveconfig.json. size: in bytes."""
     return {
         "aio": False,
         "alua_tpgs": [],

@@ -23,7 +23,11 @@ BLOCK = 64 * 1024  # bytes; one for each node, so that two trials do not disturb
 
 
 def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
-    """Run the test on the first two running nodes. Failures are reported in the result, not raised."""
+    """Test the shared storage: one node writes a block, another reads it, and the ACLs are enforced.
+
+    It uses the first two running cluster members, and writes only to a hidden target that exists for this
+    test. Failures are reported in the result, not raised.
+    """
     if target.trouble:
         return DataTestFacts(
             untried=Text("the iSCSI target is not responding; see the result of check `storage.target`")
@@ -67,7 +71,11 @@ def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
 
 
 def _has_qemu_io(engine: Engine, node: NodeSpec) -> bool:
-    """Whether the node's qemu-io supports iSCSI. An older image has no BUNDLE, and may lack QEMU's driver."""
+    """Whether the node's qemu-io supports iSCSI.
+
+    BUNDLE is the directory of labctl's own iSCSI programs. An older image lacks it, and needs the
+    distribution's iSCSI driver for QEMU.
+    """
     try:
         question = ["sh", "-c", f"test -d {BUNDLE} || ls /usr/lib/*/qemu/block-iscsi.so"]
         return engine.node(node.name).run(question, timeout=STEP_SECONDS, check=False).ok
@@ -87,6 +95,7 @@ def _image_arguments(lab: LabSpec, target: str, initiator: str) -> list[str]:
         "file.initiator-name": initiator,
     }
     arguments = []
+    # Only the lab's own target uses CHAP; the hidden test target does not.
     if (chap := lab.storage.chap) and target == lab.storage.target:
         arguments = ["--object", "secret,id=chap,file=/dev/stdin"]  # the host's users can read arguments
         options |= {"file.user": chap.userid, "file.password-secret": "chap"}

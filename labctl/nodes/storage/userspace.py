@@ -69,6 +69,11 @@ class Userspace(Driver):
         return driver.journal(engine.node(node), "labctl-iscsi-session@*")
 
     def question(self, lab: LabSpec) -> str:
+        """Return the shell fragment that prints a node's storage state.
+
+        It prints "storage configured" if the node has an iSCSI node record for the lab's target, and "storage
+        disk NAME" for each existing device that the state file of a session with that target lists.
+        """
         return (
             f"{driver.has_record(lab)} && echo 'storage configured'\n"
             f"for file in {SESSIONS}/*.json; do\n"
@@ -101,6 +106,8 @@ def _units(family: Family) -> list[File]:
     """Return labctl's replacements for the distribution's iSCSI units, and their aliases."""
     files = []
     for path in sorted(GUEST.glob("units/*.service")):
+        # UNIT_NAMES lists the units whose name differs between distributions. Such a unit is installed under
+        # this distribution's name, and its other names become aliases.
         key = next((key for key, names in UNIT_NAMES.items() if path.name in names), "")
         unit = family.units[key] if key else path.name
         files.append(File(f"{UNITS}/{unit}", path.read_bytes()))

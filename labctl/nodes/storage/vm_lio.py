@@ -62,6 +62,8 @@ class VmLio(Driver):
         units = self.login_units(lab)
         # EL's iscsi.service ignores iscsiadm's exit code (ExecStart=-), so it is active after a failed login.
         status = f"systemctl show -P ExecMainStatus {_login_units(lab)}"
+        # The node needs an iSCSI node record, and a login unit whose iscsiadm has succeeded, found an
+        # existing session, or found nothing to log in to.
         conditions = (
             driver.has_record(lab),
             f"! systemctl -q is-failed {units}",

@@ -42,12 +42,16 @@ T = TypeVar("T")
 
 
 def create_namespace(paths: LabPaths) -> str:
-    """Create an empty policy namespace and return its name; "" if none is needed, or if that fails."""
+    """Create an empty AppArmor policy namespace, in which the host's profiles do not apply to the nodes.
+
+    Returns its name; "" if none is needed, or if that fails.
+    """
     if not _has_harmful_profiles():
         return ""
     namespace = _namespace(paths)
     try:
         namespace.mkdir(exist_ok=True)
+        # Test that a program can be started in it.
         start_in(namespace.name, lambda: run(["true"], timeout=10))
     except (OSError, LabError) as error:
         log.warning("the host's AppArmor profiles apply in the nodes: %s", error)
@@ -60,7 +64,7 @@ def start_in(namespace: str, start: Callable[[], T]) -> T:
 
     With kernel.apparmor_restrict_unprivileged_unconfined=1, only a process with CAP_MAC_OVERRIDE can leave
     its namespace; any other stays in both (Linux, security/apparmor/domain.c, aa_change_profile). The
-    bubble's PID 1 has that capability, but no program that it starts. So it makes the request itself, in a
+    lab's PID 1 has that capability, but no program that it starts. So it makes the request itself, in a
     thread that starts nothing else.
     """
     if not namespace:
@@ -79,6 +83,7 @@ def confines_nodes(paths: LabPaths) -> bool:
     if not _has_harmful_profiles():
         return False
     try:
+        # The nodes inherit the AppArmor label of the lab's podman service, which listens on this socket.
         label = (processes.PROC / f"{_server_pid(paths.socket)}/attr/apparmor/current").read_text()
     except OSError:  # podman is restarting
         return False
@@ -107,6 +112,8 @@ def _has_harmful_profiles() -> bool:
     for line in profiles:
         name, _, mode = line.rpartition(" ")
         modes[Path(name).name] = mode
+    # A container inherits the profile name of its runtime, such as crun. A confined program accepts signals
+    # only from "unconfined", so nothing in the node could stop it.
     labels_containers = not RUNTIMES.isdisjoint(modes)
     confines_node_programs = any(modes.get(program) == "(enforce)" for program in SIGNALLED)
     return labels_containers and confines_node_programs

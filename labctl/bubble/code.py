@@ -47,7 +47,11 @@ COPY_SECONDS = 60
 
 
 def install(enter: Sequence[str] = ()) -> None:
-    """Copy the running labctl into the bubble. enter: the command prefix that enters the bubble."""
+    """Copy the running labctl into the lab's private /run, and bind-mount its virtual environment there.
+
+    The lab's services run from this copy, so that updating or moving the original cannot break them.
+    enter: the command prefix that enters the lab's namespaces; empty if the caller is inside them.
+    """
     # Only the services import most of this package. Without bytecode in the original, each new copy would
     # compile it again.
     compileall.compile_dir(PACKAGE / "bubble", quiet=2)

@@ -21,7 +21,10 @@ SECONDS = 30.0  # the daemon's imports take a second or more, and longer on a bu
 
 
 def renew(paths: LabPaths, settings: BubbleSettings) -> None:
-    """Make the daemon reload these settings, and wait for it. Raises HostLacks if a port is in use."""
+    """Save these settings, restart the lab's daemon with them, and wait for it.
+
+    Raises HostLacks if a new port is in use.
+    """
     path = paths.conf / "bubble.json"
     old_forwards = BubbleSettings.load(path).forwards
     for forward in settings.forwards:
@@ -49,6 +52,7 @@ def restart(paths: LabPaths) -> None:
 
     Raises ActionFailed.
     """
+    # The daemon runs from a copy of labctl inside the lab's namespaces, so update that copy first.
     if (bubble := start.find(paths)) and code.is_installed(bubble.root):
         code.install(bubble.enter("--mount", "--pid"))
     path = paths.conf / "bubble.json"
@@ -56,7 +60,9 @@ def restart(paths: LabPaths) -> None:
     crashes.clear(paths)
     for pid, argv in processes.owned():
         if MODULE in argv and str(path) in argv:
+            # The daemon re-executes itself on SIGHUP.
             os.kill(pid, signal.SIGHUP)
+    # If the daemon crashes and stays down, report that instead of a timeout.
     with internal_failures.raising(paths, tolerate_restarts=True):
         wait_until(
             Text("the lab daemon to reload its settings"),

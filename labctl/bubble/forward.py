@@ -36,6 +36,7 @@ async def start_forwarding(
     listener.setblocking(False)
 
     async def relay(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        """Connect a client to address:port and copy both directions, if the client's user is permitted."""
         if not peer_filter.lets_in(writer.get_extra_info("sockname"), writer.get_extra_info("peername")):
             log.warning("port %s accepts only root and the lab's owner", listener.getsockname()[1])
             writer.close()
@@ -56,9 +57,10 @@ async def start_forwarding(
 
 
 def serve(bubble: Bubble, listener: socket.socket, address: str, port: int, stop: int) -> None:
-    """Forward until the file descriptor `stop` is readable, then close the listener.
+    """Forward the listener's connections to address:port in the lab until the descriptor `stop` is readable.
 
-    The calling thread stays in the lab's network namespace. Raises ActionFailed if the lab stops.
+    The listener is closed at the end. bubble: the lab's running namespaces. The calling thread stays in the
+    lab's network namespace. Raises ActionFailed if the lab stops.
     """
     with contextlib.ExitStack() as stack:
         stack.enter_context(listener)
@@ -93,6 +95,7 @@ def lab_socket(bubble: Bubble) -> socket.socket:
             raise _not_running(bubble) from None
         return socket.socket()
 
+    # A socket stays in the namespace that it was created in, so only a temporary thread enters the lab's.
     with ThreadPool(1) as pool:
         return pool.submit(create).result()
 

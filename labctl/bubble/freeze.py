@@ -47,7 +47,10 @@ class Freezer:
     """A context manager that freezes a lab, once or several times, with the guard process as a safeguard."""
 
     def __init__(self, paths: LabPaths, *, longest: float = LONGEST) -> None:
-        """Start the guard process. longest: the seconds after which it thaws the lab by itself."""
+        """Start the guard, a helper process that thaws the lab if labctl dies or takes too long.
+
+        longest: the seconds after a freeze at which the guard thaws the lab by itself.
+        """
         found = cgroup(paths)
         if found is None:
             raise HostLacks(
@@ -83,8 +86,10 @@ class Freezer:
 
         Raises ActionFailed, with the lab running, when one does not stop.
         """
+        # Start the timer of the guard process, which thaws the lab if labctl does not.
         self._command(b"f")
         _set_freeze(self._cgroup, "1")
+        # After this time, a thread that is blocked in the kernel counts as stopped: it may never freeze.
         grace = Deadline.fixed(GRACE_SECONDS)
         try:
             wait_until(
@@ -115,6 +120,7 @@ class Freezer:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
+        """Thaw the lab, and end the guard (the process that thaws it if labctl dies) by closing its pipes."""
         with contextlib.suppress(OSError):
             self.thaw()
         os.close(self._commands)
@@ -127,7 +133,10 @@ class Freezer:
             raise
 
     def _command(self, command: bytes) -> None:
-        """Send a command to the guard and wait for its acknowledgement, which starts its timer."""
+        """Send a byte to the guard process and wait for its echo. Raises ActionFailed.
+
+        The byte starts the timer after which the guard thaws the lab by itself.
+        """
         try:
             os.write(self._commands, command)
             ready, _, _ = select.select([self._answers], [], [], START_SECONDS)
@@ -180,7 +189,7 @@ def moving(cgroup_path: Path) -> list[str]:
 
 
 def _running_threads(pid: str) -> list[str]:
-    """The running threads of a process.
+    """Return the threads of a process that are neither frozen, stopped nor blocked, as "name (id)".
 
     Kernel threads never freeze, and run none of the lab's code. KVM adds one to QEMU's cgroup in kernels
     without Linux commit d96c77bd4eeb.
@@ -204,6 +213,7 @@ def _is_freeze_set(top: Path) -> bool:
 
 
 def _set_freeze(top: Path, value: str) -> None:
+    """Freeze ("1") or thaw ("0") the cgroup `top`. Raises ActionFailed if it cannot be frozen."""
     try:
         (top / "cgroup.freeze").write_text(value)
     except OSError as error:

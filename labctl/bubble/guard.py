@@ -25,6 +25,7 @@ def guard(cgroup: str, longest: float, commands: int, answers: int) -> None:
         timeout = None if deadline is None else max(0.0, deadline - time.monotonic())
         ready, _, _ = select.select([commands], [], [], timeout)
         word = os.read(commands, 1) if ready else b""
+        # The timer has expired, or the freezing process has closed the pipe or died.
         if not word:
             break
         deadline = time.monotonic() + longest

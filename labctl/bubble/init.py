@@ -48,12 +48,17 @@ DEVICES = ("null", "zero", "full", "random", "urandom", "tty", "fuse", "net/tun"
 
 
 def main() -> int:
+    """Run as the lab's PID 1: set up its namespaces, then start its services and supervise them.
+
+    The outcome of the setup, an error or the forwarded ports, reaches labctl on the host in ready.json.
+    """
     logging.basicConfig(level=logging.INFO, stream=sys.stderr, format="%(asctime)s %(message)s")
     settings_file = Path(sys.argv[1])
     settings = BubbleSettings.load(settings_file)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     try:
         host_mounts = enter_mount_namespace()
+        # The host's TCP table, in which the daemon looks up the user who connects to a forwarded port.
         connections = os.open(CONNECTIONS, os.O_RDONLY)
         paths = LabPaths(settings.lab, Path(settings.root))
         enter_cgroup(paths.cgroup, limits_memory=bool(settings.memory_limits))
@@ -157,6 +162,7 @@ def private_run(settings: BubbleSettings) -> None:
     """
     resolv_conf = Path(os.path.realpath("/etc/resolv.conf"))
     content = f"nameserver {RESOLVER}\n" if settings.outside else "# this lab has no outside\n"
+    # settings.seen is the socket directory of a libvirtd outside the lab, if the VMs run in one.
     libvirt_sockets = Path(os.path.realpath(settings.seen)) if settings.seen else Path("/")
     sockets_fd = os.open(libvirt_sockets, os.O_PATH)  # keeps it reachable after the mount hides it
     run(["mount", "-t", "tmpfs", "-o", "mode=0755,size=256m", "labctl", "/run"], timeout=10)
@@ -170,6 +176,7 @@ def private_run(settings: BubbleSettings) -> None:
             pass_fds=[sockets_fd],
         )
     os.close(sockets_fd)
+    # If /etc/resolv.conf is a link into /run, create its target. Otherwise mount the lab's file over it.
     if resolv_conf.is_relative_to("/run"):
         resolv_conf.parent.mkdir(parents=True, exist_ok=True)
         resolv_conf.write_text(content)
@@ -214,6 +221,7 @@ def private_libvirt(folder: Path) -> None:
         lab_directory, mount_point = folder / name.replace("/", "-"), Path("/", name)
         lab_directory.mkdir(mode=0o755, parents=True, exist_ok=True)
         if not mount_point.is_dir():
+            # This directory is created on the host, so it is recorded for removal.
             mount_point.mkdir(mode=0o755)
             with libvirt_mount_points_file(folder.parents[1]).open("a") as made:  # labctl.lab.down removes it
                 made.write(f"{mount_point}\n")
@@ -257,6 +265,12 @@ class Services:
         host: HostHandles,
         policy_namespace: str = "",
     ) -> None:
+        """Define the command of each service of the lab, and the file descriptors that it inherits.
+
+        labd is the lab's daemon, outside provides outbound network access, wires connects the VMs of another
+        libvirtd to the lab's bridges, and exports serves the disks of VMs on a remote host.
+        policy_namespace: the AppArmor namespace for podman, if one is needed.
+        """
         listener_fds = [listener.fileno() for _, listener in listeners]
         host_namespaces = [f"--mount=/proc/self/fd/{host.mounts}", f"--net=/proc/self/fd/{host.network}"]
         labd_fds = [host.network, host.connections, *listener_fds]
@@ -284,6 +298,7 @@ class Services:
             self._start(name)
 
     def _start(self, name: str) -> None:
+        """Start a service, in its AppArmor namespace if it has one, and record its PID and start time."""
         start = partial(
             spawn,
             self._commands[name],

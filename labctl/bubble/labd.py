@@ -64,6 +64,7 @@ def main() -> int:
     timeout_factor = 1.0 if has_vms else settings.pace  # in a lab with VMs, the factor applies only to them
     containers = PodmanEngine(settings.lab, Path(settings.socket), timeout_factor=timeout_factor)
     engine = _all_machines(settings, containers)
+    # With the lio driver, the host logs in to the iSCSI target for the containers; the keeper does that.
     keeper = None
     if settings.storage == LIO and not has_vms:
         # It imports the lab file's model, which would be a third of the daemon's memory.
@@ -89,6 +90,7 @@ def main() -> int:
     peer_filter = PeerUidFilter(connections_fd, frozenset(settings.callers))
     forwards = list(zip(settings.listeners, listeners, strict=True))
     ready = settings.ready([listener.getsockname()[1] for listener in listeners])
+    # A newer labctl reads from ready.json what this daemon supports, and from "since" when it has restarted.
     abilities = {switch.CONFIRMS: True, KINDS_OF_DAEMON: list(KINDS)}
     files.write(paths.ready, json.dumps(ready | abilities | {"since": time.time_ns()}))
     asyncio.run(serve_forwards(forwards, peer_filter))
@@ -102,6 +104,7 @@ def report_crash(paths: LabPaths, service: str, error: BaseException | None) -> 
     """
     details = "".join(traceback.format_exception(error))
     log.error("%s crashed:\n%s", service, details)
+    # A "lasting" crash is one that stays unrepaired until the daemon restarts.
     if not crashes.lasting(paths):  # the first error is the cause
         reason = error.message if isinstance(error, LabError) else f"{type(error).__name__}: {error}"
         crashes.record(paths, service, reason, details, lasting=True)
@@ -115,6 +118,7 @@ def _cut_everywhere(engine: Engine, addresses: Sequence[str]) -> None:
 
 def _all_machines(settings: BubbleSettings, containers: PodmanEngine) -> Engine:
     """Return the engine that controls all of the lab's machines: containers, VMs, or both."""
+    # settings.machines names only the VMs; settings.addresses has every node.
     if not settings.machines:
         return containers
     from labctl.nodes.engine.hypervisors import hypervisor_of
@@ -178,6 +182,8 @@ def watch_resets(
 ) -> None:
     """Restart nodes that have rebooted themselves, as real servers do, and appliances that have failed.
 
+    An appliance is a helper container, such as the iSCSI target. on_start: receives the name of each
+    container that is running or starts.
     reboot(2) in a PID namespace ends its init with SIGHUP for a restart and SIGINT for a
     power-off (pid_namespaces(7)), so the exit code distinguishes them.
     """

@@ -50,9 +50,10 @@ def listen(first: int, last: int) -> socket.socket:
 def fitting(
     forwards: Sequence[BubbleForward], inherited: Sequence[socket.socket], host: int
 ) -> list[socket.socket]:
-    """Return a listener for each forward: an inherited one if its port fits, or else a new one.
+    """Return a listening socket for each port forward, after the lab's daemon has started or restarted.
 
-    Inherited listeners that are no longer needed are shut down, also for the other processes that hold them.
+    A socket that the daemon has inherited is reused if its port is in the forward's range.
+    The other inherited sockets are shut down, also for the other processes that hold them.
     Raises OSError, HostLacks.
     host: a file descriptor of the host's network namespace.
     """

@@ -52,8 +52,9 @@ def remember(labs: Path) -> None:
 
 
 def tidy(labs: Path, *, last: bool) -> None:
-    """Remove the unused loop devices that have been created since remember() made its record.
+    """Remove the unused loop devices that have been created since the first lab started.
 
+    A record in `labs` holds the host's boot id and the numbers of the devices that existed before.
     last: no lab is left, so the record is removed, too.
     """
     record = labs / NOTE

@@ -44,6 +44,7 @@ def make_bridge(bridge: Bridge) -> None:
     # An MTU that is set after the bridge's creation no longer follows its ports (br_change_mtu()).
     mtu = ["mtu", str(bridge.mtu)] if bridge.mtu else []
     run(["ip", "link", "set", bridge.name, *mtu, "up"], timeout=10)
+    # `shared` means that containers use the bridge, so podman's netavark manages its ports.
     if bridge.shared:
         # netavark removes a bridge with its last port, so add a port that stays. It is named after the MAC
         # address, because shortened network names may collide.
@@ -60,10 +61,11 @@ def enable_nat(bridges: Iterable[Bridge]) -> None:
 
 
 def isolate_internal_networks(bridges: Sequence[Bridge], addresses: Mapping[str, Sequence[str]]) -> None:
-    """Route into an internal network only for the nodes that have no interface in it.
+    """Allow routing into an internal network only from the nodes that are not attached to it.
 
-    A node that loses its address there, as NetworkManager's do with the carrier, would otherwise reach the
-    network through its default route. addresses: those of each node.
+    An attached node that loses its address there, e.g. when NetworkManager sees no carrier, would otherwise
+    still reach the network through its default route.
+    addresses: the IP addresses of each node. A network is internal unless its bridge has `outside` set.
     """
     routed = [bridge.name for bridge in bridges if bridge.outside]
     rules = []

@@ -39,12 +39,18 @@ AS_COPY = ("sh", "-c", 'cp -f -- "$0" /tmp/pasta && exec /tmp/pasta "$@"')
 
 
 def command() -> list[str]:
-    """The argv of slirp4netns or pasta, to be run in the host's network; empty if neither is installed."""
+    """Return the command that gives the lab outbound network access: slirp4netns, or else pasta.
+
+    It is to be run in the host's network namespace. The list is empty if neither program is installed.
+    """
     if program := find_program("slirp4netns"):
         return [str(program), *SLIRP4NETNS]
     if program := find_program("pasta"):
+        # SELinux does not let the packaged pasta enter the lab's namespace, so a copy of it is run.
         enforcing = files.read(SELINUX_ENFORCE) == "1"
         pasta = [*(AS_COPY if enforcing else ()), str(program), *PASTA]
+        # pasta may not open /proc/1/ns, so the lab's network namespace is first bound to a file.
         with_netns = [*unshare("--mount"), "sh", "-c", WITH_NETNS, "sh"]
+        # This wrapper restarts pasta when the host changes networks.
         return python_module("labctl.bubble.pasta", *with_netns, *pasta)
     return []

@@ -72,13 +72,19 @@ class PowerSupply:
         """Return the power state that the BMC reports, which may be "on" while the machine is not running."""
         if name in self._without_machine and name in self._engine.observe():
             self._without_machine.discard(name)  # `labctl up` has recreated it
+        # A node counts as on while it waits to boot, or if it was powered on although its machine was
+        # removed. The exception is a power-off by the BMC, whose fence agent must get to see "off".
         is_starting = name in self._starting or name in self._without_machine
         if is_starting and name not in self._off_by_bmc:
             return True
+        # It is off only once none of its writes can still reach a shared disk.
         return name in self._io_pending or self._engine.is_on(name)
 
     def power_off(self, name: str, *, by_bmc: bool = False) -> None:
-        """Cancel a pending start, stop the machine, and return once its pending disk I/O is aborted."""
+        """Cancel a pending start, stop the machine, and return once its pending disk I/O is aborted.
+
+        by_bmc: the BMC requests this, so it reports "off" even while a start from elsewhere is pending.
+        """
         with self._lock:
             if by_bmc:
                 self._off_by_bmc.add(name)
@@ -87,6 +93,7 @@ class PowerSupply:
             self._io_pending.add(name)
         if cancel_start is not None:
             cancel_start.set()
+        # With the lio driver, the host holds the node's iSCSI session, which is disconnected first.
         if self._keeper is not None:
             self._keeper.cut(name)
         self._engine.power_off(name)
@@ -108,13 +115,17 @@ class PowerSupply:
             self._io_pending.discard(name)
 
     def power_on(self, name: str, *, by_bmc: bool = False) -> None:
-        """Start a node in the background, unless it is already running or starting."""
+        """Start a node in the background, unless it is already running or starting.
+
+        by_bmc: the BMC requests this, which ends the "off" that it reports after its own power-off.
+        """
         with self._lock:
             if by_bmc:
                 self._off_by_bmc.discard(name)
             if name in self._starting or self._engine.is_on(name):
                 return
             if name not in self._engine.observe():
+                # Its container or VM has been removed. Report it as on, so that a fencing reboot succeeds.
                 self._without_machine.add(name)
                 return
             cancelled = self._starting[name] = threading.Event()
@@ -135,6 +146,7 @@ class PowerSupply:
                 if cancelled.wait(HOLD_POLL_SECONDS):
                     return
             addresses = self._addresses.get(name, ())
+            # The gate delays the boot until the cluster has handled the loss of the node.
             gate = BootGate(
                 self._engine,
                 name,
@@ -145,8 +157,10 @@ class PowerSupply:
             while delay := gate.delay():
                 if cancelled.wait(host_seconds(delay)):
                     return
+            # This hook applies the active faults to the booting node.
             with self.around_boot(name):
                 is_running = self._boot(name, cancelled)
+            # The keeper exists if the host, instead of the node, logs in to the iSCSI target.
             if is_running and self._keeper is not None:
                 self._keeper.attach(name)
         finally:
@@ -155,7 +169,10 @@ class PowerSupply:
                     del self._starting[name]
 
     def _boot(self, name: str, cancelled: threading.Event) -> bool:
-        """Start the machine, with retries, because the BMC has reported it on. Returns whether it runs."""
+        """Start the node's container or VM, and return whether it runs.
+
+        A failure is retried until the deadline, because the BMC has already reported the node as on.
+        """
         deadline = Deadline(START_SECONDS, self._timeout_factor)
         while True:
             try:
@@ -166,6 +183,7 @@ class PowerSupply:
                         self._without_machine.add(name)
                         return False
                     self._engine.power_on(name)
+                    # From now on, is_on() reports the machine's actual state.
                     self._io_pending.discard(name)
                     self._off_by_bmc.discard(name)
                     return True

@@ -65,7 +65,11 @@ class RelaySettings:
 
 
 def configure(paths: LabPaths, bubble: Bubble, settings: RelaySettings, port: int) -> None:
-    """Apply the settings to later requests. Starts the relay if there is a proxy; it ends with the lab."""
+    """Write the settings of the relay that passes the nodes' HTTP requests to the host's proxy.
+
+    If the host has a proxy, the relay is started on this port of the lab's network, unless it already runs.
+    It reads the settings for each request, and ends with the lab. bubble: the lab's running namespaces.
+    """
     file = bubble.root / SETTINGS
     has_proxy = settings.proxy != HostProxy()
     if not has_proxy and not file.exists():
@@ -91,7 +95,7 @@ class RequestRefused(Exception):
 
 
 async def relay(bubble: Bubble, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    """Serve one request or tunnel (RFC 9110, 9.3.6)."""
+    """Serve one HTTP proxy request or CONNECT tunnel of a node, and answer a failure with an HTTP error."""
     with contextlib.closing(writer), contextlib.ExitStack() as cleanup:
         try:
             await _relay(bubble, (reader, writer), cleanup)
@@ -120,6 +124,7 @@ async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack)
     if not url.hostname or url.scheme not in DEFAULT_PORTS:
         raise ValueError(target)
     client_address = writer.get_extra_info("peername")[0]
+    # `clients` are the lab's subnets that may reach the outside.
     if not _is_within(client_address, settings.clients):
         raise RequestRefused("403 Forbidden", "This network is internal.")
     # A proxy on the host would reach the host's 127.0.0.1, and TRACE would echo the password.
@@ -143,6 +148,7 @@ async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack)
         far_writer.write(forwarded_head.encode("latin-1") + END_OF_HEAD)
     sending = asyncio.create_task(pump(reader, far_writer))
     cleanup.callback(sending.cancel)
+    # The proxy's error page may quote the password, so an error response is replaced.
     if upstream and upstream.password:
         await _forward_response_head(far_reader, writer)
     await pump(far_reader, writer)

@@ -53,6 +53,7 @@ class ResetTracer:
                 return
             self._traced.add(container)
         try:
+            # reboot(2) in the node kills its init, which ptrace holds until the network is disconnected.
             if await_kill(container.pid):
                 self._cut_power(name, container)
         except ProcessLookupError:  # it has exited meanwhile
@@ -65,10 +66,12 @@ class ResetTracer:
             self._traced.discard(container)
 
     def _cut_power(self, name: str, container: RunningContainer) -> None:
-        """Disconnect a node whose init is stopped, then let the init continue and wait for it to exit."""
+        """Disconnect and kill a node whose dying init is held by ptrace, then wait for it to exit."""
+        # The mounts are kept, because unmounting a shared disk would hang if its FUSE server exits last.
         with contextlib.ExitStack() as descriptors, container.mounts_kept():
             init_pidfd = os.pidfd_open(container.pid)
             descriptors.callback(os.close, init_pidfd)
+            # The BMC reports the node as on until its pending disk I/O has been aborted.
             with self._supply.losing_power(name):
                 container.cut_power()
                 kernel.ptrace(kernel.PTRACE_DETACH, container.pid)

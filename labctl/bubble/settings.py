@@ -84,7 +84,10 @@ class BubbleSettings:
         return [*self.forwards, *self.ssh.values()]
 
     def ready(self, ports: Sequence[int]) -> dict[str, object]:
-        """The port mappings for ready.json. ports: the bound port of each listener, in order."""
+        """Return the port mappings that the lab publishes in ready.json once it has started.
+
+        ports: the bound host port of each listener: first those of `forwards`, then those of `ssh`.
+        """
         mappings = [
             [port, listener.first, listener.address, listener.port]
             for port, listener in zip(ports, self.listeners, strict=True)

@@ -46,7 +46,7 @@ class Bubble:
         return processes.PROC / f"{self.init}/root"
 
     def enter(self, *what: str) -> list[str]:
-        """The nsenter(1) prefix that runs a command in these namespaces of the bubble."""
+        """Return the command prefix that enters the lab's namespaces. what: options of nsenter(1)."""
         argv = ["nsenter", "--target", str(self.init), *what, "--"]
         if "--cgroup" not in what:
             return argv
@@ -57,7 +57,7 @@ class Bubble:
 
 
 def find(paths: LabPaths) -> Bubble | None:
-    """Return the lab's running bubble, or None.
+    """Find the PID 1 of the lab's namespaces (its bubble) in /proc; return None if the lab is not running.
 
     Two processes have the settings file as their last argument: the starter, which is unshare(1), and its
     child, the bubble's PID 1.
@@ -85,7 +85,10 @@ def _settings_file(paths: LabPaths) -> Path:
 
 
 def running(labs: Path) -> list[str]:
-    """Names of the labs below this directory whose bubbles are running, even if their directory is gone."""
+    """Return the names of the running labs below this directory, even of those whose directory is gone.
+
+    A lab runs if /proc has the PID 1 of its namespaces (its bubble), or the unshare(1) that starts it.
+    """
     names = set()
     for pid, argv in processes.owned():
         runs_a_bubble = len(argv) >= 3 and argv[-2] == MODULE
@@ -103,13 +106,14 @@ def running(labs: Path) -> list[str]:
 def start(
     paths: LabPaths, settings: BubbleSettings, *, timeout: float = 20.0, lasting: bool = True
 ) -> Bubble:
-    """Start the bubble and wait until its podman answers.
+    """Start the lab's namespaces (its bubble) with their PID 1, and wait until the lab's podman answers.
 
     lasting: the bubble outlives labctl. Otherwise it is killed when this thread ends (setpriv(1)).
     Raises HostLacks if the host refuses a namespace, a mount or a port.
     """
     for directory in (paths.conf, paths.logs, paths.storage, paths.networks):
         directory.mkdir(parents=True, exist_ok=True)
+    # Note the host's loop devices, so that new ones can be removed later, and hide the nodes' from udev.
     loops.remember(paths.root.parent)
     loops.hide(paths)
     paths.ready.unlink(missing_ok=True)
@@ -129,7 +133,10 @@ def start(
     )
 
     def startup_result() -> dict[str, object]:
-        """Return ready.json, or {} during the startup. A failure has the key "error" or "podman"."""
+        """Return ready.json, which the lab's PID 1 writes, once the services are up; until then, return {}.
+
+        After a failure, the result has the key "error", or "podman" with the end of podman's log.
+        """
         if paths.ready.exists():
             ready: dict[str, object] = json.loads(paths.ready.read_text())
             libvirt_is_up = not settings.libvirtd or paths.libvirt_socket.exists()
@@ -168,7 +175,11 @@ def start(
 
 
 def _startup_error(result: dict[str, object]) -> HostLacks:
-    """Return the error for a failed start. result: has podman's log as "podman", or PID 1's "error"."""
+    """Return the error for a lab that failed to start.
+
+    result: has either podman's log as "podman", or the "error" of the lab's PID 1, which may come with a
+    "fix" and a "code".
+    """
     if "podman" in result:
         return HostLacks(
             Text("The lab's podman service failed to start."),
@@ -188,9 +199,9 @@ def _startup_error(result: dict[str, object]) -> HostLacks:
 
 
 def clear_sockets(paths: LabPaths, libvirtd: Sequence[str]) -> None:
-    """Remove the sockets of an earlier bubble.
+    """Remove the podman and libvirt sockets that an earlier run of the lab has left.
 
-    libvirtd: the command of the new bubble's libvirt daemon, if any. virtqemud's socket has a different name,
+    libvirtd: the command of the lab's own libvirt daemon, if any. virtqemud's socket has a different name,
     so it gets a link under the name of libvirtd's.
     """
     for path in (paths.socket, paths.libvirt_socket, paths.virtqemud_socket):
@@ -200,7 +211,7 @@ def clear_sockets(paths: LabPaths, libvirtd: Sequence[str]) -> None:
 
 
 def await_podman(paths: LabPaths, timeout: float = 10.0) -> None:
-    """Wait until the podman of a running bubble answers. It may still be starting if labctl was killed.
+    """Wait until the podman of a running lab answers. It may still be starting if labctl was killed.
 
     A timeout is not an error here, because the first API call reports it.
     """
@@ -231,7 +242,10 @@ def _leave_session(paths: LabPaths, bubble: Bubble, *, lasting: bool) -> None:
 
 
 def forwards(paths: LabPaths) -> list[tuple[int, int, str, int]]:
-    """Return the running bubble's forwards as (host port, requested port, node address, node port)."""
+    """Return the running lab's port forwards as (host port, requested port, node address, node port).
+
+    The list is empty if the lab's ready.json is missing or unreadable.
+    """
     try:
         ready = json.loads(paths.ready.read_text())
         return [
@@ -254,12 +268,17 @@ def callers_of(paths: LabPaths) -> list[int]:
 
 
 def stop(paths: LabPaths) -> bool:
-    """Kill every process of the lab and remove its cgroups. Returns whether the bubble was running."""
+    """Kill every process of the lab, and remove its cgroups, udev rule and AppArmor namespace.
+
+    Returns whether the lab's namespaces (its bubble) were running.
+    """
     from labctl.nodes.engine import node_disk  # `exec` imports this module, and must start fast
 
     bubble = find(paths)
+    # A process that waits for a disk that a fault has stalled cannot be killed.
     node_disk.end_stalls(paths.root, bubble.root if bubble else None)
     if bubble is not None:
+        # The lab's PID 1, whose death kills all other processes, and its parent unshare(1).
         for pid in (bubble.init, bubble.outer):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)

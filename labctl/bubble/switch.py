@@ -27,6 +27,7 @@ def serve(path: Path, supply: PowerSupply) -> None:
     """Serve power requests until the process exits."""
 
     def handle(line: str) -> str:
+        """Execute the request "on NODE", "off NODE" or "cycle NODE". Return DONE, or the error message."""
         action, _, name = line.strip().partition(" ")
         log.info("power %s of %s", action, name)
         try:
@@ -44,6 +45,7 @@ def serve(path: Path, supply: PowerSupply) -> None:
 def switch(paths: LabPaths, action: str, name: str) -> None:
     """Change a node's power state; "off" and "cycle" return after it has stopped. Raises ActionFailed."""
     no_answer = Text("The power control service of lab {lab} is not responding.", lab=paths.lab)
+    # A current daemon answers DONE for success, and says so in ready.json. An old one answers "".
     confirms = files.read_object(paths.ready).get(CONFIRMS)
 
     def refusal(answer: str) -> str:

@@ -135,6 +135,7 @@ class Relay:
     """All wires of a lab."""
 
     def __init__(self, folder: Path) -> None:
+        """Create a relay for the VMs' network sockets in `folder`. A Wire joins one to its bridge."""
         self._directory = folder
         self._wires: dict[Path, Wire] = {}
         # Connected in the last scan, but not yet joined to a bridge.
@@ -174,7 +175,8 @@ class Relay:
                     if link := reach(path):
                         self._pending_links[path] = link
                     continue
-                # If the socket is forwarded and has no VM behind it, ssh has closed it since the last scan.
+                # The delay detects a remote VM that is not running: ssh accepts the connection to its
+                # forwarded socket, and then closes it.
                 link = self._pending_links.pop(path)
                 if ended(link):
                     self._retry_at[path] = time.monotonic() + REMOTE_RETRY_SECONDS
@@ -188,6 +190,7 @@ class Relay:
         """Forward frames for a wire whose TAP device or socket is ready, and remove it if QEMU is gone."""
         if self._wires.get(wire.path) is not wire:
             return  # an earlier event of this round has closed it
+        # A wire "waits" while it has buffered frames that QEMU's socket has not accepted yet.
         was_blocked = wire.waits
         if ready == wire.tap:
             alive = wire.waits or wire.from_bridge()
@@ -244,7 +247,10 @@ def ended(link: socket.socket) -> bool:
 
 
 def join(path: Path, link: socket.socket) -> Wire | None:
-    """Connect a VM's network socket to its bridge. If that fails, close the socket and return None."""
+    """Connect a VM's network socket, which is named PORT@BRIDGE, to that bridge with a new TAP device PORT.
+
+    If that fails, close the socket and return None.
+    """
     port, _, bridge = path.name.partition("@")
     tap = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
     try:

@@ -108,6 +108,7 @@ def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
             raise _bad_archive(path, str(error)) from None
         image = require_usable(node.described, str(path))
         wanted = {image.tag: node}
+        # An optional second image adds the kernel for VMs. Its label must match this node image.
         for layer in layers:
             if (layer.described["Labels"] or {}).get(vm.LAYER_LABEL) != vm.layer_inputs(image):
                 raise _bad_archive(path, Text("Its layer for virtual machines is from another labctl."))
@@ -124,6 +125,7 @@ def _import(current: Transaction, wanted: dict[str, _Archived], path: Path, say:
     for tag, image in missing.items():
         temporary_names += [name for name in image.names if name != tag]
     if missing:
+        # The transaction removes these names again at its end.
         current.begin_changes(*temporary_names)
     for image in missing.values():
         try:
@@ -156,6 +158,7 @@ def _decompress(path: Path, tar: Path, say: ProgressCallback) -> None:
     decompressor = zstandard.ZstdDecompressor().decompressobj()
     with path.open("rb") as source, tar.open("wb", buffering=CHUNK) as target:
         for chunk in _chunks(source, Text("reading the archive"), say):
+            # Small steps, so that the size limit is checked before a decompression bomb fills the memory.
             for start in range(0, len(chunk), FRAGMENT):
                 target.write(decompressor.decompress(chunk[start : start + FRAGMENT]))
                 if target.tell() > LARGEST_IMAGE:
@@ -176,6 +179,7 @@ def _read_images(tar: Path) -> list[_Archived]:
             raise ValueError(f"manifest.json: {len(entries)} images")
         for index, entry in enumerate(entries):
             raw = _read_member(archive, entry.config)
+            # An image's id is the SHA-256 of its configuration.
             config, identifier = _Config.model_validate_json(raw), hashlib.sha256(raw).hexdigest()
             described = {"Id": identifier, "Architecture": config.architecture, "Labels": config.labels}
             source = f"docker-archive:{tar}" + (f":@{index}" if len(entries) > 1 else "")

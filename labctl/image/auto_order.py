@@ -16,10 +16,11 @@ WITHDRAWN = "image.distribution_gone"
 
 
 def candidates(family: str, store: ImageStore) -> list[str]:
-    """Return the families to try, in order. Only `auto` has more than one.
+    """Return the distribution families to try, in order. Only `auto` has more than one.
 
-    A family's successor is included only if the family was withdrawn. After any other failure, trying the
-    successor would cost as much time again.
+    A family's successor is included only if the family's last build found its base image or packages
+    withdrawn; a marker file holds that build's error code. After any other failure, trying the successor
+    would cost as much time again.
     """
     if family != AUTO:
         return [family]

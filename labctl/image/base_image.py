@@ -159,7 +159,7 @@ def require_repositories(
             return
     if result.ok:
         store.podman("rmi", "--no-prune", tag, timeout=60, check=False)
-    elif log.unfetched:
+    elif log.unfetched:  # the output names a file or repository that no mirror could deliver
         raise HostLacks(
             Text(
                 "The package repositories of {title} are not available ({name}).",
@@ -237,6 +237,7 @@ def from_packages(
         on_line(Text("Importing the base image into the image store."))
         write_image(folder / "image", archive, archive.with_suffix(".tar.sum").read_text())
         pulled = store.copy_in(f"dir:{folder}/image", timeout=PULL_SECONDS)
+        # The same family's base images that were built from earlier package lists.
         outdated = [
             name
             for name in store.names(f"{BASES}:*")
@@ -262,8 +263,11 @@ def _run_mmdebstrap(
     stage(input_files(sources(), family), context)
     mirrors = mirror_sources(suite) or host_mirrors(suite)
     certificates = ["--include=ca-certificates"] if any("https:" in line for line in mirrors) else []
+    # The hook installs the node's packages, which a bare image omits.
     hook = [] if bare else [f"--customize-hook={context}/images/common/bootstrap"]
     tmpfs_bytes = TREE if available_memory() >= MEMORY_FOR_TREE else 0  # with 0, it is built on the disk
+    # _MAKE mounts the tmpfs, runs mmdebstrap, and pipes a tar archive of the result to the Python program
+    # _WRITE, which writes and hashes it.
     # fmt: off
     argv = ["sh", "-c", _MAKE, "sh", str(tmpfs_bytes), str(tree), str(archive), sys.executable, _WRITE,
             "mmdebstrap", "--variant=minbase", "--format=directory", "--dpkgopt=force-unsafe-io",
@@ -307,7 +311,8 @@ def get_base(
 ) -> BaseImage:
     """Return the family's base image: from the store, else pulled, else built from packages.
 
-    A failed pull is reported through on_line, and again in the error. fresh, bare: see local_base().
+    A failed pull is reported through on_line, and again in the error.
+    fresh: do not reuse an image built from packages. bare: the node's packages are not needed.
     Raises HostLacks.
     """
     base = local_base(store, family, fresh=fresh, bare=bare)
@@ -329,13 +334,16 @@ def build_after_failed_pull(
         fix=Text("check the network and try again, or use a saved image: labctl image load FILE"),
         code="image.base_unavailable",
     )
+    # Only Debian's families can be built from packages.
     if family.base_from_packages is None:
         if registry_answer.MISSING.search(why):
+            # The registry no longer has the image. With this code, `auto` tries the family's successor.
             missing.code = WITHDRAWN
         raise missing
     on_line(missing.message)
     if not have_mmdebstrap():
         try:
+            # "debian" is the group of host packages that contains mmdebstrap.
             packages.install_missing(["debian"])
             packages.require(["debian"])
         except HostLacks as error:

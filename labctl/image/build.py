@@ -97,7 +97,7 @@ def build(family: str, *, store: ImageStore, on_line: ProgressCallback, force: b
 
 
 def _build_first(family: str, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
-    """Build the candidate families in order, and return the first image that succeeds."""
+    """Build the node image of `family`. For `auto`, try several distributions until one build succeeds."""
     name, *following = auto_order.candidates(family, store)
     while following:
         on_line(attempt_notice(name, following[-1]))
@@ -105,7 +105,8 @@ def _build_first(family: str, store: ImageStore, on_line: ProgressCallback, *, f
             return _build(load_family(name), store, on_line, force=force)
         except (ActionFailed, HostLacks) as error:
             command = f"labctl build --family {name}"
-            # The order is read again, because the failure may have added the family's successor to it.
+            # The family's successor becomes a candidate if the failure shows that its packages are withdrawn,
+            # so the order is read again.
             order = auto_order.candidates(family, store)
             name, *following = order[order.index(name) + 1 :]
             on_line(
@@ -129,7 +130,7 @@ def attempt_notice(family: str, following: str) -> Text:
 
 
 def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
-    """Build one family's image, and record the outcome for the order of `auto`."""
+    """Build one family's node image, and record the outcome, which affects the families that `auto` tries."""
     try:
         image = _run_steps(family, store, on_line, force=force)
     except (ActionFailed, HostLacks) as error:
@@ -140,7 +141,10 @@ def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, forc
 
 
 def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
-    """Get the base image and the iSCSI bundle, build the node image from them, and label it."""
+    """Get the base image and the image with the iSCSI programs (the bundle), and build the node image.
+
+    It is built under a temporary tag, because some of its labels are read from the finished image.
+    """
     start = time.monotonic()
     store.clear_leftovers()
     base = base_image.get_base(store, family, on_line, fresh=force)
@@ -175,6 +179,7 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
             if not result.ok:
                 raise log.error(family.name, store.root, result.describe())
 
+        # family.base is the distribution's own image; any other base was built with mmdebstrap.
         base_lacks_packages = base.reference == family.base
         if base_lacks_packages:
             install_packages = partial(build_on, base.reference, "--target=packages")
@@ -199,7 +204,10 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
 def _install_while_building_bundle(
     install: Callable[[], None], family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool
 ) -> None:
-    """Install the packages while the iSCSI bundle is built. A failure of the bundle ends both."""
+    """Run install() in a thread while the image with the iSCSI programs (the bundle) is built.
+
+    A failure of the bundle's build cancels the installation.
+    """
 
     def on_bundle_line(text: str) -> None:
         # With the prefix, its tools' lines reach the log, but do not move the packages' progress bar.
@@ -218,7 +226,10 @@ def _install_while_building_bundle(
 def _labels(
     family: Family, base: base_image.BaseImage, inputs: str, unlabelled: str, store: ImageStore
 ) -> dict[str, str]:
-    """Return the labels of a new node image. Its package versions and empty CIB are read from the image."""
+    """Return the labels for a new node image, which is tagged `unlabelled` so far.
+
+    Its package versions and empty CIB are read from files in the image. inputs: the hash of its source files.
+    """
     listing, empty_cib = store.read_files(unlabelled, *_FACTS)
     packages = dict(line.split(" ", 1) for line in listing.splitlines() if " " in line)
     return {

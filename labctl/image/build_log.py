@@ -57,6 +57,7 @@ class BuildLog:
         self._on_line(text)
         text = without_colours(text)
         self._tail = [*self._tail, text][-_TAIL_LINES:]
+        # The install script prints "labctl: group NAME: PACKAGE …" for each package list.
         if found := _GROUP.match(text):
             group, members = found.groups()
             self._groups |= dict.fromkeys(members.split(), group)
@@ -65,6 +66,7 @@ class BuildLog:
             self.unfetched = ""
         if reported_full_disk(text):
             self.disk_full = True
+        # Record the packages that apt or dnf cannot install, and the first download that has failed.
         for pattern in _PACKAGE:
             if found := pattern.search(text):
                 self.packages += [name for name in found[1].split() if name not in self.packages]
@@ -85,6 +87,7 @@ class BuildLog:
         """
         if self.disk_full:
             return disk_full_error(root, BUILD_NEEDS, BUILD, details)
+        # The name of the package list that contains a failed package.
         group = next((self._groups[name] for name in self.packages if name in self._groups), "")
         where = Text(" in package group {group}", group=group) if group else ""
         names = ", ".join(self.packages)

@@ -41,7 +41,7 @@ def _files() -> Files:
 
 
 def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fresh: bool = False) -> str:
-    """Return the tag of the bundle's image, after building it if it is missing or `fresh` is set.
+    """Return the tag of the image with the user-space iSCSI programs. It is built if missing, or if `fresh`.
 
     family: the family whose node image needs the bundle, for error messages.
     The caller must hold the store's lock. Raises the same errors as the build of a node image.
@@ -75,7 +75,8 @@ def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fre
 
 
 def bundle_archive(store: ImageStore, tag: str) -> bytes:
-    """Return the bundle as a tar archive, which a VM from a cloud image unpacks in /usr/lib/labctl."""
+    """Return the iSCSI programs of the image `tag` as a tar archive for a VM's /usr/lib/labctl."""
+    # After the shift, "$@" is the command `podman image`.
     script = """set -e; tag=$1 out=$2; shift 2; top=$("$@" mount "$tag")
         trap '"$@" unmount "$tag"' EXIT; tar -cf "$out" -C "$top/usr/lib/labctl" iscsi"""
     with store.temporary_directory() as folder:

@@ -97,6 +97,7 @@ def begin(name: str, file: CloudFile) -> Work:
         run.run(copy, timeout=COPY_SECONDS)
         require_boot_code(work.disk, file.path)
         run.run(["qemu-img", "resize", "-q", "-f", "raw", work.disk, f"{DISK_MIB}M"], timeout=60)
+        # An empty second disk, to which the guest writes its kernel and initramfs.
         with work.out.open("wb") as out:
             out.truncate(MIB_OUT * 1024**2)
     except BaseException:
@@ -106,7 +107,11 @@ def begin(name: str, file: CloudFile) -> Work:
 
 
 def finish(work: Work, name: str, source: Path) -> VmImage:
-    """Extract the guest's results and publish the disk under its id. Raises CommandFailed."""
+    """Turn the working directory of a cloud image's first boot into the VM base disk with the id `name`.
+
+    source: the cloud image's path. Raises CommandFailed.
+    """
+    # Extract the kernel, initramfs and system information that the guest has written to work.out.
     guest = taken(work.out, work.folder)
     about = {
         "family": guest["family"],
@@ -117,6 +122,7 @@ def finish(work: Work, name: str, source: Path) -> VmImage:
     (work.folder / _ABOUT).write_text(json.dumps(about, indent=1) + "\n")
     work.seed.unlink(missing_ok=True)
     work.out.unlink()
+    # Unpack the kernel, and make the files read-only.
     complete(work.folder)
     run.run(["sync", "--file-system", work.folder], timeout=COPY_SECONDS)
     home = work.folder.with_name(name)
@@ -130,9 +136,11 @@ def finish(work: Work, name: str, source: Path) -> VmImage:
 
 
 def taken(out: Path, target: Path) -> dict[str, str]:
-    """Extract the guest's kernel and initramfs to `target`, and return its system information.
+    """Extract the kernel and initramfs from the guest's tar archive `out` to `target`.
 
-    The rest of the tar is ignored: the guest is untrusted.  Raises CommandFailed.
+    Returns the KEY=VALUE lines of its file `about`: the family, the kernel version, and the uuid and type of
+    the root file system. The rest of the archive is ignored, because the guest is untrusted. Raises
+    CommandFailed.
     """
     try:
         with tarfile.open(out, "r:") as tar:

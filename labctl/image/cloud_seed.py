@@ -72,9 +72,10 @@ def _proxies(environment: Mapping[str, str]) -> str:
 def seed(
     archive: bytes, bundle: bytes, nonce: str, family: str, environment: Mapping[str, str] = os.environ
 ) -> bytes:
-    """Return the seed as a CD image.
+    """Return the CD image (cloud-init's NoCloud seed) that makes a cloud image run labctl's setup script.
 
-    archive: the result of payload().  bundle: the iSCSI bundle from labctl.image.bundle.
+    archive, bundle: tar archives of labctl's setup files, and of the user-space iSCSI programs.
+    nonce: a random string that marks the script's reports on the console.
     environment: its proxy variables are copied into the seed, so only root may read the result.
     """
     return _cd_image(
@@ -104,7 +105,11 @@ def _cd_image(files: Mapping[str, bytes]) -> bytes:
 
 
 def payload(source: Path) -> bytes:
-    """All families' package lists, scripts and files as a reproducible tar archive."""
+    """Return the files that set up a cloud image as a node, as a reproducible tar archive.
+
+    It has the package lists and scripts of all distribution families, because only the guest can tell which
+    one it is.
+    """
     images = source / "images"
     with tempfile.TemporaryDirectory(prefix="labctl-seed-") as name:
         folder = Path(name)
@@ -128,6 +133,7 @@ def _stage_family(family: Family, folder: Path, source: Path) -> None:
     )
     moved = {"vm/prepare.sh": "prepare.sh", "vm/packages.txt": "packages/vm.txt"}
     stage({moved.get(name, name): content for name, content in files.items()}, folder)
+    # Files to install in the guest: node/ has those of every node, and vm/ those that only a VM needs.
     root = below(family_files(source, family, "root"), "root")
     stage(read_files(source / "images/node", ".") | root, folder / "node")
     stage_additions(source, family.name, folder / "vm")

@@ -58,8 +58,9 @@ def custom_image(
     make: bool = True,
     for_lab: bool = False,
 ) -> str:
-    """Return the id of the custom image; "" if it does not exist or labctl's own image is sufficient.
+    """Return the id of the custom image that a lab file requests on top of labctl's node image `base`.
 
+    Returns "" if that image does not exist, or if `base` is sufficient.
     make: build or copy the image if it is missing.
     for_lab: a lab's record will name the image, so remove_unused() can tell when it is no longer needed.
     Raises BadFile if the image is of another family, and ActionFailed if it cannot be built.
@@ -76,6 +77,7 @@ def custom_image(
     is_build_missing = bool(wanted.build) and not image_id
     if wanted.packages and not is_build_missing:
         parent = image_id or base.id
+        # Only node images with the label FORMAT are known to have the script add-packages.
         template = ADD_PACKAGES if FORMAT in _labels(parent, store) else PACKAGES
         containerfile = template.format(base=parent, packages=" ".join(wanted.packages))
         image_id = find_or_build([containerfile], containerfile, None)
@@ -112,6 +114,7 @@ def _remove_with_parents(
     base = ""
     while image and image not in needed:
         details = store.inspect(image) or {}
+        # The label BASE of the first image holds the id of the node image that it was built on.
         base = base or (details.get("Labels") or {}).get(BASE, "")
         with store.locked(lambda _: None, timeout=0):
             # podman would also remove all parents, even those of nodes, which this podman cannot see.
@@ -153,6 +156,7 @@ def _find_or_build(
     """Return the id of the image that the Containerfile `text` builds; "" if it is missing and not `make`.
 
     The tag is a hash of `inputs`, so the image is built again only if they change.
+    folder: the build context. base: labctl's node image, on which it is built.
     """
     digest = hashlib.sha256("\0".join(inputs).encode()).hexdigest()[:16]
     tag = f"{repository}:{digest}"

@@ -66,7 +66,10 @@ class Console:
         self.steps: list[str] = []
 
     def feed(self, text: str) -> list[str]:
-        """Add console output. Returns the completed lines, without control characters."""
+        """Add console output, and return the completed lines without control characters.
+
+        A line with the prefix `_word` is a progress report of labctl's setup script, and is added to `steps`.
+        """
         *complete, self._rest = (self._rest + text).replace("\r", "\n").split("\n")
         new_lines = [line for raw in complete if (line := plain(raw).strip())]
         self.lines = [*self.lines, *new_lines][-_KEPT_LINES:]
@@ -99,6 +102,7 @@ def plain(text: str) -> str:
 
 def kinds() -> Iterator[Kind]:
     """Yield the accelerators to try, in order. KVM is omitted if it is unavailable or known to fail."""
+    # The cached result of labctl's last test of KVM, if any. "tcg" is QEMU's software emulation.
     last_test = remembered(cache_file())
     tested_kind = last_test.kind if last_test else None
     if tested_kind != "tcg" and not excluded():
@@ -109,7 +113,7 @@ def kinds() -> Iterator[Kind]:
 
 # fmt: off
 def command(program: Path, kind: Kind, work: Work) -> list[str]:
-    """Return the QEMU command that boots the VM."""
+    """Return the QEMU command for a cloud image's first boot. kind: the accelerator."""
     argv = [
         *command_prefix(program), "-sandbox", "on",
         "-machine", MACHINE_TYPE, "-accel", kind, "-cpu", PROCESSORS[kind],
@@ -119,6 +123,7 @@ def command(program: Path, kind: Kind, work: Work) -> list[str]:
         "-drive", f"if=none,id=system,format=raw,cache=unsafe,discard=unmap,file={option_value(work.disk)}",
         "-device", "scsi-hd,drive=system,serial=root,bootindex=1",
     ]
+    # The guest reads cloud-init's data from "seed", and writes its kernel and initramfs to "out".
     for name, file, more in (("seed", work.seed, ",readonly=on"), ("out", work.out, "")):
         argv += ["-drive", f"if=none,id={name},format=raw{more},file={option_value(file)}",
                   "-device", f"virtio-blk-pci,drive={name},serial=labctl-{name}"]
@@ -127,10 +132,12 @@ def command(program: Path, kind: Kind, work: Work) -> list[str]:
 
 
 def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
-    """Boot the disk once, and wait until the guest has reported success and powered off.
+    """Boot the cloud image once, and wait until its setup script has reported success and powered it off.
 
-    say gets the guest's output once the preparation has begun.  Raises HostLacks if this accelerator does not
-    work, BadFile if the image is unsupported, ActionFailed, TimedOut.
+    kind: the accelerator. word: the prefix of the script's progress reports on the serial console. say: gets
+    the guest's output once the script has begun.
+    Raises HostLacks if this accelerator does not work, BadFile if the image is unsupported, ActionFailed,
+    TimedOut.
     """
     limit, console = LIMITS[kind], Console(word)
     qemu_log = work.serial.with_suffix(".qemu")
@@ -142,7 +149,10 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
         with work.serial.open(errors="replace", newline="") as file, watching() as watchdog:
 
             def poll() -> bool:
-                """Pass on the new console output, and return whether the preparation is complete."""
+                """Pass on the new console output, and return whether the preparation is complete.
+
+                console.steps has the setup script's progress reports. Raises if it has failed or timed out.
+                """
                 was_preparing = bool(console.steps)
                 lines = console.feed(file.read())
                 if console.steps:
@@ -160,7 +170,7 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
                 Text("the cloud image to be prepared"), poll, timeout=Deadline.fixed(limit.end), every=0.5
             )
         await_exit(process, limit.begin)  # the guest has synced its disk
-    except BuildStalled:
+    except BuildStalled:  # a subclass of TimedOut that keeps its own message
         raise
     except TimedOut:
         raise TimedOut(
@@ -178,6 +188,7 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
 
 def _ended(console: Console, kind: Kind, qemu_log: Path) -> bool:
     """Check the outcome after QEMU has exited: return True if the preparation is complete, or else raise."""
+    # With 0 seconds elapsed, no timeout applies: only the guest's own reports are evaluated.
     if _judge(console, kind, LIMITS[kind], 0.0):
         return True
     qemu_output = qemu_log.read_text(errors="replace").strip()
@@ -196,7 +207,11 @@ def _ended(console: Console, kind: Kind, qemu_log: Path) -> bool:
 
 
 def _judge(console: Console, kind: Kind, limit: Limits, seconds: float) -> bool:
-    """Whether the preparation is complete, `seconds` after the start. Raises if it failed or timed out."""
+    """Return whether the guest's setup script has reported success, `seconds` after QEMU's start.
+
+    Raises if the script has refused the image or failed, if a KVM guest shows no boot output within
+    limit.first, or if the script has not started within limit.begin.
+    """
     refused = console.said("refused")
     if refused is not None:
         fix = Text("use another image, or another --family")

@@ -40,6 +40,7 @@ def build_options(directory: Path, suite: str, *, mirrors: bool = True) -> list[
     suite: the Debian suite; "" for a family that uses dnf.
     mirrors: also pass on the user's mirrors, which serve only Debian and the families with dnf.
     """
+    # The build sees this directory at the path LENT. It starts with the host's CA bundle, if one is needed.
     mounted = _create_settings_directory(directory)
     uses_apt = bool(suite)
     apt_settings = _apt_ca_settings(mounted)
@@ -82,6 +83,7 @@ def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
     setup = f'--setup-hook=echo {setting} >>"$MMDEBSTRAP_APT_CONFIG"'
     if not hooks:
         return [setup]
+    # `hooks` run apt in the new root file system ($1), so it has the CA bundle only while they run.
     lend = f'cp -r {shlex.quote(str(lent))} "$1{LENT}" && echo {shlex.quote(settings[0])} >"$1{APT_CONF}"'
     remove = f'rm -r "$1{LENT}" "$1{APT_CONF}"'
     return [setup, f"--customize-hook={lend}", *hooks, f"--customize-hook={remove}"]

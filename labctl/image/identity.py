@@ -43,9 +43,11 @@ def require_image(family: str, store: ImageStore) -> BuiltImage:
 
 
 def require_usable(described: dict[str, Any], source: str, wanted: str = "auto") -> BuiltImage:
-    """Convert the output of `podman image inspect` to a node image. Raises BadFile if it is unusable.
+    """Convert the output of `podman image inspect` to a node image.
 
-    source: the file or reference, for messages.  wanted: the family that the image must have.
+    Raises BadFile unless it has the wanted distribution and this host's architecture, and was built from the
+    same source files as this labctl uses.
+    source: the file or reference, for messages.  wanted: the required family, or "auto" for any.
     """
     labels = described.get("Labels") or {}
     family = labels.get(FAMILY_LABEL, "")

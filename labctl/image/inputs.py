@@ -40,7 +40,7 @@ def below(files: Files, directory: str) -> Files:
 
 
 def family_files(source: Path, family: Family, *parts: str) -> Files:
-    """Parts of a family's directory, merged with those of its ancestors.
+    """Read these parts of a distribution family's directory, merged with those of the families it extends.
 
     Scripts and package lists are appended to the inherited ones; any other file replaces the inherited one.
     """

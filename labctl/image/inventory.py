@@ -92,7 +92,11 @@ def stored_images(store: ImageStore, users: Mapping[str, set[str]]) -> list[Imag
 
 
 def _kind(names: Sequence[str], labels: Mapping[str, Any], former_names: Sequence[str]) -> Kind:
-    """Classify an image by its names and labels. former_names: the names that it had earlier."""
+    """Classify an image by its names and labels. former_names: the names that it had earlier.
+
+    A node image is "current" if it was built from this labctl's source files, and otherwise "outdated". An
+    unnamed image that never had a node image's tag is build "cache".
+    """
     family = labels.get(FAMILY_LABEL, "")
     if node_tag(family) in names and family in families():
         return "current" if labels.get("labctl.inputs") == current_inputs(family) else "outdated"
@@ -122,6 +126,7 @@ def removable(images: Sequence[ImageInfo], *, everything: bool) -> list[ImageInf
         return any(kept_image.is_based_on(image) for kept_image in kept)
 
     unused = [image for image in images if not is_needed(image)]
+    # An image has at least as many layers as its parent, and is newer, so this removes children first.
     return sorted(unused, key=lambda image: (len(image.layers), image.created), reverse=True)
 
 

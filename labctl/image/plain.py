@@ -60,8 +60,9 @@ def is_plain(image: BuiltImage) -> bool:
 
 
 def plain_image(name: str, packages: Sequence[str], store: ImageStore, say: ProgressCallback) -> BuiltImage:
-    """Return the node image on top of the named one, with these further packages. It is built if needed.
+    """Return an image for plain nodes: the distribution's image `name` with systemd, sshd and `packages`.
 
+    It is built if the store lacks it.
     Raises BadFile if the image cannot be used, HostLacks if it cannot be obtained, ActionFailed.
     """
     with staged(store, say) as on_line:
@@ -73,6 +74,7 @@ def plain_image(name: str, packages: Sequence[str], store: ImageStore, say: Prog
         tag = f"{PLAIN_IMAGES}:{inputs[:16]}"
         if store.inspect(tag) is None:
             distribution = _distribution(name, base, store)
+            # Every node image needs these labels; the empty CIB and package versions are not recorded here.
             labels = {
                 FAMILY: distribution.family.name,
                 "labctl.inputs": inputs,
@@ -113,6 +115,7 @@ def _obtain(name: str, store: ImageStore, on_line: ProgressCallback) -> str:
     full_name = _full_name(name)
     if known := store.inspect(full_name):  # with a digest, it has no tag
         return str(known["Id"])
+    # None, unless this is the official image of a distribution that labctl can build from packages.
     family = _family_of_official(full_name)
     if family and (known := store.inspect(base_image.bare_tag(family))):
         return str(known["Id"])
@@ -152,7 +155,10 @@ def _family_of_official(full_name: str) -> Family | None:
 
 
 def _distribution(name: str, image_id: str, store: ImageStore) -> Distribution:
-    """Identify the image's distribution, and the closest family. Raises BadFile if it cannot be a node."""
+    """Identify the image's distribution, and the closest family (a distribution that labctl knows).
+
+    Raises BadFile if the image cannot be a node. name: the image's name, for messages.
+    """
     details = store.inspect(image_id) or {}
     if details.get("Architecture") != architecture():
         reason = Text(
@@ -169,12 +175,15 @@ def _distribution(name: str, image_id: str, store: ImageStore) -> Distribution:
     relative = next((RELATIVES[related] for related in related_ids if related in RELATIVES), None)
     if relative is None:
         raise _unusable(name, Text("{distribution} uses neither apt nor dnf", distribution=os_id or "Linux"))
+    # Use the generic family for apt or dnf, unless a tested (proven) one is for exactly this release.
     family = load_family(relative)
     major_version = release.get("VERSION_ID", "").partition(".")[0]
     for candidate in map(load_family, families()):
+        # The first of os_ids is the family's own distribution; the others are only compatible ones.
         is_same_release = candidate.os_ids[:1] == (os_id,) and candidate.release == major_version
         if is_same_release and candidate.proven:
             family = candidate
+    # An image without a code name is assumed to be Debian unstable. Only apt's families have a suite.
     code_name = release.get("VERSION_CODENAME") or "unstable"
     return Distribution(family, code_name if family.suite else "", is_debian=os_id == "debian")
 
@@ -184,6 +193,7 @@ def _os_release(name: str, image_id: str, store: ImageStore) -> Mapping[str, str
     # /etc/os-release comes second, because it is usually a link, which may lead out of the mounted image.
     for path in ("/usr/lib/os-release", "/etc/os-release"):
         with contextlib.suppress(CommandFailed):
+            # read_files() always reads two files, so this one is named twice.
             lines = store.read_files(image_id, path, path)[0].splitlines()
             pairs = (line.partition("=") for line in lines)
             return {key: value.strip("\"' ") for key, _, value in pairs}

@@ -26,12 +26,13 @@ FAILED_CONSOLE = ".failed-console.log"
 
 
 def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallback) -> VmImage:
-    """The base disk for this cloud image. If it is not cached, it is made by booting the image once.
+    """Return the VM base disk for this cloud image. If it is not cached, it is made by booting the image.
 
     family: the requested family, or "auto".
     Raises LabError. The console log of a failed boot is kept as FAILED_CONSOLE.
     """
     file = inspect(path)
+    # The disk's id is a hash of the image and of what the guest gets: labctl's files and the iSCSI tools.
     archive = payload(sources())
     name = cloud.identity(file, archive + bundle_tag().encode())
     disk = cloud.find(name, file.path)
@@ -47,7 +48,10 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallbac
 def _prepare(
     name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: ProgressCallback
 ) -> VmImage:
-    """Make the base disk with the id `name`, and remove unused ones. The caller holds the store's lock."""
+    """Boot the cloud image to make the VM base disk with the id `name`, and remove unused base disks.
+
+    archive: labctl's files for the guest, as a tar archive. The caller must hold the store's lock.
+    """
     say(Text("preparing {file}: booting it once to install the lab's packages", file=file.path.name))
     with staged(store, say) as on_line:
         work = _booted(name, file, archive, family, store=store, say=on_line)
@@ -78,10 +82,16 @@ def require_family(found: str, wanted: str, path: Path) -> None:
 def _booted(
     name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: ProgressCallback
 ) -> Work:
-    """Boot a copy of the image once, trying each accelerator in turn, and return its working directory."""
+    """Boot a copy of the cloud image once to install the node software, and return its working directory.
+
+    If KVM does not work, software emulation (tcg) is tried. name: the id of the new disk. archive: labctl's
+    files for the guest, as a tar archive.
+    """
+    # The user-space iSCSI target and initiator, as another tar archive.
     bundle = bundle_archive(store, get_bundle(store, family, say))
     failure: LabError | None = None
     for kind in first_boot.kinds():
+        # The guest puts this in its progress reports, to tell them from other console output.
         nonce = secrets.token_hex(8)
         work = cloud.begin(name, file)
         try:

@@ -44,6 +44,7 @@ def parse(text: str) -> Reference:
             code="registry.invalid_reference",
         )
     host, path = _canonical(found["host"]), found["path"]
+    # Docker Hub keeps its official images, such as debian, below library/.
     if host == DOCKER_HUB and path.count("/") == 1:
         path = f"/library{path}"
     return Reference(host, host + path, found["digest"] or found["tag"] or "")
@@ -63,6 +64,7 @@ def login_environment(reference: Reference) -> dict[str, str]:
         Path(user.pw_dir, ".config/containers/auth.json"),
         Path(os.environ.get("DOCKER_CONFIG") or f"{user.pw_dir}/.docker", "config.json"),
     ):
+        # A login is for a whole registry, or for a namespace in it.
         if any(f"{reference.repository}/".startswith(f"{scope}/") for scope in _scopes(path)):
             return {"REGISTRY_AUTH_FILE": str(path)}
     return {}

@@ -53,6 +53,7 @@ def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> 
 def upload(current: Transaction, source: str, reference: Reference, name: str, say: ProgressCallback) -> None:
     """Push the stored image `source` as `name`."""
     idle = _timeout_seconds(IDLE_SECONDS)
+    # The push needs a local tag of that name, which the transaction removes at its end.
     current.begin_changes(name)
     current.store.podman("tag", source, name, timeout=60)
     with _registry_errors(reference, name):
@@ -78,6 +79,7 @@ def download(
     """Pull the image `name` into the store. If the user's login is refused, try again without it."""
 
     def pull_with(login: dict[str, str]) -> None:
+        """Pull the image. login: the environment that selects a credentials file; empty for the default."""
         with _registry_errors(reference, name):
             transfer(
                 current,
@@ -112,11 +114,13 @@ def pull(family: str, source: str, store: ImageStore, say: ProgressCallback) -> 
 def pull_matching(
     family: str, store: ImageStore, say: ProgressCallback, note: ProgressCallback = lambda _: None
 ) -> BuiltImage | None:
-    """Pull the image that matches this labctl from default_repository(); None if it has to be built.
+    """Pull a prebuilt node image that matches this labctl's sources; return None if it has to be built.
 
-    A failed pull is reported through `say`. `note` receives a notice if the image came from the origin's
-    repository. The caller must not hold the store's lock.
-    Raises UsageError for an invalid setting, OSError for a full disk.
+    The repository is the one that the user has configured, or else that of the GitHub project from which
+    labctl was installed. In the second case, `note` receives a notice of where the image came from. A failed
+    pull is reported through `say`.
+    The caller must not hold the store's lock. Raises UsageError for an invalid setting, OSError for a full
+    disk.
     """
     is_configured, reference = REPOSITORY in os.environ, default_repository()
     if reference is None:
@@ -157,11 +161,13 @@ def default_timeouts() -> tuple[float, float]:
     """
     idle_seconds = _timeout_seconds(IDLE_SECONDS)
     is_configured = REPOSITORY in os.environ
+    # A repository that the user has not chosen must not delay the local build for long.
     find_seconds = math.inf if is_configured else _timeout_seconds(FIND_SECONDS)
     return idle_seconds, find_seconds
 
 
 def _configured_repository() -> Reference | None:
+    """Parse LABCTL_IMAGE_REPOSITORY; return None if it is empty or "none". Raises UsageError."""
     configured = os.environ[REPOSITORY]
     if configured.lower() in ("", NONE):
         return None
@@ -186,10 +192,14 @@ def _pull_first(
     idle_seconds: float,
     find_seconds: float = math.inf,
 ) -> tuple[BuiltImage, str]:
-    """Pull and tag the family's image. For `auto`, use the first candidate that the repository has."""
+    """Pull and tag the family's node image, and return it with its name in the registry.
+
+    The family `auto` stands for several candidates; the first one that the repository has is used.
+    """
     store = current.store
     candidates = auto_order.candidates(family, current.store)
     *preferred, last = dict.fromkeys(reference.name(published_tag(candidate)) for candidate in candidates)
+    # The transaction removes these names from the store at its end; only image.tag stays.
     current.begin_changes(*preferred, last)
 
     def fetch(name: str) -> tuple[BuiltImage, str]:
@@ -201,6 +211,7 @@ def _pull_first(
     for name in preferred:
         with contextlib.suppress(NotPublished):
             return fetch(name)
+    # If the last one is missing too, its error reaches the caller.
     return fetch(last)
 
 

@@ -21,7 +21,7 @@ DISCARD_SECONDS = 300.0
 
 
 def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
-    """Empty the run root if the host has rebooted since its last use. Raises OSError, TimedOut.
+    """Empty podman's run-time directory if the host rebooted since its last use. Raises OSError, TimedOut.
 
     labctl keeps its own record of the boot id. LXC mounts a container's own boot id over the kernel's, while
     podman, which has a new /proc, sees the kernel's.
@@ -31,7 +31,8 @@ def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
         return
     what = Text("exclusive access to {path}", path=run_root)
     with files.locked(run_root, what, timeout=DISCARD_SECONDS):
-        # An earlier release of labctl writes no boot id, and podman before 5.1 leaves `alive` empty.
+        # podman records its boot id in the file `alive`. Either record may be missing:
+        # an earlier release of labctl writes no boot id, and podman before 5.1 leaves `alive` empty.
         recorded_boots = {files.read(boot_id_file), files.read(run_root / TMP_DIR / "alive")} - {""}
         has_rebooted = bool(recorded_boots) and current_boot not in recorded_boots
         if has_rebooted:
@@ -48,10 +49,10 @@ def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
 
 
 def _empty(run_root: Path) -> None:
-    """Delete everything in the run root except the journal.
+    """Delete everything in podman's run-time directory except the journal of an unfinished image transfer.
 
-    tmp_dir is deleted last, so that the next call still sees the old boot id there if this one is
-    interrupted.
+    TMP_DIR holds podman's record of the boot id. It is deleted last, so that the next call still detects the
+    reboot if this one is interrupted.
     """
     for path in sorted(run_root.iterdir(), key=lambda path: path.name == TMP_DIR):
         if path.is_dir() and not path.is_symlink():

@@ -52,7 +52,7 @@ class Sandbox:
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> run.RunResult:
-        """Run a command as Node.run() does, but without privileges and without a network.
+        """Run a command in the sandbox (labctl.host.jail), without privileges and without a network.
 
         It starts in $TMPDIR, which is the only writable directory, and empty for each command.
         Raises HostLacks if the host refuses the sandbox, TimedOut, and CommandFailed.
@@ -86,7 +86,7 @@ class Sandbox:
 
 
 def host_sandbox() -> Sandbox | None:
-    """The sandbox of the tools on the host's PATH; None if they are missing, too old or do not run."""
+    """Return a sandbox for the host's Pacemaker tools; None if they are missing, too old or do not run."""
     path = f"{os.environ.get('PATH', '')}:{jail.ENVIRONMENT['PATH']}"
     program = shutil.which("crm_simulate", path=path)
     if program is None:
@@ -97,9 +97,11 @@ def host_sandbox() -> Sandbox | None:
     # The host may itself be a cluster node. This keeps the tools from using its live CIB.
     variables["CIB_file"] = "/nonexistent"
     assignments = tuple(f"{name}={value}" for name, value in variables.items())
+    # Try isolation with namespaces first, then with resource limits only.
     for mode in (jail.HOST, jail.PLAIN):
         sandbox = Sandbox(HOST, HOST_SCRATCH, layers=(mode,), feature_set=(), variables=assignments)
         try:
+            # PROBE prints Pacemaker's version on its first line, and then an empty CIB with the feature set.
             result = sandbox.run(["sh", "-c", PROBE], timeout=PROBE_SECONDS, check=False)
         except HostLacks:  # e.g. in a container, or under AppArmor's restriction of user namespaces
             continue
@@ -111,7 +113,7 @@ def host_sandbox() -> Sandbox | None:
 
 
 def stored_sandbox(family: str, store: ImageStore, image_id: str = "") -> Sandbox | None:
-    """The sandbox of the family's stored image, up to date or not; None without an image.
+    """Return a sandbox for the Pacemaker tools of the family's node image, even an outdated one, or None.
 
     image_id: use this image, which is derived from the family's, instead.
     Reads the store's index and its layers' short names (containers/storage, drivers/overlay), which is
@@ -124,6 +126,7 @@ def stored_sandbox(family: str, store: ImageStore, image_id: str = "") -> Sandbo
     try:
         chain = reversed(store.layer_chains()[image["layer"]])
         layers = tuple(f"l/{(directory / layer['id'] / 'link').read_text()}" for layer in chain)
+        # The image contains an empty CIB, which names its feature set. The topmost copy is the visible one.
         copies = (directory / layer / EMPTY_CIB.lstrip("/") for layer in layers)
         empty_cib = next(filter(Path.is_file, copies)).read_text()
     except (KeyError, FileNotFoundError, StopIteration):  # removed meanwhile, or not a node image

@@ -60,6 +60,7 @@ class _Stages:
 
     def line(self, text: str) -> None:
         """Log a line. One of labctl's messages is shown as it is, and a tool's output only as progress."""
+        # labctl's messages are Text objects; a tool's lines are plain strings.
         is_message = isinstance(text, Text)
         with contextlib.suppress(OSError):  # the build itself reports a full disk
             if not is_message and self.log is None:
@@ -88,9 +89,11 @@ class _Stages:
         if found := _APT_TOTAL.match(line):
             upgraded, installed = int(found[1]), int(found[2])
             self._total, self._done = upgraded + installed, Counter()
+        # podman and dnf number their lines, e.g. "STEP 2/9".
         for step, pattern in _NUMBERED.items():
             if found := pattern.match(line):
                 return Measured(step, int(found[1]), int(found[2]), in_bytes=False)
+        # apt does not, so its lines are counted against the total that it has announced.
         for prefix, step in _APT_PHASES.items():
             if line.startswith(prefix) and self._done[step] < self._total:
                 self._done[step] += 1

@@ -155,6 +155,7 @@ class ImageStore:
 
         Raises HostLacks if podman fails for another reason.
         """
+        # A store that has never had an image needs no podman call.
         try:
             (self.graph_root / "overlay-images").stat()
         except FileNotFoundError:
@@ -184,6 +185,7 @@ class ImageStore:
 
     def read_files(self, reference: str, first: str, second: str) -> tuple[str, str]:
         """Return the contents of two files in an image. Raises CommandFailed if either is missing."""
+        # The script mounts the image, and prints both files with an ASCII record separator between them.
         reader = (
             'ref=$1 one=$2 two=$3; shift 3; top=$("$@" mount "$ref") || exit;'
             ' cat "$top$one" && printf "\\036" && cat "$top$two"; rc=$?;'

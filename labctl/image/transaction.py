@@ -54,6 +54,8 @@ class Transaction:
         """Remove temporary files, borrowed names and orphaned layers. The caller must hold the store's lock.
 
         Raises LabError or OSError, and then keeps the journal.
+        The journal (see begin_changes) lists the store's images before the transfer, and the image names that
+        the transfer has borrowed, i.e. used only temporarily.
         """
         shutil.rmtree(self.scratch, ignore_errors=True)  # first, because podman needs some free space
         if not self.journal.exists():
@@ -68,7 +70,10 @@ class Transaction:
         self.journal.unlink()
 
     def _restore(self, name: str, before: dict[str, list[str]]) -> None:
-        """Return a borrowed name to the image that had it. before: the names by image id from the journal."""
+        """Give a name that the transfer used temporarily back to the image that had it, if any.
+
+        before: the names of each image, by its id, before the transfer.
+        """
         after = _names_by_id(self.store)
         old, new = _image_named(name, before), _image_named(name, after)
         if new in ("", old):
@@ -95,6 +100,7 @@ class Transaction:
                 continue
             self.scratch.mkdir()
             sizes = [(layer["diff-digest"].partition(":")[2], layer["diff-size"]) for layer in chain]
+            # A manifest is enough for the pull, because the store already has the layers.
             write_manifest(self.scratch, sizes)
             pulled = store.podman("pull", "--quiet", f"dir:{self.scratch}", timeout=PODMAN_SECONDS)
             store.podman("rmi", "--no-prune", pulled.stdout.split()[-1], timeout=PODMAN_SECONDS)
@@ -105,7 +111,9 @@ class Transaction:
 def transaction(store: ImageStore, say: ProgressCallback) -> Iterator[Transaction]:
     """Lock the store for a transfer, and clean up after it. Raises NotPermitted, TimedOut."""
     current = Transaction(store)
+    # If labctl is killed, a separate process runs this module, which cleans up in its place.
     with run.cleanup_on_exit(run.python_module(__name__, str(store.root))), store.locked(say):
+        # A crash may have left the files and the journal of an earlier transfer.
         current.clean_up()
         current.scratch.mkdir(exist_ok=True)
         try:

@@ -51,6 +51,7 @@ class Output:
         *lines, self._rest = (self._rest + data).split(b"\n")
         for raw in lines:
             line = without_colours(raw.decode(errors="replace")).strip()
+            # Time the wait for the manifest, so that transfer() can give up looking for the image.
             if line.startswith(_BEFORE_MANIFEST):
                 self.searching_since = time.monotonic()
             elif line.startswith(_AFTER_MANIFEST):
@@ -88,8 +89,10 @@ def transfer(
     idle_seconds: float = math.inf,
     find_seconds: float = math.inf,
 ) -> None:
-    """Run call with python-on-whales' image commands for the store, and report its progress as step.
+    """Run a podman pull, push or save in a thread, and report its progress to `say` under the name `step`.
 
+    current: the transaction that holds the store's lock. call: makes the copy with python-on-whales' image
+    commands.
     Raises TimedOut if podman reads no data for idle_seconds, or has not found the image after find_seconds;
     OSError for a full disk, and CommandFailed with podman's messages as details.
     """
@@ -104,6 +107,7 @@ def transfer(
         for descriptor in (reader, terminal):
             stack.callback(os.close, descriptor)
         termios.tcsetwinsize(terminal, (200, 200))
+        # The command that stands in for `podman`: it has a deadline, and writes its stderr to the terminal.
         prefix = stack.enter_context(_with_environment(variables)) + store.isolated(
             "env", marker,
             # The shell stays as PID 1: recent versions of timeout(1) fail in that role.

@@ -83,7 +83,7 @@ def find_vm_image(image: BuiltImage, *, store: ImageStore) -> VmImage | None:  #
 def build_vm_image(
     image: BuiltImage, *, store: ImageStore, on_line: ProgressCallback, force: bool = False
 ) -> VmImage:
-    """The disk for this node image. It is built if it is missing or outdated, or if force is set.
+    """Return the VM base disk for this node image. It is built if it is missing or outdated, or with force.
 
     on_line gets each line of the build's output. Disks that no lab refers to are removed.
     Raises HostLacks (no free space, no mke2fs), ActionFailed (a package failed to install, or force
@@ -168,7 +168,10 @@ def is_layer_of(image: BuiltImage, inspected: Mapping[str, Any] | None) -> bool:
 
 
 def provide_layer(image: BuiltImage, store: ImageStore, on_line: ProgressCallback) -> None:
-    """Build vm_tag() unless the store has it, e.g. from an archive. The caller must hold the store's lock."""
+    """Build the image that adds a kernel to the node image, unless the store has it, e.g. from an archive.
+
+    The caller must hold the store's lock.
+    """
     if has_layer(image, store):
         return
     tag, log, inputs = vm_tag(image.family), BuildLog(on_line), layer_inputs(image)
@@ -185,6 +188,7 @@ def provide_layer(image: BuiltImage, store: ImageStore, on_line: ProgressCallbac
     if result.ok:
         return
     fix = Text("see the output above, and check that this host can reach the distribution's mirror")
+    # The output shows a full disk, or names the package or download that failed.
     if log.has_cause:
         raise log.error(image.family, store.root, result.describe(), fix=fix)
     raise ActionFailed(
@@ -202,7 +206,11 @@ def stage_additions(source: Path, family: str, target: Path) -> None:
 
 
 def _pack(store: ImageStore, family: str, folder: Path, source: Path) -> None:
-    """Build the disk under a temporary name, so that a killed build leaves no incomplete one."""
+    """Pack the family's image with its kernel into a VM base disk in `folder`.
+
+    It is built under a temporary name, so that a killed build leaves no incomplete disk. source: the
+    directory that contains images/.
+    """
     partial = folder.with_name(f".{folder.name}.partial")
     additions = partial / "extra"
     try:
@@ -210,6 +218,7 @@ def _pack(store: ImageStore, family: str, folder: Path, source: Path) -> None:
         stage_additions(source, family, additions)
         pack(store, vm_tag(family), partial, size_mib=DISK_MIB, extra=additions)
         shutil.rmtree(additions)
+        # Unpack the kernel, and make the files read-only.
         complete(partial)
     except BaseException:
         shutil.rmtree(partial, ignore_errors=True)  # the partial disk may have filled the file system

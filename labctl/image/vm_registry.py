@@ -13,7 +13,7 @@ from labctl.image.transaction import transaction
 
 
 def push_layer(image: BuiltImage, target: str, store: ImageStore, say: ProgressCallback) -> str:
-    """Push the image with the kernel to the repository of `target`, and return its name there.
+    """Push the node image with its VM kernel layer to the repository of `target`; return its name there.
 
     It is built first if the store lacks it. Raises the errors of labctl.image.registry.push().
     """
@@ -27,7 +27,7 @@ def push_layer(image: BuiltImage, target: str, store: ImageStore, say: ProgressC
 
 
 def pull_layer(image: BuiltImage, store: ImageStore, say: ProgressCallback) -> None:
-    """Pull the image with the kernel if the default repository has it.
+    """Pull the node image with its VM kernel layer, if the default repository has it.
 
     A repository that is pinned to a digest is skipped, because the layer's tag could be moved. Raises the
     errors of labctl.image.registry.pull_matching().
@@ -38,6 +38,7 @@ def pull_layer(image: BuiltImage, store: ImageStore, say: ProgressCallback) -> N
     name = _name(reference, image)
     idle, find = registry.default_timeouts()
     with transaction(store, say) as current:
+        # The pulled name is temporary, so the image stays only if it is tagged below.
         current.begin_changes(name)
         try:
             registry.download(current, reference, name, say, idle_seconds=idle, find_seconds=find)

@@ -85,6 +85,7 @@ class Watchdog:
         self._lines += 1
 
     def _watch(self, process: run.Process) -> None:
+        """Sample the process until `finished` is set; kill its group after IDLE_SECONDS without progress."""
         # Samples are counted instead of seconds, so that the time in which labctl is stopped does not count.
         earlier, lines, idle_samples = ProcessUsage(), 0, 0
         while not self.finished.wait(IDLE_SECONDS / SAMPLES):
@@ -127,7 +128,10 @@ def watching() -> Iterator[Watchdog]:
 def stream(
     argv: Sequence[str], *, timeout: float, on_line: ProgressCallback, env: Mapping[str, str]
 ) -> run.RunResult:
-    """Run labctl.base.run.stream() under a watchdog. Raises its errors, and BuildStalled."""
+    """Run a command and pass each output line to on_line. Raises BuildStalled if it makes no progress.
+
+    Its other errors are those of labctl.base.run.stream().
+    """
     with watching() as watchdog:
 
         def line(text: str) -> None:
@@ -138,7 +142,10 @@ def stream(
 
 
 def capture(argv: Sequence[str], *, timeout: float, env: Mapping[str, str]) -> run.RunResult:
-    """Like stream(), for a step whose output is not shown. The result's stderr has only the last lines."""
+    """Run a command without showing its output, and raise BuildStalled if it makes no progress.
+
+    The result's stderr has only the last lines.
+    """
     with watching() as watchdog:
         result = run.stream(
             argv, timeout=timeout, on_line=lambda _: None, on_error=watchdog.line, env=env,

@@ -70,7 +70,12 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         post: Callable[[Callable[[], None]], None],
         on_event: Callable[[str], None],
     ) -> None:
+        """Create the BMC of one node on a bound UDP socket.
+
+        post: schedules a callback in the server's event loop. on_event: receives lines for the log.
+        """
         # Not super().__init__(): it would bind a socket in pyghmi's global table.
+        # pyghmi reads the public attributes by these names.
         self.serversocket, self.port, self.authdata = sock, spec.port, {spec.user: spec.password}
         self.uuid = uuid.uuid5(uuid.NAMESPACE_DNS, spec.node)
         self.deviceid = self.revision = self.firmwareminor = self.additionaldevices = 0
@@ -162,7 +167,10 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         _in_thread(self._query_engine, self._completed_actions)
 
     def _query_engine(self, completed_before: int) -> None:
-        """Read the power state. Runs in a worker thread."""
+        """Read the power state. Runs in a worker thread.
+
+        completed_before: the number of finished power changes at the start, which reveals a stale result.
+        """
         on, failure = False, None
         try:
             on = self._power.is_on(self._node)
@@ -171,7 +179,10 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         self._post(lambda: self._on_state_read(on, failure, completed_before))
 
     def _on_state_read(self, on: bool, failure: Exception | None, completed_before: int) -> None:
-        """Answer the waiting requests with the result of _query_engine(), or query again if it is stale."""
+        """Answer the waiting chassis status requests with the power state that a worker thread has read.
+
+        completed_before: the number of finished power changes when it began to read.
+        """
         self._is_querying = False
         if not self._state_requests:  # a power change has begun meanwhile, and answered them
             return
@@ -220,6 +231,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         """Change the power state. Runs in a worker thread. Cycle and reset also start a node that was off."""
         failure = None
         try:
+            # The other actions (off, soft, cycle, reset) all begin with a power-off.
             if name != "on":
                 self._power.power_off(self._node)
             if name in ("cycle", "reset") or (name == "on" and not self._power.is_on(self._node)):

@@ -102,6 +102,7 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
         name_length = data[RAKP1_BYTES - 1]
         name = bytes(data[RAKP1_BYTES : RAKP1_BYTES + name_length]).decode("utf-8", "replace")
         if self.authdata.get(name) is None:
+            # data[0] is the message tag, which the answer (RAKP message 2) must repeat.
             self._refuse(data[0], UNAUTHORISED_NAME, "rakp2")
         else:
             super()._got_rakp1(data)
@@ -110,6 +111,7 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
         """Handle the handshake message that proves the password, and refuse a wrong one."""
         super()._got_rakp3(data)
         if self.localsid is None:  # pyghmi drops a wrong proof silently; the client would wait
+            # Discard the integrity key of the failed handshake.
             self.k1 = None
             client_has_aborted = data[1] != 0  # the message's status code
             if not client_has_aborted:
@@ -128,11 +130,12 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
         self._last = reply
         try:
             if request["netfn"] == APPLICATION and request["command"] in (SET_PRIVILEGE, CLOSE_SESSION):
+                # pyghmi answers these itself, so `reply` will hold no response to repeat.
                 self._last = None
                 super().handle_client_request(request)
             else:
                 self.bmc.handle(request["netfn"], request["command"], bytes(request["data"]), reply)
-        except IndexError:
+        except IndexError:  # the request's data is too short
             reply(BAD_LENGTH)
         except Exception:
             reply(UNSPECIFIED)

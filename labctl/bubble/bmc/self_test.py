@@ -41,6 +41,8 @@ def _exit_with(error: BaseException | None) -> None:
 
 
 def main() -> None:
+    """Start a BMC on 127.0.0.1 and power its fake node off over IPMI. Raises if the node stays on."""
+    # This also tests that the lab's daemon and its libraries can be imported.
     importlib.import_module("labctl.bubble.labd")
     run(["ip", "link", "set", "lo", "up"], timeout=10)
     threading.excepthook = lambda hook: _exit_with(hook.exc_value)

@@ -60,6 +60,7 @@ def _bind(spec: BmcSpec) -> socket.socket:
     """Return a UDP socket that is bound to the BMC's address. Raises HostLacks."""
 
     def refused(reason: str, fix: str) -> HostLacks:
+        """Return the error for a BMC that cannot listen on its address."""
         return HostLacks(
             Text(
                 "The BMC of {node} cannot listen on UDP port {port} of {address}: {reason}.",

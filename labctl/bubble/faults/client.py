@@ -65,6 +65,7 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
     kind = kind_of(fault.kind)
     try:
         fault = _validated(connection, kind, fault)
+        # The plan is the JSON data with which the lab's daemon injects and heals the fault.
         plan = dict(kind.plan(connection, fault))
     except UsageError as error:
         example = kind.example_for(has_cluster=connection.lab.cluster.enabled)
@@ -91,7 +92,10 @@ def _forget_ssh_connections(paths: LabPaths) -> None:
 
 
 def _roll_back(paths: LabPaths, earlier_ids: set[str], timeout_factor: float) -> None:
-    """Heal the fault of an interrupted request: the daemon injects it even if no client awaits the reply."""
+    """Heal the fault of an interrupted request: the daemon injects it even if no client awaits the reply.
+
+    earlier_ids: the faults that were active before the request.
+    """
     with suppress(LabError):
         ids = wait_until(
             Text("the lab daemon to record the fault"),
@@ -145,6 +149,7 @@ def ensure_healed(
     try:
         _request(paths, {"do": "heal", "ids": sorted(wanted)}, timeout_factor)
     except ActionFailed as error:
+        # HEAL_PENDING means that the daemon keeps retrying, so it is enough to wait.
         if error.code != HEAL_PENDING:
             raise
         wait_until(
@@ -208,6 +213,7 @@ def _require_valid_options(kind: FaultType, fault: Fault) -> None:
 
 
 def _require_on(connection: LabConnection, kind: FaultType, nodes: Sequence[NodeSpec]) -> None:
+    """Raise UsageError unless all of these nodes are running."""
     machines = connection.engine.observe()
     for node in nodes:
         state = machines[node.name].state if node.name in machines else State.MISSING
@@ -239,6 +245,7 @@ def _require_daemon_support(paths: LabPaths, kind: FaultType) -> None:
 
     A running lab keeps the daemon of the labctl that started it, which may be older.
     """
+    # The daemon lists its kinds in ready.json. Up to labctl 0.4 it did not, and knew KINDS_OF_0_4.
     ready = files.read_object(paths.ready)
     if ready and kind.name not in ready.get(KINDS_OF_DAEMON, KINDS_OF_0_4):
         flag = lab_flag(paths.lab)
@@ -259,6 +266,7 @@ def _request(paths: LabPaths, request: Mapping[str, Any], timeout_factor: float)
         timeout=scaled(ANSWER_SECONDS, timeout_factor),
         silent=Text("The daemon of lab {lab} does not answer fault requests.", lab=paths.lab),
     )
+    # The daemon sets "lacks" if its error was HostLacks, e.g. for a missing kernel feature.
     if reply.get("lacks"):
         raise HostLacks(
             Text("This host does not support the fault."),

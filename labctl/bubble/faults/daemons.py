@@ -40,7 +40,10 @@ class KillDaemon(FaultType):
         return self.example if has_cluster else f"{self.name} node2 --daemon {SYSTEM_DAEMONS[0]}"
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
-        """Find the units to restart: the daemon's own, and those that systemd stops with it."""
+        """Find the systemd units to restart on each node: the daemon's, and those that require it.
+
+        Raises UsageError if no daemon is named, or if it is not running.
+        """
         if not fault.daemon:
             names = (*DAEMONS, "pcsd") if connection.lab.cluster.enabled else SYSTEM_DAEMONS
             raise UsageError(
@@ -59,6 +62,7 @@ class KillDaemon(FaultType):
                     fix=f"labctl exec {name} --lab {connection.paths.lab} -- ps -e",
                     code="fault.daemon_not_running",
                 )
+            # The output has the systemd unit of each matching process, or "-" for one without a unit.
             active = [unit for unit in found.stdout.split() if unit != "-"]
             units[name] = [*_dependents(node, active), *active]
         return {"units": units}

@@ -64,6 +64,7 @@ class TargetGone(FrameFilter):
         if connection.lab.storage.driver == LIO and not connection.lab.has_vms:
             return {"sessions": True}
         target = (Cable(TARGET, "eth0", connection.lab.storage.network),)
+        # Drop the frames from and to the target; the empty group stands for every other machine.
         return {**flows.to_plan([Flow(target, ()), Flow((), target)]), "action": nft.DROP}
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
@@ -84,7 +85,7 @@ class TargetGone(FrameFilter):
 
 
 def without(document: Mapping[str, Any], disk: str) -> dict[str, Any]:
-    """Return a copy of a target configuration (labctl.nodes.storage.saveconfig) without one disk."""
+    """Return a copy of an iSCSI target's configuration (LIO's saveconfig JSON) without one disk's LUNs."""
     changed: dict[str, Any] = json.loads(json.dumps(document))
     for target in changed["targets"]:
         for portal_group in target["tpgs"]:

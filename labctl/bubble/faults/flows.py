@@ -36,7 +36,11 @@ class Flow(NamedTuple):
 
 
 def to_plan(flows: Sequence[Flow]) -> dict[str, Any]:
-    """Return the keys `flows` and `ports` of a fault's plan. An older lab's daemon reads only `flows`."""
+    """Convert traffic flows to the JSON data from which the lab's daemon installs a network fault.
+
+    `flows` has the MAC addresses of each flow's senders and receivers. `ports` maps each address to its
+    machine, interface and network (a Cable). An older lab's daemon reads only `flows`.
+    """
     planned = []
     cable_by_address = {}
     for senders, receivers in flows:
@@ -57,9 +61,10 @@ def machines(plan: Mapping[str, Any]) -> set[str]:
 
 
 def on_ports(plan: Mapping[str, Any], engine: Engine) -> list[PortFlow]:
-    """Map the plan's flows to the current bridge ports. Raises LabError.
+    """Map the MAC addresses in a network fault's plan (see to_plan) to the current bridge ports.
 
     An interface that has no port, because its machine is off, is matched by its MAC address instead.
+    Raises LabError.
     """
     indexes: dict[str, int] = {}
     for address, cable in plan["ports"].items():

@@ -182,6 +182,7 @@ class Delay(FaultType):
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
         """Test tc and netem on each node. CentOS ships them in iproute-tc and kernel-modules-extra."""
         for node in nodes:
+            # TRY_NETEM adds a netem qdisc in a temporary network namespace, so it delays no real traffic.
             done = connection.engine.node(node.name).run(
                 ["sh", "-c", TRY_NETEM], timeout=SECONDS, check=False
             )
@@ -190,6 +191,7 @@ class Delay(FaultType):
                 return Unsupported(
                     Text("tc is not installed on {node}", node=node.name), f"{install} iproute-tc"
                 )
+            # A VM can install the module; a container depends on the host's kernel.
             if not done.ok and node.runtime.own_kernel:
                 return Unsupported(NO_NETEM, f"{install} kernel-modules-extra")
             if not done.ok:
@@ -228,12 +230,16 @@ def flows_of(connection: LabConnection, fault: Fault) -> list[Flow]:
     if fault.between:
         left, right = (_cables(connection, fault, side) for side in sides(connection, fault))
     else:
+        # The empty group stands for everything, so this is all traffic of the nodes.
         left, right = _cables(connection, fault, fault.nodes), ()
     return [Flow(left, right)] if fault.one_way else [Flow(left, right), Flow(right, left)]
 
 
 def sides(connection: LabConnection, fault: Fault) -> list[list[str]]:
-    """Parse `between` into two groups of nodes; empty if it is not set. Raises UsageError."""
+    """Parse --between, e.g. "node1,node2/node3", into two groups of nodes. Raises UsageError.
+
+    The list is empty if the option is not set.
+    """
     if not fault.between:
         return []
     groups = []

@@ -91,6 +91,7 @@ def links(name: str, flows: Sequence[PortFlow], action: str, devices: Sequence[s
     devices: the bridge ports for the netdev family; None for the bridge family.
     """
     family = "bridge" if devices is None else "netdev"
+    # Each flow (the traffic from some senders to some receivers) has a chain that the hooks jump to.
     chains = [f"chain flow{number} {{\n{action}\n}}\n" for number in range(len(flows))]
     can_attach_hooks = family == "bridge" or bool(devices)  # a netdev hook needs a device
     if can_attach_hooks:
@@ -101,7 +102,11 @@ def links(name: str, flows: Sequence[PortFlow], action: str, devices: Sequence[s
 
 
 def _rules_by_hook(flows: Sequence[PortFlow]) -> dict[str, list[str]]:
-    """Return the rules that send the frames of each flow to its chain, which is named flowNUMBER."""
+    """Return, by nftables hook, the rules that send each flow's frames to its chain flowNUMBER.
+
+    A flow is the traffic from a group of senders to a group of receivers. A group is matched by bridge port
+    or by MAC address; an empty one gives the expression "", which matches every frame.
+    """
     # netdev's egress hook does not know the incoming port (nf_hook_egress() in netfilter_netdev.h), so each
     # frame is marked with that port when it arrives.
     sender_ports = sorted({port for flow in flows for port in flow.senders.ports})

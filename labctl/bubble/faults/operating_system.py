@@ -34,6 +34,7 @@ class LocalDiskFault(FaultType):
     """A fault that needs nodes with disks of their own."""
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
+        """Return why the fault is impossible if any node lacks a disk of its own, or else None."""
         lacking = [node.name for node in nodes if not connection.engine.has_disk(node.name)]
         if not lacking:
             return None
@@ -65,6 +66,7 @@ class FullDisk(LocalDiskFault):
             lab.engine.node(name).run(["sh", "-s", "--", FILE], stdin=FILL, timeout=SECONDS)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        """Delete the file that fills each node's disk. Raises ActionFailed for a stopped node."""
         for name in fault.plan["machines"]:
             if lab.is_running(name):
                 lab.engine.node(name).run(["sh", "-c", FREE, FILE], timeout=SECONDS)

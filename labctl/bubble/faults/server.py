@@ -50,6 +50,7 @@ class FaultServer:
         daemon_socket.serve(self._paths.fault_socket, self._answer)
 
     def _answer(self, line: str) -> str:
+        """Execute a JSON request, and return the reply. "lacks" means that the host lacks support."""
         try:
             found = self.handle(json.loads(line))
             answer: Mapping[str, Any] = {"faults": [asdict(record) for record in found]}
@@ -66,11 +67,14 @@ class FaultServer:
         while not stop.wait(self._poll_interval()):
             with self._lock:
                 for record in active(self._paths):
+                    # A reboot of its nodes may have ended the fault already.
                     if self._is_cleared(record):
                         remove_record(self._paths, record)
                     elif record.left == 0 or record.stage == "ending":
+                        # Its time is up, or an earlier attempt to heal it has failed.
                         self._try_heal(record)
                     else:
+                        # Reapply it if necessary, e.g. to the new bridge ports of a restarted node.
                         self._maintain(record, KINDS[record.fault.kind].maintain)
 
     @contextlib.contextmanager
@@ -82,6 +86,7 @@ class FaultServer:
         yield
         with self._lock:
             for record in self._in_effect():
+                # Reapply the fault to the started node. _maintain() calls the hook and logs its errors.
                 self._maintain(record, KINDS[record.fault.kind].maintain)
 
     def _in_effect(self) -> list[ActiveFault]:
@@ -97,12 +102,14 @@ class FaultServer:
     def _recover(self, record: ActiveFault) -> None:
         """Resume, heal or discard a fault that a previous daemon has recorded."""
         kind = KINDS.get(record.fault.kind)
+        # `boot` identifies a run of the lab. Most faults end when the lab stops, and leave nothing to heal.
         is_from_this_run = record.boot == self._boot
         if kind is None or not (is_from_this_run or kind.survives_lab_restart(record)):
             remove_record(self._paths, record)
         elif is_from_this_run and record.stage == "active":
             self._maintain(record, kind.resume)
         else:
+            # It was partly injected or partly healed, or its effect has outlived the lab's last run.
             self._try_heal(record)
 
     def _poll_interval(self) -> float:
@@ -122,6 +129,7 @@ class FaultServer:
             start_times = self._start_times(record.fault)
         except LabError:  # podman is restarting
             return False
+        # record.machines has each node's start time at the injection; a different one means a reboot.
         return all(start_times.get(name) != started for name, started in record.machines.items())
 
     def _start_times(self, fault: Fault) -> dict[str, str]:
@@ -129,7 +137,10 @@ class FaultServer:
         return {name: machines[name].started for name in fault.nodes if name in machines}
 
     def handle(self, request: Mapping[str, Any]) -> tuple[ActiveFault, ...]:
-        """Execute a request and return the faults that it affected. Raises LabError."""
+        """Execute a request and return the faults that it affected. Raises LabError.
+
+        The request is {"do": "inject", "fault": …, "plan": …} or {"do": "heal", "ids": […]}.
+        """
         with self._lock:
             if request["do"] == "inject":
                 return (self._inject(fault_of(request["fault"]), request["plan"]),)
@@ -140,7 +151,10 @@ class FaultServer:
         return tuple(to_heal)
 
     def _inject(self, fault: Fault, plan: Mapping[str, Any]) -> ActiveFault:
-        """Inject the fault, and roll it back on failure. Raises LabError."""
+        """Inject the fault, and roll it back on failure. Raises LabError.
+
+        plan: the data that the client has prepared for the kind's inject() and heal().
+        """
         kind = KINDS[fault.kind]
         record = ActiveFault(
             id=f"{fault.kind}-{next_number(self._paths)}",
@@ -151,6 +165,7 @@ class FaultServer:
             boot=self._boot,
             machines=self._start_times(fault) if fault.nodes else {},
         )
+        # Record it first, so that a restarted daemon can undo a partial injection.
         save(self._paths, record)
         log.info("injecting %s", record.id)
         try:
@@ -159,6 +174,7 @@ class FaultServer:
             self._try_heal(record)
             raise
         fault_history.append(self._paths, LogEvent(record.since, "fault", record.id, task=fault.words))
+        # A single event, such as a crash, leaves nothing to heal.
         if not kind.lasts:
             remove_record(self._paths, record)
             return record
@@ -168,7 +184,10 @@ class FaultServer:
         return record
 
     def _try_heal(self, record: ActiveFault) -> str:
-        """Try to heal a fault. Return the error message, or "" on success."""
+        """Try to heal a fault. Return the error message, or "" on success.
+
+        The record stays in the stage "ending" until that succeeds, which makes watch() retry.
+        """
         if record.stage != "ending":
             with contextlib.suppress(OSError):  # disk full; the old record is sufficient
                 save(self._paths, replace(record, stage="ending"))

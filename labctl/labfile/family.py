@@ -118,7 +118,10 @@ def families() -> list[str]:
 
 
 def auto_families() -> list[str]:
-    """The families that `auto` tries, in order. A family past its end of life yields to its successor."""
+    """Return the image families that `--family auto` tries, in order.
+
+    A family that is past its end of life is replaced with its successor, if it names one.
+    """
     names = []
     for family in map(load_family, ranked_families()):
         if family.has_ended and family.successor:
@@ -140,7 +143,7 @@ def ranked_families() -> list[str]:
 
 
 def families_with(capability: str) -> list[str]:
-    """The families that list this capability; the proven ones come first."""
+    """The families that list this capability; those that labctl's tests have run on come first."""
     capable = [family for family in map(load_family, families()) if capability in family.capabilities]
     return [family.name for family in sorted(capable, key=lambda family: not family.proven)]
 
@@ -160,7 +163,11 @@ def _search_path() -> str:
 
 
 def _directories(search_path: str) -> dict[str, Path]:
-    """Return each family's directory by name: the built-in families, then those in the search path."""
+    """Return each image family's directory by name: the built-in ones, then those in the search path.
+
+    Built-in directories are relative to sources(); the others are absolute.
+    search_path: the value of LABCTL_FAMILY_PATH, a list of directories separated by colons.
+    """
     found = {
         file.parent.name: file.parent.relative_to(sources()) for file in sources().glob(f"images/*/{FILE}")
     }
@@ -196,7 +203,7 @@ def _directories(search_path: str) -> dict[str, Path]:
 
 @cache
 def _load(name: str, search_path: str) -> Family:
-    """Read a family, merge it with its ancestors, and check that the result is complete."""
+    """Read an image family, merge it with the families that it extends, and check for missing keys."""
     known = _directories(search_path)
     if name not in known:
         fix = Text(
@@ -230,7 +237,12 @@ def _missing_keys(merged: dict[str, Any]) -> list[str]:
 
 
 def _merged_keys(name: str, lineage: list[FamilyFile], known: dict[str, Path]) -> dict[str, Any]:
-    """Merge the keys of a family's lineage. Mappings are combined; for other keys, the last value counts."""
+    """Merge the keys of an image family with those that it inherits.
+
+    Mappings are combined; for other keys, the last value counts.
+    lineage: the family.yaml of each ancestor, oldest first, and then that of the family `name`.
+    known: each family's directory, by name.
+    """
     merged: dict[str, Any] = {}
     for file in lineage:
         lifecycle = _read_lifecycle(sources() / known[file.name] / LIFECYCLE_FILE)
@@ -258,7 +270,10 @@ def _read_lifecycle(path: Path) -> FamilyLifecycle:
 
 
 def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
-    """The files of a family's ancestors, oldest first, and then its own."""
+    """Return the family.yaml of each ancestor of an image family, oldest first, and then its own.
+
+    known: each family's directory, by name. Raises BadFile for a wrong `name` or `extends` in a file.
+    """
     lineage: list[FamilyFile] = []
     while True:
         path = sources() / known[name] / FILE

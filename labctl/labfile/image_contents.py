@@ -54,7 +54,10 @@ class Contents:
 
 
 def promised(family: Family, also: Contents | None = None) -> Contents:
-    """Return the contents from family.yaml plus `also`, without the family's optional units and paths."""
+    """Return the units, paths, programs and agents that a node of this image family must have.
+
+    They are those from family.yaml plus `also`, without the units and paths that the family marks optional.
+    """
     also = also or Contents()
 
     def required(part: str, named: dict[str, str], more: frozenset[str]) -> frozenset[str]:
@@ -64,6 +67,7 @@ def promised(family: Family, also: Contents | None = None) -> Contents:
     return Contents(
         units=required("units", family.units, also.units),
         paths=required("paths", family.paths, also.paths),
+        # BUNDLE_PROGRAMS are the iSCSI tools that labctl adds to the image of every family.
         programs=also.programs.union(family.programs, BUNDLE_PROGRAMS),
         agents=also.agents.union(family.agents),
     )

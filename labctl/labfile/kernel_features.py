@@ -149,7 +149,7 @@ def vm_command(lab: str, family: str = AUTO, needs: Iterable[str] = ()) -> str:
 
 
 def feature_of(agent: str, mount: Mapping[str, str]) -> KernelFeature | None:
-    """Return the kernel feature that a resource uses, if any.
+    """Return the feature that a resource uses and that works only in virtual machines, if any.
 
     agent: as crm_mon shows it, e.g. ocf:heartbeat:Filesystem or systemd:dlm.
     mount: the parameters of a Filesystem resource.

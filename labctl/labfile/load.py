@@ -56,7 +56,7 @@ def load_lab(
 
     name: the lab's name (`--lab`).
     file: the main file; by default, the built-in one.
-    nodes: the number of members to which the lab is then resized.
+    nodes: the number of cluster members to which the lab is then resized.
     environment: the values of ${VARIABLES}; by default, the process's environment and the .env file in
     project().
     say: receives notices about settings that are valid, but may not have the expected effect.
@@ -100,6 +100,7 @@ def project(file: Path | None, overrides: Sequence[Path]) -> Path:
 
 
 def _fix_for(mistakes: Sequence[Mistake]) -> str:
+    """Return the advice that is printed below these errors in the lab files."""
     if any(mistake.code == "unreadable" for mistake in mistakes):
         return Text("specify a readable Compose file, or omit the option to use the built-in lab file")
     if any((mistake.code, mistake.path) == ("missing", ("services",)) for mistake in mistakes):
@@ -125,7 +126,9 @@ class Reading:
 def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: int | None = None) -> Reading:
     """Merge the files into the first one, validate the result, and choose the omitted values.
 
-    nodes: keep only this many members.
+    Returns the merged YAML tree, its validated model (None if there is none), and all errors.
+    environment: the values of ${VARIABLES}.
+    nodes: keep only this many cluster members.
     """
     mistakes: list[Mistake] = []
     trees = []
@@ -135,20 +138,21 @@ def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: 
         if tree:
             trees.append(tree)
     if isinstance(environment, Variables):
-        mistakes += environment.mistakes
+        mistakes += environment.mistakes  # the errors in .env, which the lookups above have found
     has_unreadable_file = len(trees) < len(files)
     if has_unreadable_file:
         return Reading(Item(Where(str(files[0]), 1), {}), None, mistakes)
-    root = without_resets(trees[0])
+    root = without_resets(trees[0])  # drops the keys with Compose's tag !reset
     for tree in trees[1:]:
         root = merge(root, tree, mistakes)
-    root = without_stale_addresses(root)
+    root = without_stale_addresses(root)  # those outside a subnet that another file has changed
     mistakes = [mistake for mistake in mistakes if not _is_in_ignored_value(mistake)]
     if nodes is not None and nodes > 0:
         root, dropped = first_nodes(root, nodes)
         mistakes = [mistake for mistake in mistakes if not _is_in_services(mistake, dropped)]
     form, schema_mistakes = validated(ComposeForm, root, refused=REFUSED)
     mistakes += schema_mistakes
+    # Check the consistency of the valid part in any case, so that a schema error hides no other error.
     valid_part = completed(_valid_part(root.plain()))
     mistakes += root.mistakes(crosscheck(valid_part, root.plain(), wanted=nodes))
     return Reading(root, form and completed(form), mistakes)
@@ -174,7 +178,7 @@ def _valid_part(data: Data) -> ComposePart:
                 _path_to_remove(data, key_path(ComposePart, detail), missing=detail["type"] == "missing")
                 for detail in error.errors(include_url=False)
             }
-            if () in paths:
+            if () in paths:  # the top level itself is invalid
                 return ComposePart.model_validate({})
             for path in paths:
                 _remove(data, path)
@@ -184,6 +188,7 @@ def _path_to_remove(data: Data, path: KeyPath, *, missing: bool) -> KeyPath:
     """Return the path to remove for a validation error.
 
     That is the invalid value, the mapping that lacks a required key, or the whole list that contains either.
+    missing: the error is that the last key of `path` is absent.
     """
     existing: list[str] = []
     for part in path[:-1] if missing else path:
@@ -215,7 +220,10 @@ def scenario_file(name: str) -> Path:
 
 
 def _lab_spec(name: str, source: Path, form: ComposeForm, context: Project) -> LabSpec:
-    """Convert a validated and completed lab file into a LabSpec."""
+    """Convert the parsed lab file `form`, with its omitted values already chosen, into a LabSpec.
+
+    context: resolves the relative paths and the variables of the services.
+    """
     nodes = [
         _node_spec(node, index, service, form.x_lab, context)
         for index, (node, service) in enumerate(form.members_first(), start=1)
@@ -235,7 +243,10 @@ def _lab_spec(name: str, source: Path, form: ComposeForm, context: Project) -> L
 
 
 def _node_spec(name: str, index: int, service: ServiceForm, lab: LabSections, context: Project) -> NodeSpec:
-    """Convert a service into a NodeSpec. The lab's settings apply unless the service overrides them."""
+    """Convert a service into a NodeSpec. The lab's settings apply unless the service overrides them.
+
+    index: the node's position in the lab, starting at 1.
+    """
     settings = service.x_lab
     nics = [
         Interface(network=network, name=nic.interface_name, address=nic.ipv4_address)
@@ -257,15 +268,16 @@ def _node_spec(name: str, index: int, service: ServiceForm, lab: LabSections, co
         bmc_port=lab.fencing.first_port + index - 1,
         memory_mib=settings.memory or lab.vm.memory,
         cpus=settings.cpus or lab.vm.cpus,
+        # The volumes, environment, sysctls, packages and custom image, with their paths resolved.
         extras=context.extras(name, service, lab.packages),
         role=settings.role,
-        cluster="" if settings.cluster == lab.cluster.name else settings.cluster,
+        cluster="" if settings.cluster == lab.cluster.name else settings.cluster,  # "": the main cluster
         node_name=settings.node_name,
         node_id=settings.node_id,
         votes=settings.votes,
-        family="" if settings.family == AUTO else settings.family,
+        family="" if settings.family == AUTO else settings.family,  # "": the lab's image family
         base_image=settings.base_image,
         groups=settings.groups,
         disk_mib=lab.disk if settings.disk is None else settings.disk,
-        memory_limit_mib=settings.memory,
+        memory_limit_mib=settings.memory,  # for a container; memory_mib and cpus are for a VM
     )

@@ -177,9 +177,9 @@ class NodeSpec(Frozen):
     def spec_hash(self, lab: LabSpec) -> str:
         """Return a hash of the settings whose change requires recreating the node's machine.
 
-        It includes the family as it is, so resolve "auto" before comparing hashes. Names in /etc/hosts,
-        passwords, forwarded ports, BMC ports and initiator names are left out, because they can be changed on
-        an existing machine.
+        The image family "auto" is hashed literally, so resolve it before comparing hashes. Names in
+        /etc/hosts, passwords, forwarded ports, BMC ports and initiator names are left out, because they can
+        be changed on an existing container or VM.
         """
         networks = [lab.network(nic.network) for nic in self.interfaces]
         facts: dict[str, object] = {
@@ -191,7 +191,8 @@ class NodeSpec(Frozen):
             "networks": [network.model_dump(mode="json") for network in networks],
             "vm": [self.memory_mib, self.cpus] if self.runtime.engine == "libvirt" else None,
         }
-        if self.extras != Extras():  # labs of earlier releases have none
+        # These two count only if they are set, so that nodes created by earlier releases keep their hash.
+        if self.extras != Extras():
             facts["extras"] = self.extras.model_dump(mode="json")
         if self.disk_mib is not None:
             facts["disk"] = self.disk_mib
@@ -251,10 +252,11 @@ class LabSpec(LabSections):
         return self._cluster(node.cluster)
 
     def _cluster(self, name: str) -> LabSpec:
-        """Return the view of the lab for one cluster. name: as in NodeSpec.cluster.
+        """Return a copy of the lab that has only one cluster's members as nodes, and that cluster's name.
 
-        The view is a copy that has this cluster's name, and only its members as nodes. If all nodes are
-        members of this cluster, the lab itself is returned.
+        The copy keeps the cluster's Pacemaker Remote nodes in remotes_of_view. If all nodes are members of
+        this cluster, the lab itself is returned.
+        name: the cluster's name, or "" for the main cluster.
         """
         nodes = tuple(node for node in self.members if node.cluster == name)
         if len(nodes) == len(self.nodes):
@@ -308,6 +310,7 @@ class LabSpec(LabSections):
 
     def node(self, name: str) -> NodeSpec:
         """Find a node by any name that the lab file gives it. Raises UsageError for an unknown name."""
+        # An exact name or hostname takes precedence over aliases and over matches that ignore case.
         for node in self.nodes:
             if name in (node.name, node.hostname):
                 return node
@@ -347,8 +350,12 @@ class LabSpec(LabSections):
         return any(node.role == "arbitrator" for node in self.others)
 
     def hosts_table(self) -> str:
-        """Return the nodes' /etc/hosts. Names resolve to the first link, so corosync binds there."""
-        # Booth's labs have no IPv6, and EL's Postfix exits if it cannot bind every address of localhost.
+        """Return the content of the nodes' /etc/hosts.
+
+        Names resolve to the addresses in the network of corosync's first link, so that corosync binds there.
+        """
+        # A lab with a Booth arbitrator has no IPv6, and Enterprise Linux's Postfix exits if it cannot bind
+        # every address of localhost.
         localhost6 = "" if self.has_arbitrator else "localhost "
         lines = ["127.0.0.1 localhost", f"::1 {localhost6}ip6-localhost ip6-loopback"]
         link = self.cluster.links[0]
@@ -363,7 +370,7 @@ class LabSpec(LabSections):
 
 
 def resized(lab: LabSpec, count: int) -> LabSpec:
-    """Return the lab with `count` members, by dropping the last ones or appending new ones.
+    """Return the lab with `count` cluster members, by dropping the last ones or appending new ones.
 
     The lab must not have several clusters. The last remaining member takes over the aliases and the time
     service of the dropped ones. Raises UsageError if count is outside the range from cluster.min_nodes to
@@ -390,7 +397,7 @@ def resized(lab: LabSpec, count: int) -> LabSpec:
         nodes.append(_next_node(lab, nodes, last_member))
     drops_time_server = lab.time.server in {node.name for node in dropped}
     time = Time(server=last_member.name) if drops_time_server else lab.time
-    # The other nodes follow the members, so they are renumbered.
+    # The nodes that are not members, such as qnetd servers, follow the members, so they are renumbered.
     for index, node in enumerate(lab.others, start=count + 1):
         bmc_port = lab.fencing.first_port + index - 1
         nodes.append(node.model_copy(update={"index": index, "bmc_port": bmc_port}))
@@ -398,7 +405,10 @@ def resized(lab: LabSpec, count: int) -> LabSpec:
 
 
 def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
-    """Return a copy of `template` to follow these nodes, with the next name and free addresses."""
+    """Return a cluster member to append to `nodes`: a copy of `template` with its own name and addresses.
+
+    Names and addresses of lab.others, the nodes that are not members, are avoided too. Raises UsageError.
+    """
     index = len(nodes) + 1
     name = f"node{index}"
     taken_names = {word for node in (*nodes, *lab.others) for word in (node.name, *node.aliases)}

@@ -23,12 +23,16 @@ def second_lab_name(lab: str, kind: str) -> str:
     if lab == DEFAULT_LAB:
         return kind
     if len(lab) > MAX_PREFIX:
+        # Shorten the name to fit the length limit; the hash keeps similar names distinct.
         lab = lab[: MAX_PREFIX - 6] + hashlib.sha256(lab.encode()).hexdigest()[:6]
     return f"{lab}-{kind}"
 
 
 def no_cluster(lab: str, *, fix: str = "") -> UsageError:
-    """The error for a request that needs Pacemaker. fix: what to do in this lab; by default, a second lab."""
+    """Return the error for a request that needs Pacemaker in a lab without a cluster.
+
+    fix: the advice to show; by default, to create a second lab that has a cluster.
+    """
     second_lab = Text(
         "create a second lab that has one: {command}",
         command=f"labctl up --lab {second_lab_name(lab, 'cluster')}",
@@ -48,9 +52,10 @@ def missing_capabilities(family: str, needs: Iterable[str]) -> list[str]:
 
 
 def family_with(needs: Iterable[str], first: str, *, is_auto: bool = False, for_vms: bool = True) -> str:
-    """Choose the family of a second lab that meets these needs, preferring the first lab's.
+    """Choose the image family (distribution) for a second lab, preferring that of the user's first lab.
 
-    Returns AUTO to let `up` test the families and fall back to another.
+    Returns AUTO to let `up` test the families and fall back to another, and `first` if no family fits.
+    needs: the features that the second lab must support, e.g. "drbd".
     first: the first lab's family, whose image works on this host.
     is_auto: labctl chose that family, not the user.
     for_vms: the second lab consists of VMs.
@@ -58,8 +63,9 @@ def family_with(needs: Iterable[str], first: str, *, is_auto: bool = False, for_
     needs = tuple(needs)
     if first != AUTO and not missing_capabilities(first, needs):
         family = load_family(first)
-        # Virtual machines need a kernel from the distribution's mirrors.
+        # Virtual machines need a kernel from the distribution's mirrors, which may be gone after end of life.
         is_buildable = not (for_vms and family.has_ended)
+        # Keep the user's own choice, but labctl's only if its tests have run on that family (`proven`).
         if is_buildable and (family.proven or not is_auto):
             return first
         auto_meets_needs = not any(missing_capabilities(name, needs) for name in auto_families())

@@ -87,7 +87,10 @@ class Section(Frozen):
 
 
 def without_empty(model: type[BaseModel], data: object) -> object:
-    """Drop the optional keys whose value is empty, so that their defaults apply."""
+    """Drop the optional keys whose value is empty, so that their defaults apply.
+
+    data: the unvalidated input of `model`. Anything but a mapping or None is left for validation to reject.
+    """
     if data is None:
         return {}
     if not isinstance(data, dict):

@@ -47,16 +47,18 @@ def _matching(pattern: str, rule: Text) -> AfterValidator:
 
 
 def _address(value: object) -> IPv4Address:
+    """Parse an IPv4 address from a lab file. Raises ValueError."""
     if isinstance(value, IPv4Address):
         return value
     try:
-        # A bare number would pass as an address.
+        # IPv4Address would accept a bare number, so anything but a string is replaced with the invalid "".
         return IPv4Address(value if isinstance(value, str) else "")
     except AddressValueError:
         raise ValueError(Text("must be an IPv4 address such as 192.168.90.110")) from None
 
 
 def _subnet(value: object) -> IPv4Network:
+    """Parse an IPv4 subnet in CIDR notation, and check that a lab can use it. Raises ValueError."""
     if isinstance(value, IPv4Network):
         return value
     if not isinstance(value, str) or "/" not in value:
@@ -144,6 +146,7 @@ def _secret(value: str) -> str:
 
 
 def _chap_word(value: str) -> str:
+    """Validate a CHAP user name or password for iSCSI. Raises ValueError."""
     # tgtadm(8) splits its arguments at commas; LIO takes "NULL" to mean that the value is unset.
     plain = value.isprintable() and value.isascii() and not set(value) & set(":, ")
     if not value or not plain or value == "NULL":

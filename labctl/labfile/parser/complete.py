@@ -29,16 +29,20 @@ MAX_CLUSTER_NAME = 32  # see ClusterName in labctl.labfile.values
 
 
 def completed(form: F) -> F:
-    """Return the form with all omitted values chosen. An address stays unset only if its subnet is full."""
+    """Return the parsed lab file with the omitted networks, subnets, names and addresses filled in.
+
+    An address stays unset only if its subnet is full or its network is undefined.
+    """
     services, networks = _with_common_network(form)
     shared = _shared_networks(services, networks)
     networks = _with_subnets(networks)
     members = [name for name, service in services.items() if service.x_lab.role == "member"]
+    # Choose the networks for corosync, fencing and storage, the time server and the cluster name.
     lab = _with_roles(form.x_lab, form.name or "", members, shared, networks)
     addresses = _AddressPool(networks, services, lab)
     lab = _with_vips_and_target(lab, addresses)
     for position, (name, service) in enumerate(list(services.items())):
-        preferred_byte = FIRST_NODE_BYTE + NODE_BYTE_STEP * position
+        preferred_byte = FIRST_NODE_BYTE + NODE_BYTE_STEP * position  # the last byte of its addresses
         services[name] = _with_names_and_addresses(name, service, addresses, preferred_byte)
     return _changed(form, services=services, networks=networks, x_lab=lab)
 
@@ -108,7 +112,9 @@ def _with_roles(
 ) -> LabSections:
     """Choose the networks for corosync, fencing and storage, the time server and the cluster name.
 
+    Values that the lab file sets are kept. The defaults must never change: existing labs depend on them.
     project: Compose's project name.
+    members: the names of the nodes that are cluster members.
     shared: the networks that connect all nodes.
     """
     external = [name for name in shared if not networks[name].internal]
@@ -141,7 +147,11 @@ def _with_vips_and_target(lab: LabSections, addresses: _AddressPool) -> LabSecti
 def _with_names_and_addresses(
     name: str, service: ServiceForm, addresses: _AddressPool, preferred_byte: int
 ) -> ServiceForm:
-    """Return the service with its hostname, and with a name and an address for each interface."""
+    """Return the service with its hostname, and with a name and an address for each interface.
+
+    Values that the lab file sets are kept.
+    preferred_byte: the last byte of each new address, if that address is free.
+    """
     free_names = _free_interface_names(service)
     nics = {}
     for network, nic in service.networks.items():
@@ -164,6 +174,7 @@ class _AddressPool:
     def __init__(
         self, networks: Mapping[str, NetworkForm], services: Mapping[str, ServiceForm], lab: LabSections
     ) -> None:
+        """Mark the addresses that the file assigns, and those of the bridges, as taken."""
         self._subnets = {name: network.ipam.config[0].subnet for name, network in networks.items()}
         self._taken: set[IPv4Address | None] = {lab.storage.address}
         self._taken.update(address for _, address in lab.vips)
@@ -177,6 +188,8 @@ class _AddressPool:
         """Return the given address if the file sets it, or else allocate a free one in this network.
 
         Returns UNSET_ADDRESS if the network is full or undefined.
+        given: the file's value, which is UNSET_ADDRESS if the file has none.
+        preferred_byte: the offset in the subnet to try first, e.g. 110 for 10.77.1.110.
         """
         subnet = self._subnets.get(network)
         if given != UNSET_ADDRESS or subnet is None:

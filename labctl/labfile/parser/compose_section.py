@@ -32,6 +32,7 @@ class ComposeSection(BaseModel):
     @model_validator(mode="before")
     @classmethod
     def _drop_unused(cls, data: object) -> object:
+        """Before validation, drop x- extensions and the Compose keys that labctl ignores (cls.unused)."""
         data = without_empty(cls, data)
         if not isinstance(data, dict):
             return data

@@ -27,16 +27,16 @@ MAX_IQN_BYTES = 223  # RFC 3720, section 3.2.6.1
 
 
 def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> Iterator[Problem]:
-    """Yield all inconsistencies in a lab file.
+    """Yield the key path, error code and message of each inconsistency in a lab file.
 
-    form: the valid part of the file, with the omitted values chosen.
+    form: the valid part of the parsed file, with the omitted values chosen.
     data: the whole file, which also has the names of invalid services and networks.
     wanted: the value of --nodes. If it is given, the number of nodes in the file is not checked.
     """
     nodes = keys_at(data, "services")
     networks = tuple(dict.fromkeys([*keys_at(data, "networks"), *form.networks]))
-    # getattr: a classroom gateway that labctl 0.4.0 or older started may import this module after an upgrade,
-    # while it still has the old ClusterSpec without these attributes.
+    # getattr: a long-running process of labctl 0.4.0 or older (the classroom gateway) may import this module
+    # after an upgrade, while it still has the old ClusterSpec without these attributes.
     has_cluster = getattr(form.x_lab.cluster, "enabled", True)
     least = getattr(form.x_lab.cluster, "min_nodes", MIN_NODES)
     if "services" in keys_at(data):
@@ -72,6 +72,7 @@ def _check_counts(
 
     members: None if their number is not to be checked.
     others: the number of nodes that are not members.
+    least: the minimum number of members.
     """
     if len(networks) > MAX_NETWORKS:
         message = Text(
@@ -89,7 +90,11 @@ def _check_counts(
 
 
 def _check_clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
-    """Check that only members and remote nodes name a cluster, and that each cluster has enough members."""
+    """Check that only members and remote nodes name a cluster, and that each cluster has enough members.
+
+    form: the valid part of the lab file.
+    nodes: the names of all its services, including the invalid ones.
+    """
     members_by_cluster: dict[str, list[str]] = {}
     for name, service in form.services.items():
         if service.x_lab.role == "member":
@@ -114,6 +119,7 @@ def _check_clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Probl
             key = "cluster" if service.x_lab.cluster else "role"
             yield ("services", name, "x-lab", key), "unknown-cluster", message
     for cluster, members in members_by_cluster.items():
+        # _check_counts() checks the size of a lab's only cluster.
         if len(members_by_cluster) > 1 and len(members) < MIN_NODES:
             message = Text("cluster {name} needs at least {least} nodes", name=cluster, least=MIN_NODES)
             yield ("services", members[0], "x-lab", "cluster"), "cluster-size", message
@@ -122,7 +128,7 @@ def _check_clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Probl
 def _check_without_cluster(form: ComposePart) -> Iterator[Problem]:
     """Report the keys that need a cluster, in a lab that has none.
 
-    Plain cluster settings are accepted, because the built-in file has some.
+    The other keys of x-lab.cluster are accepted, because labctl's built-in lab file sets some of them.
     """
     message = Text("requires a cluster, but x-lab.cluster.enabled is false")
     if form.x_lab.cluster.cib:
@@ -200,6 +206,7 @@ def _check_bridge_names(networks: Collection[str]) -> Iterator[Problem]:
 def _check_subnets(form: ComposePart) -> Iterator[Problem]:
     """Report subnets that overlap."""
     seen: dict[str, IPv4Network] = {}
+    # Surplus networks are an error of their own, and comparing all their pairs could take long.
     for name, network in list(form.networks.items())[:MAX_NETWORKS]:
         subnet = network.ipam.config[0].subnet
         for other, taken in seen.items():
@@ -271,7 +278,12 @@ def _check_addresses(form: ComposePart) -> Iterator[Problem]:
 
 
 def _check_network_references(form: ComposePart, networks: Collection[str], data: Data) -> Iterator[Problem]:
-    """Check that the networks for corosync, storage and fencing are defined, and connect all nodes."""
+    """Check that the networks for corosync, storage and fencing are defined, and connect all nodes.
+
+    form: the valid part of the lab file.
+    networks: the names of all its networks, including the invalid ones.
+    data: the whole file, so that a node with an invalid interface still counts as attached.
+    """
     lab = form.x_lab
     links = lab.cluster.links
     references: list[tuple[KeyPath, str]] = [
@@ -342,6 +354,7 @@ def _range_width(port: PortForm) -> int:
 
 
 def _check_bmc_ports(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
+    """Report a fencing.first_port that is too high for one consecutive port per node's emulated BMC."""
     fencing = form.x_lab.fencing
     last = fencing.first_port + max(len(nodes), 1) - 1
     if last > MAX_PORT:
@@ -369,6 +382,7 @@ def _check_storage(form: ComposePart) -> Iterator[Problem]:
 
 
 def _check_chap(form: ComposePart) -> Iterator[Problem]:
+    """Report mutual CHAP credentials for iSCSI that are incomplete, or that repeat the initiator's."""
     chap = form.x_lab.storage.chap
     if chap is None:
         return

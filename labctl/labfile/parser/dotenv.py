@@ -52,7 +52,11 @@ def read_dotenv(
 
 
 def parse(text: str, file: str, environment: Mapping[str, str]) -> tuple[dict[str, str], list[Mistake]]:
-    """Parse the text of a .env file; see read_dotenv()."""
+    """Return the variables in the text of a .env file, and all errors in it.
+
+    file: the file's name, for error messages.
+    environment: resolves variables in values, and takes precedence over the file's own variables.
+    """
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     values: dict[str, str] = {}
     mistakes = []
@@ -87,7 +91,11 @@ def _has_trailing_text(match: re.Match[str]) -> bool:
 
 
 def _value(found: re.Match[str], known: Mapping[str, str]) -> str | None:
-    """Return the value of a line. A name without a value is looked up in `known`, and is None if unset."""
+    """Return the value of a matched .env line, with variables from `known` expanded unless single-quoted.
+
+    The match has one of the groups literal ('...'), quoted ("...") and bare (no quotes). It has none for a
+    name without a value, which is looked up in `known`, and is None if unset.
+    """
     if found["literal"] is not None:
         return found["literal"].replace("\\'", "'")
     if found["quoted"] is not None:

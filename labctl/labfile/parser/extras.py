@@ -31,7 +31,10 @@ class Project:
     say: ProgressCallback
 
     def extras(self, node: str, service: ServiceForm, packages: tuple[str, ...]) -> Extras:
-        """Return the extras of one node. packages: the packages that every node gets."""
+        """Return a service's additions to the standard node: volumes, variables, sysctls, packages, image.
+
+        packages: the packages that every node gets.
+        """
         variables = self._resolve_variables(service.environment)
         containerfile = self._containerfile(node, service.build) if service.build else ""
         is_standard_image = service.image.partition(":")[0] == NODE_IMAGE
@@ -40,13 +43,14 @@ class Project:
             environment=self._read_env_files(node, service.env_file) | variables,
             sysctls=service.sysctls,
             packages=tuple(dict.fromkeys([*packages, *service.x_lab.packages])),
+            # Only a ready-made custom image is recorded: a build takes precedence over it.
             image="" if is_standard_image or containerfile else service.image,
             build=containerfile,
             context=str(self._path(service.build.context)) if service.build and containerfile else "",
         )
 
     def _resolve_variables(self, declared: Mapping[str, str | None]) -> dict[str, str]:
-        """Return a service's variables. One without a value is taken from the caller, or is left unset.
+        """Return a service's variables. One without a value is taken from the user's environment, if set.
 
         See compose-spec, 05-services.md, environment.
         """
@@ -112,6 +116,7 @@ class Project:
         path = next((folder / name for name in names if (folder / name).is_file()), None)
         if path and NODE_IMAGE in path.read_text(encoding="utf-8", errors="replace"):
             return str(path)
+        # labctl's own compose.yaml names NODE_CONTAINERFILE for other Compose tools; that needs no notice.
         if path and path.name != NODE_CONTAINERFILE:
             values = {"node": node, "path": path, "base": f"FROM {NODE_IMAGE}:FAMILY"}
             self.say(

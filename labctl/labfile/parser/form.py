@@ -174,7 +174,7 @@ class NetworkForm(ComposeSection):
 
     @property
     def mtu_option(self) -> str | None:
-        """The key of driver_opts that gives a valid MTU."""
+        """The key of driver_opts, in Docker's or podman's spelling, that gives a valid MTU; or None."""
         options = self.driver_opts if isinstance(self.driver_opts, dict) else {}
         for key in MTU_OPTIONS:
             if re.fullmatch(r"[0-9]{1,5}", str(options.get(key))) and int(options[key]) in MTUS:

@@ -42,13 +42,14 @@ def _substitute(text: str, environment: Mapping[str, str], depth: int) -> str:
             parts.append("$")
             continue
         name, operator, word = match["bare"] or match["name"], match["operator"] or "", ""
+        # The name is None for a "${" that no valid name follows.
         if name is None or depth == MAX_DEPTH:
             raise ValueError(_INVALID_SYNTAX)
         if operator:
-            # The word after the operator may refer to unset variables if it is not used.
             is_set = _lookup(name, operator, environment) is not None
             uses_word = is_set if operator.endswith("+") else not is_set
             end = _closing_brace(text, position)
+            # An unused word may refer to unset variables, so only its syntax is checked.
             word = _substitute(text[position:end], environment if uses_word else _EverythingSet(), depth + 1)
             position = end
         has_braces = bool(match["name"])
@@ -61,7 +62,10 @@ def _substitute(text: str, environment: Mapping[str, str], depth: int) -> str:
 
 
 def _closing_brace(text: str, start: int) -> int:
-    """The index of the brace that closes an open variable; of the last one if braces are unbalanced."""
+    """Return the index of the brace that closes a ${ opened before `start`.
+
+    If the braces are unbalanced, return that of the last closing brace, or len(text) if there is none.
+    """
     level, last = 1, len(text)
     for brace in _BRACE.finditer(text, start):
         if brace[0] == "{":
@@ -94,9 +98,10 @@ def _lookup(name: str, operator: str, environment: Mapping[str, str]) -> str | N
 
 
 def _expansion(name: str, operator: str, word: str, environment: Mapping[str, str]) -> str:
-    """Return the text that replaces one variable. Raises ValueError if a required variable is unset.
+    """Return the text that replaces ${NAME<operator>word}. Raises ValueError if a required NAME is unset.
 
     As in sh, the word replaces a set variable after +, is the default after -, and the error message after ?.
+    A variable without an operator is required, too.
     """
     given = _lookup(name, operator, environment)
     if operator.endswith("+"):

@@ -22,10 +22,10 @@ def identity_problems(form: ComposePart) -> Iterator[Problem]:
         settings = service.x_lab
         identity: dict[str, object] = {"node_name": (settings.node_name or service.hostname).lower()}
         if settings.role == "member":
-            identity["node_id"] = settings.node_id or position
+            identity["node_id"] = settings.node_id or position  # corosync's node id defaults to the position
         for key, value in identity.items():
             first_user = taken.setdefault((settings.cluster or cluster.name, value), name)
-            # Duplicate hostnames are reported elsewhere, so one of the nodes must set this key itself.
+            # Report only a clash that involves an explicit key: duplicate hostnames are reported elsewhere.
             is_explicit = getattr(settings, key) or getattr(form.services[first_user].x_lab, key)
             if first_user != name and is_explicit:
                 message = Text(
@@ -42,7 +42,11 @@ def identity_problems(form: ComposePart) -> Iterator[Problem]:
 
 
 def with_cib(lab: LabSpec, folder: Path) -> LabSpec:
-    """The lab with the content of its CIB file. folder: the base of a relative path. Raises BadFile."""
+    """Return the lab with the content of the file that x-lab.cluster.cib names, if any.
+
+    Raises BadFile if that file is invalid, or lists a cluster node that the lab lacks.
+    folder: the base of a relative path.
+    """
     if not lab.cluster.cib:
         return lab
     path = folder / lab.cluster.cib

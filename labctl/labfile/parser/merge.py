@@ -38,9 +38,13 @@ def without_resets(item: Item) -> Item:
 
 
 def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -> Item:
-    """Return `over` merged into `base`. If their types conflict, add a mistake and keep the base."""
-    rule = _rule(path)
-    if over.mark == "override":
+    """Return the YAML value `over`, from an override file, merged into `base` by Compose's rules.
+
+    If their types conflict, add an error to `mistakes` and keep the base.
+    path: the keys that lead to both values.
+    """
+    rule = _rule(path)  # the path without the service's or network's name, e.g. "services.ports"
+    if over.mark == "override":  # the YAML tag !override
         return without_resets(replace(over, mark=""))
     if over.value is None and _is_collection(base):
         return base
@@ -49,12 +53,12 @@ def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -
         return without_resets(over)
     if rule == "services.build":  # a path is short for its context
         base, over = _wrapped_in_mapping(base, "context"), _wrapped_in_mapping(over, "context")
-    if rule in ONE_OR_MORE:
+    if rule in ONE_OR_MORE:  # a single value is short for a list
         base, over = _as_list(base), _as_list(over)
     are_lists = isinstance(base.value, tuple) and isinstance(over.value, tuple)
     if are_lists and rule == SUBNETS:
         return _merge_subnet(base, over, mistakes, path)
-    if are_lists and rule not in PAIRS:
+    if are_lists and rule not in PAIRS:  # lists of NAME=VALUE are merged as mappings, below
         return _appended(base, over, rule)
     base_entries, over_entries = _as_mapping(base), _as_mapping(over)
     if base_entries is not None and over_entries is not None:
@@ -101,7 +105,11 @@ UNIQUE: Final[Mapping[str, Callable[[Data], object]]] = {
 
 
 def _appended(base: Item, over: Item, rule: str) -> Item:
-    """Concatenate two sequences; an entry with the same identity replaces the earlier one."""
+    """Concatenate two sequences; an entry with the same identity replaces the earlier one.
+
+    rule: their key, e.g. "services.volumes". UNIQUE defines the identity for some keys, e.g. a volume's mount
+    target; for the others it is the whole entry.
+    """
     key_of = UNIQUE.get(rule, lambda entry: entry)
     entries: dict[str, Item] = {}
     for part in (base, over):
@@ -121,6 +129,7 @@ def _merge_subnet(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath
     subnet, changes only the keys that it has.
     """
     match base.value, over.value:
+        # The base's first entry, and the override's only entry; both must be mappings.
         case (Item(value=Mapping() as old_keys) as old, *_), (Item(value=Mapping() as new_keys) as new,):
             old_subnet, new_subnet = old_keys.get("subnet"), new_keys.get("subnet")
             keeps_subnet = new_subnet is None or (
@@ -144,6 +153,7 @@ def _merge_mappings(
                 entry.where, merge(merged[key].item, entry.item, mistakes, (*path, key))
             )
         elif entry.item.mark == "override" or isinstance(entry.item.value, Mapping):
+            # A new key has nothing to merge with, but its tags must still be removed.
             merged[key] = MappingEntry(entry.where, without_resets(replace(entry.item, mark="")))
         else:
             merged[key] = entry

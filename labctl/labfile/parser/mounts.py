@@ -58,7 +58,7 @@ def as_long(value: object) -> object:
 
 
 def _pairs(value: object) -> object:
-    """`[A=1, B]` is short for `{A: 1, B: }`."""
+    """Convert Compose's list notation, such as `[A=1, B]`, to a mapping: `{"A": "1", "B": None}`."""
     if not isinstance(value, list) or not all(isinstance(item, str) for item in value):
         return value
     pairs = {}

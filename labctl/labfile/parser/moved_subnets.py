@@ -13,11 +13,13 @@ from labctl.base.yamlfile.tree import Item
 
 
 def without_stale_addresses(root: Item) -> Item:
-    """The merged tree without the addresses that a different file has put outside their subnet.
+    """Return the merged lab files without the addresses that an override has left outside their subnet.
 
-    If one file defines both the address and the subnet, the address stays and is reported as an error.
+    New addresses are allocated later. If one file defines both the address and the subnet, the address stays
+    and is reported as an error.
     """
     subnets = {name: _subnet(root, name) for name in keys(root, "networks")}
+    # selectors: the values that choose the address's network, such as x-lab.storage.network.
     for path, network, selectors in list(_address_paths(root)):
         address, subnet = at(root, *path), subnets.get(network)
         if address is None or subnet is None or subnet.value is None:
@@ -25,12 +27,16 @@ def without_stale_addresses(root: Item) -> Item:
         deciding_files = {subnet.where.file, *(item.where.file for item in selectors)}
         involves_other_file = deciding_files != {address.where.file}
         if involves_other_file and _is_outside(address, subnet):
-            root = put(root, path, None)
+            root = put(root, path, None)  # removes the key
     return root
 
 
 def _address_paths(root: Item) -> Iterator[tuple[tuple[str, ...], str, list[Item]]]:
-    """For each address: its key path, its network, and the items that select that network."""
+    """Yield each address's key path, its network, and the YAML values that select that network.
+
+    Those values are the first cluster link for a floating address, storage.network for the iSCSI target, and
+    none for a node's interface, whose key names the network.
+    """
     for service in keys(root, "services"):
         for network in keys(root, "services", service, "networks"):
             yield ("services", service, "networks", network, "ipv4_address"), network, []

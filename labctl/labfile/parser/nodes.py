@@ -12,7 +12,7 @@ from labctl.base.yamlfile.tree import Item
 
 
 def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:
-    """Return the file with only its first `count` members, and the names of the dropped ones.
+    """Return the lab file with only its first `count` cluster members, and the names of the dropped ones.
 
     The last remaining member takes over their aliases and the time service, as in
     labctl.labfile.model.resized. Nodes that are not members are kept. Raises UsageError for a lab with
@@ -29,8 +29,9 @@ def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:
     kept, dropped = members[:count], frozenset(members[count:])
     inherited_aliases = [alias for name in members[count:] for alias in _aliases(root, name)]
     for name in dropped:
-        root = put(root, ("services", name), None)
+        root = put(root, ("services", name), None)  # removes the key
     last_member = at(root, "services", kept[-1]) if kept else None
+    # A service that is neither a mapping nor empty is left as it is, for validation to report.
     if inherited_aliases and last_member is not None and isinstance(last_member.value, Mapping | None):
         aliases = replace(last_member, value=(*_aliases(root, kept[-1]), *inherited_aliases))
         root = put(root, ("services", kept[-1], "x-lab", "aliases"), aliases)

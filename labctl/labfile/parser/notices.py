@@ -43,7 +43,7 @@ FORMS: Final[Mapping[KeyPath, type[ComposeSection]]] = {
 def is_read(path: KeyPath) -> bool:
     """Whether labctl reads the value at this path. Errors in other values do not matter."""
     for depth, key in enumerate(path):
-        form = _form_at(path[:depth])
+        form = _form_at(path[:depth])  # the model of the Compose mapping that holds this key
         if form is None:
             continue
         if form is ServiceForm and key == "image":  # usually an image for another tool, which labctl ignores
@@ -67,7 +67,11 @@ def _matches(pattern: KeyPath, path: KeyPath) -> bool:
 
 
 def notices(root: Item, form: ComposeForm, *, built_in: Sequence[Path]) -> Iterator[str]:
-    """Yield one line per notice. built_in: labctl's files, whose ignored keys are not reported."""
+    """Yield a message for each kind of valid setting that may not have the effect that the user expects.
+
+    root, form: the merged lab files, as a YAML tree and as a validated model.
+    built_in: labctl's own files, whose ignored keys are not reported.
+    """
     if keys := _describe_ignored_keys(root, form, built_in):
         yield Text("These keys have no effect in this lab: {keys}", keys=", ".join(keys))
     ports_without_address = [
@@ -94,7 +98,10 @@ def notices(root: Item, form: ComposeForm, *, built_in: Sequence[Path]) -> Itera
 
 
 def _describe_ignored_keys(root: Item, form: ComposeForm, built_in: Sequence[Path]) -> list[str]:
-    """List each ignored key once, with the services, networks or volumes that have it: "restart (a, b)"."""
+    """List each ignored key once, with the services, networks or volumes that have it: "restart (a, b)".
+
+    Keys that come from `built_in`, labctl's own files and directories, are left out.
+    """
     owners_by_key: dict[str, list[str]] = {}
     for path in _ignored_keys(root, form):
         if any(Path(root.locate(path).file).is_relative_to(directory) for directory in built_in):
@@ -112,7 +119,10 @@ def _describe_ignored_keys(root: Item, form: ComposeForm, built_in: Sequence[Pat
 
 
 def _ignored_keys(root: Item, form: ComposeForm) -> Iterator[KeyPath]:
-    """Yield the path of each key in the file that has no effect."""
+    """Yield the path of each key in the lab file that has no effect.
+
+    root, form: the file as a YAML tree and as a validated model.
+    """
     yield from _unused_compose_keys(root)
     for path, item in _items_at(root, ("networks", EACH, "driver_opts")):
         mtu_option = form.networks[str(path[1])].mtu_option
@@ -120,21 +130,22 @@ def _ignored_keys(root: Item, form: ComposeForm) -> Iterator[KeyPath]:
     for path, item in _items_at(root, ("networks", EACH, "ipam", "config", EACH, "subnet")):
         is_ipv6 = ":" in str(item.value)
         if is_ipv6:
-            yield (*path, str(item.value))
+            yield (*path, str(item.value))  # with the value, because the IPv4 subnet does have an effect
     for path, item in _items_at(root, ("services", EACH)):
         service = _entries(item)
         if service.get("hostname") and service.get("domainname"):  # only a default hostname gets the domain
             yield (*path, "domainname")
-    if not form.x_lab.cluster.enabled:
+    if not form.x_lab.cluster.enabled:  # the first link still decides which addresses host names resolve to
         for path, item in _items_at(root, ("x-lab", "cluster")):
             yield from ((*path, key) for key in _entries(item) if key not in ("enabled", "links"))
 
 
 def _unused_compose_keys(root: Item) -> Iterator[KeyPath]:
-    """Yield the Compose keys that labctl does not read, unless every lab behaves as their value says."""
+    """Yield the Compose keys that labctl does not read, except those whose value is true of any lab."""
     for pattern, section in FORMS.items():
         for path, item in _items_at(root, pattern):
             for key, value in _entries(item).items():
+                # `implied` has the values that hold in every lab anyway, e.g. privileged: true.
                 is_implied = section.implied.get(key) in (ANY_VALUE, value)
                 if key in section.unused and value is not None and not is_implied:
                     yield (*path, key)
@@ -145,7 +156,10 @@ def _entries(item: Item) -> Mapping[str, object]:
 
 
 def _items_at(item: Item, pattern: KeyPath, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Item]]:
-    """Yield the path and the item of everything below `item` that matches the pattern of keys."""
+    """Yield the path and the item of everything below `item` that matches the pattern of keys.
+
+    EACH in the pattern matches any key or list position.
+    """
     if not pattern:
         yield path, item
         return

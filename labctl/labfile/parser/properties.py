@@ -74,7 +74,7 @@ KNOWN: Final = frozenset({*_CHOICES, *_FORMATS}) | words(
 
 
 def wrong_properties(properties: Mapping[str, str]) -> Iterator[Problem]:
-    """Misspelled property names, and values that are not among a property's choices."""
+    """Report misspelled Pacemaker property names, and values that are not among a property's choices."""
     for name, value in properties.items():
         path: KeyPath = (*PLACE, name)
         if name not in KNOWN and (near := _similar_property(name)):
@@ -85,6 +85,7 @@ def wrong_properties(properties: Mapping[str, str]) -> Iterator[Problem]:
             )
         choices = _CHOICES.get(name)
         if choices and value.lower() not in choices:
+            # Of the many spellings of a boolean, name only true and false.
             named = ", ".join(choices[:2] if choices is _BOOLEANS else choices)
             yield path, "value", Text("must be one of: {names}", names=named)
 

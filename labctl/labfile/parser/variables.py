@@ -29,12 +29,17 @@ class Variables(Mapping[str, str]):
     def __init__(
         self, environment: Mapping[str, str], folder: Path, remembered: Mapping[str, str] | None = None
     ) -> None:
+        """Set up the lookup of a lab file's ${VARIABLES}.
+
+        folder: the directory that holds the .env file.
+        remembered: the values that an earlier `labctl up` used; they apply if a variable is not set now.
+        """
         self._environment = environment
         self._folder = folder
         self._remembered = remembered or {}
-        self._failed: dict[str | int, Mistake] = {}
+        self._failed: dict[str | int, Mistake] = {}  # the error in each invalid variable of .env
         self.mistakes: list[Mistake] = []
-        self.used: dict[str, str] = {}
+        self.used: dict[str, str] = {}  # the values to remember for the next `labctl up`
 
     @cached_property
     def _dotenv(self) -> dict[str, str]:
@@ -45,7 +50,11 @@ class Variables(Mapping[str, str]):
         return values
 
     def __getitem__(self, name: str) -> str:
-        """Look up a variable. An invalid value in .env is reported only now, when a lab file uses it."""
+        """Look up a variable in the environment, then in .env, then in the values of an earlier `labctl up`.
+
+        Values that do not come from .env are recorded in `used`, so that the next `up` still has them. An
+        invalid value in .env is reported only now, when a lab file uses it.
+        """
         if name in self._environment:
             self.used[name] = self._environment[name]
             return self._environment[name]
@@ -53,7 +62,7 @@ class Variables(Mapping[str, str]):
             return self._dotenv[name]
         if name in self._failed:
             self.mistakes.append(self._failed[name])
-            return ""
+            return ""  # a KeyError would add a second error, that the variable is not set
         self.used[name] = self._remembered[name]
         return self.used[name]
 

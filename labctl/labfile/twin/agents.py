@@ -18,15 +18,16 @@ NO_ALERT = "/bin/true"
 def replacements(
     configuration: CibConfiguration, keep: Collection[str]
 ) -> dict[ResourceAgent, ResourceAgent]:
-    """Map each agent in the CIB to the agent that the twin uses in its place. Raises UsageError.
+    """Map each agent in a production CIB to the agent that its lab copy (the twin) uses. Raises UsageError.
 
+    Fence agents become labctl's own, and resource agents become stubs: agents that only simulate a service.
     keep: the full names or types of the agents that must not be replaced with stubs.
     """
     resources = configuration.section("resources")
     agents = sorted(
         {ResourceAgent.of(item) for item in resources.iter() if item.tag in ("primitive", "template")}
     )
-    agents = [agent for agent in agents if agent.type]
+    agents = [agent for agent in agents if agent.type]  # a primitive that uses a template has no type
     keepable = [agent for agent in agents if agent.standard != "stonith"]
     for name in keep:
         if not any(name in (str(agent), agent.type) for agent in keepable):
@@ -46,9 +47,9 @@ def replacements(
 
 
 def _stub_name(agent: ResourceAgent, taken: set[str]) -> str:
-    """Return an unused file name for an agent's stub, and add it to `taken`.
+    """Return an unused file name for the stub (dummy agent) that replaces this agent, and add it to `taken`.
 
-    Different agents get different stubs, so that rules can still tell them apart.
+    Different agents get different stubs, so that the CIB's rules can still tell them apart.
     """
     name = re.sub(r"[^A-Za-z0-9_.@-]", "_", agent.type.rpartition("/")[2])[:100].lstrip(".@-") or "agent"
     if name in taken:
@@ -62,12 +63,15 @@ def _stub_name(agent: ResourceAgent, taken: set[str]) -> str:
 def replace(
     configuration: CibConfiguration, agents: Mapping[ResourceAgent, ResourceAgent], report: TwinReport
 ) -> None:
-    """Give every resource and template its new agent. fencing.py reports the fence devices."""
+    """Give every resource and template its new agent, and adapt the rules that select resources by agent.
+
+    agents: maps each original agent to its replacement.
+    """
     for element in configuration.section("resources").iter():
         old = ResourceAgent.of(element)
         if element.tag in ("primitive", "template") and agents.get(old, old) != old:
             agents[old].assign(element)
-            if old.standard != "stonith":
+            if old.standard != "stonith":  # fencing.connect() reports the fence devices
                 report.add("agent", element.get("id", ""), str(old), str(agents[old]))
     for rule in list(configuration.element.iter("rule")):
         for position, expression in enumerate(rule):
@@ -84,6 +88,7 @@ def _adapt_expression(
     """Return a rule element that selects the same resources as this rsc_expression, by their new agents.
 
     That is the expression itself if it still does, or else an "or" rule with one expression per new agent.
+    agents: maps each original agent to its replacement.
     """
     pattern, name = ResourceAgent.of(expression), expression.get("id", "")
     wanted = {new for old, new in agents.items() if pattern.selects(old)}
@@ -99,7 +104,7 @@ def _adapt_expression(
 
 
 def silence_alerts(configuration: CibConfiguration, report: TwinReport) -> None:
-    """Replace the alert agents with NO_ALERT, and remove their recipients and parameters.
+    """Replace the alert agents with /bin/true, and remove their recipients and parameters.
 
     The parameters are removed because they name mail servers and senders.
     """
@@ -108,7 +113,8 @@ def silence_alerts(configuration: CibConfiguration, report: TwinReport) -> None:
         name = alert.get("id", "")
         report.add("alert", name, alert.get("path", ""), NO_ALERT)
         alert.set("path", NO_ALERT)
-        for number, _ in enumerate(alert.iterfind("recipient"), start=1):  # an id may be the address
+        # The report numbers the recipients, because an id may reveal the recipient's address.
+        for number, _ in enumerate(alert.iterfind("recipient"), start=1):
             report.add("recipient", f"{name}: {number}")
         for parameter in configuration.declared(alert, "instance_attributes"):
             report.add("parameter", f"{name}: {parameter}")

@@ -33,8 +33,9 @@ def declare(
 ) -> None:
     """Give each stub the parameters that tell it which node attributes and promotion scores to set.
 
-    Call it after the agents are replaced. Raises UsageError for an invalid declaration.
-    behaviors: those of the original agents, by resource id.
+    A stub is the dummy agent that replaces a production resource's agent, so call this after the agents are
+    replaced. Raises UsageError for an invalid declaration.
+    behaviors: the attributes and scores that the original agents set, by resource id.
     declarations: the user's additional attributes, as RESOURCE:STATE:NAME=VALUE.
     """
     stubs = {
@@ -50,6 +51,7 @@ def declare(
         pairs = [*wanted.get(name, ()), *_agent_pairs(behavior)]  # the stub takes the first value of a name
         if not pairs and name not in promotable:
             continue
+        # The primitive already has such parameters if its CIB is the result of an earlier import.
         existing = configuration.declared(primitive, PARAMETERS)
         parameters = {}
         for state in STATES:
@@ -62,8 +64,9 @@ def declare(
             report.add("attribute", f"{name}: promotion score", "", parameters[PROMOTION])
         parameter_set = configuration.add_set(primitive, PARAMETERS, f"{name}-attributes", parameters)
         parameter_set.set("score", "INFINITY")  # it takes precedence over the other sets
+        # `condition` is what a replica needs to be promoted; `is_typical` means that the agent is unknown.
         depends_on_replication = promotion and promotion.condition and not promotion.is_typical
-        if depends_on_replication:
+        if depends_on_replication:  # limits.py warns about the resources with this marker
             configuration.add_set(primitive, META, f"{name}-replicates", {REPLICATES: "true"})
 
 
@@ -77,7 +80,11 @@ def _assignments(state: str, existing: Mapping[str, str], pairs: Sequence[tuple[
 def _parse_declarations(
     declarations: Sequence[str], stubs: Mapping[str, ET.Element]
 ) -> dict[str, list[tuple[str, str]]]:
-    """Return the user's pairs of a state and NAME=VALUE, by resource id. Raises UsageError."""
+    """Parse the --stub-attribute options into pairs of a state and NAME=VALUE, by resource id.
+
+    stubs: the resources whose agent was replaced with a dummy, by id. Raises UsageError for any other
+    resource, and for invalid syntax.
+    """
     wanted: dict[str, list[tuple[str, str]]] = {}
     for declaration in declarations:
         if not (declaration.isprintable() and (match := DECLARATION.fullmatch(declaration))):
@@ -100,13 +107,16 @@ def _agent_pairs(behavior: AgentBehavior) -> list[tuple[str, str]]:
     for attribute, values in behavior.attributes.items():
         for state, value in zip(STATES, values, strict=True):
             pair = f"{attribute}={value}"
-            if re.fullmatch(PAIR, pair):
+            if re.fullmatch(PAIR, pair):  # skips empty values, and spaces, which would split the list
                 pairs.append((state, pair))
     return pairs
 
 
 def maintained(configuration: CibConfiguration) -> set[str]:
-    """Return the names of the node attributes that the twin's stubs set."""
+    """Return the names of the node attributes that the stubs (dummy agents) of an imported CIB set.
+
+    A stub has one parameter per state, e.g. labctl_started, with a space-separated list of NAME=VALUE.
+    """
     state_parameters = {PREFIX + state for state in STATES}
     names = set()
     for parameter in configuration.element.iterfind("resources//instance_attributes/nvpair"):
@@ -117,7 +127,11 @@ def maintained(configuration: CibConfiguration) -> set[str]:
 
 
 def _scores(promotion: AgentPromotion | None) -> str:
-    """Format an agent's promotion behavior as the value of the stub's PROMOTION parameter."""
+    """Format an agent's promotion scores for the dummy agent that replaces it, e.g. "started=5 promoted=10".
+
+    guest/scripts/stub_agent.sh reads the result. With "none" it sets no score, with rejoins=no a failed
+    primary gets no score when it starts again, and with stopped=keep a stop leaves the score as it is.
+    """
     if promotion is None:
         return "none"
     values = promotion.scores._asdict() | {

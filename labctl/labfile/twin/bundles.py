@@ -21,7 +21,10 @@ CONTAINER_MONITOR = "60s"
 
 
 def replace(cib: ET.Element, report: TwinReport) -> None:
-    """Replace the bundles in the CIB, and move each replica's history to the node that runs it."""
+    """Replace each Pacemaker bundle in the CIB with a clone that has one instance per replica.
+
+    Each replica's operation history becomes that of the instance, on the cluster node that ran the container.
+    """
     configuration, states = CibConfiguration(cib), node_records(cib)
     for bundle in configuration.element.findall("resources/bundle"):
         name = bundle.get("id", "")
@@ -33,6 +36,7 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
             primitive = _add_container_resource(configuration, bundle, container.tag)
         bundle.tag = "clone"
         bundle[:] = [part for part in bundle if part.tag in (META, PARAMETERS, "primitive")]
+        # The score gives these meta-attributes precedence over the bundle's own.
         configuration.add_set(bundle, META, f"{name}-replicas", meta).set("score", "INFINITY")
         report.add("bundle", name, container.tag, f"clone of {primitive.get('id')}")
         is_unique = meta["globally-unique"] == "true"
@@ -41,7 +45,7 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
                 # Pacemaker names the container resource of a replica BUNDLE-ENGINE-NUMBER.
                 number = history.id.removeprefix(f"{name}-{container.tag}-")
                 is_replica = number != history.id and number.isdecimal()
-                if not is_replica or not history.last_result:
+                if not is_replica or not history.last_result:  # last_result is empty unless it is running
                     continue
                 instance = primitive.get("id", "") + (f":{number}" if is_unique else "")
                 if not has_guests:
@@ -53,10 +57,17 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
 def _clone_meta(
     configuration: CibConfiguration, container: ET.Element, primitive: ET.Element | None
 ) -> dict[str, str]:
-    """Return the meta-attributes of the clone for a bundle with this container element and primitive."""
+    """Return the meta-attributes of the clone that replaces a bundle.
+
+    The defaults are those of pe__unpack_bundle() in Pacemaker's lib/pengine/bundle.c.
+    container: the bundle's podman, docker or rkt element.
+    primitive: the resource that runs inside the containers, if any.
+    """
+    # score() parses an integer as Pacemaker does; `masters` is the old name of promoted-max.
     promoted = max(0, score(container.get("promoted-max", container.get("masters", "0"))))
     replicas = max(1, score(container.get("replicas", str(promoted))))
     per_node = max(1, score(container.get("replicas-per-host", "1")))
+    # STANDS_FOR marks the clone as a former bundle, for the warning in limits.py.
     meta = {STANDS_FOR: "bundle", "clone-max": str(replicas), "clone-node-max": str(per_node)}
     meta["globally-unique"] = str(per_node > 1).lower()
     if primitive is not None:
@@ -78,7 +89,10 @@ def _add_container_resource(configuration: CibConfiguration, bundle: ET.Element,
 
 
 def _move_from_guest(guest: NodeRecord, node: NodeRecord, instance: str) -> None:
-    """Move an instance's history and the promotion scores from a guest node to the node that runs it."""
+    """Move a running instance's history and the promotion scores from a bundle's guest node to its host.
+
+    instance: the id under which the host's status records the resource, e.g. db or db:1.
+    """
     for history in guest.resources:
         if primitive_of(history.id) == primitive_of(instance) and history.last_result:
             history.element.set("id", instance)

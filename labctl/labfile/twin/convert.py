@@ -53,7 +53,11 @@ class Twin:
 
 
 def checked(cib: ET.Element, pacemaker: schema.CommandRunner, name: str, report: TwinReport) -> ET.Element:
-    """Return the CIB in a schema that this Pacemaker accepts. name: the CIB's file name. Raises BadFile."""
+    """Return the CIB in a schema that the lab's Pacemaker accepts, upgraded if it is too old. Raises BadFile.
+
+    pacemaker: runs Pacemaker's validation and upgrade tools.
+    name: the CIB's file name, for error messages.
+    """
     configuration, declared = next(cib.iter("configuration")), cib.get("validate-with", "")
     nodes.refuse_unsupported(CibConfiguration(configuration))
     accepted = schema.accepted(pacemaker, configuration, declared, name)
@@ -78,9 +82,14 @@ def convert(
     catalog: AgentCatalog | None = None,
     promotions: Mapping[str, AgentPromotion] | None = None,
 ) -> Twin:
-    """Convert a production CIB into its twin. Raises BadFile, UsageError.
+    """Convert a production CIB into its twin: the CIB and lab file of a lab that behaves like that cluster.
 
-    This modifies `cib`, does no I/O, and takes linear time in the size of the CIB.
+    Resource agents are replaced with stubs, which only simulate a service. This modifies `cib`, does no I/O,
+    and takes linear time in the size of the CIB. Raises BadFile, UsageError.
+    report: receives every change and warning.
+    keep: the agents that are not to be replaced.
+    stub_attributes: additional node attributes for stubs to set, as RESOURCE:STATE:NAME=VALUE.
+    catalog: describes the node attributes and promotion scores that known agents set.
     promotions: the promotion scores found in the CIB, by primitive. They take precedence over the catalog.
     """
     bundles.replace(cib, report)
@@ -97,7 +106,7 @@ def convert(
         settings.quorum.setdefault("two_node", "0")  # labctl's default is 1
     settings.name = _cluster_name(settings.name or configuration.properties().get("cluster-name", ""), report)
     new_agents = agents.replacements(configuration, keep)
-    watchdog = properties.adapt(configuration, report)
+    watchdog = properties.adapt(configuration, report)  # the watchdog timeout, or None without a watchdog
     fence_targets = [machine.name for machine in machines if machine.role != "qnetd"]
     fencing.connect(configuration, fence_targets, report, watchdog=watchdog)
     behaviors = _agent_behaviors(configuration, catalog or AgentCatalog(), promotions or {})
@@ -145,7 +154,7 @@ def _cluster_name(name: str, report: TwinReport) -> str:
 
 
 def _warn_of_kept(new_agents: Mapping[ResourceAgent, ResourceAgent], report: TwinReport) -> None:
-    """Warn about each real agent that the user has chosen to keep."""
+    """Warn about each production agent that the user has chosen to run in the lab instead of a dummy."""
     for old, new in new_agents.items():
         works_in_any_lab = old == REMOTE_AGENT or old.provider == STUB_PROVIDER or old.standard == "stonith"
         if old == new and not works_in_any_lab:

@@ -49,9 +49,9 @@ class CorosyncSettings:
 
 
 def read(text: str, report: TwinReport) -> CorosyncSettings:
-    """Parse a corosync.conf, and report each setting that the twin does not keep. Raises BadFile."""
+    """Return the settings of a corosync.conf that a lab can keep, and report the others. Raises BadFile."""
     is_too_long = len(significant_lines(text)) > MAX_LINES
-    conf = parse_corosync_conf("" if is_too_long else text)
+    conf = parse_corosync_conf("" if is_too_long else text)  # "" fails the check below
     if not (conf.is_complete and conf.has("totem")):
         raise BadFile(
             Text("The corosync.conf is incomplete, or it is another kind of file."),
@@ -61,12 +61,13 @@ def read(text: str, report: TwinReport) -> CorosyncSettings:
             fix=Text("Copy /etc/corosync/corosync.conf from a cluster node."),
             code="import.invalid_corosync_conf",
         )
+    # A lab file allows at most MAX_VOTES, so a node with more gets corosync's default.
     nodes = [replace(node, votes=1) if node.votes > MAX_VOTES else node for node in conf.nodelist]
     settings = CorosyncSettings(nodes=nodes)
     if conf.value("quorum.device", "model") == "net":
         settings.quorum_device = {}
     for path, values in conf.sections:
-        if path == "nodelist.node":
+        if path == "nodelist.node":  # already in `nodes`
             continue
         for key, value in values.items():
             is_kept = _keep(settings, path, key, value)
@@ -76,12 +77,16 @@ def read(text: str, report: TwinReport) -> CorosyncSettings:
             report.add("corosync", f"{path}.{key}")
             is_timeout_or_heuristic = "timeout" in key or key.startswith("exec_")
             if path.startswith("quorum.device") and is_timeout_or_heuristic:
-                settings.has_device_settings = True
+                settings.has_device_settings = True  # causes a warning that these settings are lost
     return settings
 
 
 def _keep(settings: CorosyncSettings, path: str, key: str, value: str) -> bool:
-    """Store one value of corosync.conf in the settings. Returns False if a lab file cannot express it."""
+    """Store one value of corosync.conf in the settings. Returns False if a lab file cannot express it.
+
+    path: the section that holds the key, e.g. "quorum.device.net".
+    """
+    # number is -1 if the value is not a number; device is None if the cluster has no quorum device.
     number, device = unsigned(value), settings.quorum_device
     if (path, key) == ("totem", "cluster_name"):
         settings.name = value

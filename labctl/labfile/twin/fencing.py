@@ -36,9 +36,10 @@ KEPT = re.compile(r"delay|pcmk_(delay_(base|max)|action_limit|\w+_(timeout|retri
 def connect(
     configuration: CibConfiguration, nodes: Sequence[str], report: TwinReport, *, watchdog: float | None
 ) -> None:
-    """Rewrite the fence devices' parameters for the lab's BMCs, and add a device in place of a watchdog.
+    """Rewrite a production CIB's fence devices for the lab's emulated BMCs; add one in place of a watchdog.
 
-    Call it before the agents are replaced.
+    Call it before the agents are replaced, because the original agent decides how a device behaves.
+    nodes: the names of all nodes that may need fencing.
     watchdog: the watchdog timeout in seconds, if the production cluster relies on one.
     """
     with_watchdog_level = _nodes_with_watchdog_level(configuration, nodes)
@@ -62,6 +63,7 @@ def connect(
     if not is_fencing_on(configuration.properties()):
         return
     uncovered = [node for node in nodes if node.lower() not in covered]
+    # The watchdog fences the nodes that no device covers, and those with a fencing level that names it.
     watchdog_targets = [node for node in nodes if node in uncovered or node in with_watchdog_level]
     if watchdog is not None and watchdog_targets and not watchdog_device:
         watchdog_device = _add_device(configuration, watchdog_targets, watchdog, report)
@@ -103,20 +105,22 @@ def _target_parameters(device: ET.Element, targets: Sequence[str]) -> dict[str, 
 
 
 def _behavior_parameters(agent: str, old: Mapping[str, str], watchdog: float) -> dict[str, str]:
-    """Return the parameters that make the lab's agent take as long, and fail, as the original agent does.
+    """Return the parameters that make the lab's fence agent take as long, and fail, as the original does.
 
-    old: the device's original parameters.
+    The parameter METHOD names the kind of fencing to imitate (power, if it is omitted), and WAIT the seconds
+    that pass before the agent reports its result.
+    agent, old: the device's original agent type and parameters.
     watchdog: the watchdog timeout in seconds; 0 if there is none.
     """
     new = {key: value for key, value in old.items() if _is_kept(key, value)}
     if old.get("action") == "off":  # an old spelling, which the fencer still maps (fenced_commands.c)
         new.setdefault("pcmk_reboot_action", "off")
-    if agent == FENCE_AGENT.type:  # the CIB is that of a twin
+    if agent == FENCE_AGENT.type:  # already the lab's agent: the CIB comes from an earlier import
         return new | {key: old[key] for key in (METHOD, WAIT) if key in old}
     method = fence_method(agent, old)
     if method == "watchdog" and not watchdog:  # without a timeout, the other nodes wait forever
         method = "manual"
-    if method not in ("power", "test"):  # the twin of a test cluster gets real fencing
+    if method not in ("power", "test"):  # a test agent, such as fence_dummy, becomes real power fencing
         new[METHOD] = method
     if method == "kdump":
         timeout_ms = milliseconds(old.get("timeout", ""))
@@ -124,18 +128,18 @@ def _behavior_parameters(agent: str, old: Mapping[str, str], watchdog: float) ->
     elif method == "sbd":
         new[WAIT] = str(math.ceil(SBD_MSGWAIT_SECONDS))
     elif method == "watchdog":
-        limit = str(math.ceil(watchdog) + SWITCH_SECONDS)
+        limit = str(math.ceil(watchdog) + SWITCH_SECONDS)  # the wait, plus time for the BMC to switch
         new |= {WAIT: str(math.ceil(watchdog)), "pcmk_reboot_timeout": limit, "pcmk_off_timeout": limit}
     return new
 
 
 def _is_kept(name: str, value: str) -> bool:
-    """Whether the twin's fence device keeps this parameter of the original device."""
+    """Whether a production fence device's parameter still applies once it uses the lab's fence agent."""
     if name in ("pcmk_reboot_action", "pcmk_off_action"):
         return value in ("off", "reboot")
     if name == "power_wait":
         return re.fullmatch("[1-9][0-9]{0,5}", value) is not None
-    return KEPT.fullmatch(name) is not None
+    return KEPT.fullmatch(name) is not None  # delays, timeouts, retries and the action limit
 
 
 def _add_device(
@@ -149,7 +153,9 @@ def _add_device(
     configuration.replace_parameters(
         {device: _target_parameters(device, targets) | _behavior_parameters(WATCHDOG, {}, watchdog)}
     )
-    if "priority-fencing-delay" not in properties:  # placed last, it displaces no other resource
+    # With a low priority, the scheduler places the device last, so it displaces no other resource. But with
+    # priority-fencing-delay, resource priorities also decide which node is fenced first.
+    if "priority-fencing-delay" not in properties:
         configuration.add_set(device, "meta_attributes", f"{name}-meta", {"priority": "-1"})
     is_opt_in_cluster = not is_true(properties.get("symmetric-cluster", "true"))
     if is_opt_in_cluster:  # allow the device on every node

@@ -25,7 +25,7 @@ _Dumper.add_implicit_resolver("tag:yaml.org,2002:float", re.compile("[0-9]"), li
 
 
 def lab_file(machines: Sequence[TwinNode], corosync: CorosyncSettings, *, fencing: bool, family: str) -> str:
-    """Return the text of the twin's lab file.
+    """Return the compose.yaml of the lab that reproduces an imported cluster.
 
     Nothing needs escaping: all names have been validated, so none has a `$` for Compose to substitute.
     """
@@ -55,6 +55,7 @@ def lab_file(machines: Sequence[TwinNode], corosync: CorosyncSettings, *, fencin
 
 
 def _service(machine: TwinNode, links: Sequence[str]) -> dict[str, Any]:
+    """Return a node's Compose service. links: the networks to attach it to, one per corosync link."""
     settings: dict[str, object] = (
         {"node_id": machine.id} if machine.role == "member" else {"role": machine.role}
     )

@@ -27,7 +27,10 @@ Limit = tuple[str, str, Sequence[DrillFigure]]  # a warning's code, its message,
 
 
 def limits(configuration: CibConfiguration) -> list[TwinWarning]:
-    """Return a warning for each way in which this twin behaves differently from the production cluster."""
+    """Return a warning for each way in which an imported lab (twin) behaves differently from production.
+
+    Each warning lists the timings of a failover drill that the difference affects.
+    """
     kinds = (_corosync_limits, _fencing_limits, _resource_limits, _attribute_limits)
     return [
         TwinWarning(code=code, message=message, affects=list(affects))
@@ -37,6 +40,10 @@ def limits(configuration: CibConfiguration) -> list[TwinWarning]:
 
 
 def _corosync_limits(configuration: CibConfiguration) -> Iterator[Limit]:
+    """Yield a warning's code, message and affected drill timings if the import lost corosync settings.
+
+    The import records each such loss in the CIB, as an empty property set with one of these ids.
+    """
     if configuration.has_id(NO_COROSYNC_CONF):
         text = Text(
             "Without --corosync-conf, the twin has the quorum options and timers that pcs would choose."
@@ -48,6 +55,10 @@ def _corosync_limits(configuration: CibConfiguration) -> Iterator[Limit]:
 
 
 def _fencing_limits(configuration: CibConfiguration) -> Iterator[Limit]:
+    """Yield a warning for each fence method, such as SBD, that the lab's fence devices only imitate.
+
+    A warning is its code, its message, and the drill timings that it affects: those from fencing onwards.
+    """
     devices: dict[FenceMethod, list[str]] = {}
     for primitive in configuration.primitives():
         if configuration.agent(primitive) == FENCE_AGENT:
@@ -59,7 +70,11 @@ def _fencing_limits(configuration: CibConfiguration) -> Iterator[Limit]:
 
 
 def _method_limit(method: str, names: str) -> tuple[str, str] | None:
-    """Return the warning's code and message for the devices `names` that use this fence method, if any."""
+    """Return the code and message of the warning on how the lab's imitation of a fence method differs.
+
+    Returns None for a method that needs no warning.
+    names: the ids of the devices that use the method, formatted for the message.
+    """
     texts = {
         "power": Text(
             "{names}: the lab's BMCs switch at once, and its nodes boot in seconds. The device's parameter"
@@ -98,6 +113,12 @@ def _method_limit(method: str, names: str) -> tuple[str, str] | None:
 
 
 def _resource_limits(configuration: CibConfiguration) -> Iterator[Limit]:
+    """Yield warnings about resources that the lab only imitates, with stubs (dummy agents) or clones.
+
+    A warning is its code, its message, and the drill timings that it affects: those from recovery onwards.
+    """
+
+    # The import marks such resources with a meta-attribute.
     def marked(mark: str) -> list[str]:
         resources = configuration.resources().items()
         return [name for name, resource in resources if mark in configuration.declared(resource, META)]
@@ -122,7 +143,10 @@ def _resource_limits(configuration: CibConfiguration) -> Iterator[Limit]:
 
 
 def _attribute_limits(configuration: CibConfiguration) -> Iterator[Limit]:
-    """Warn about node attributes that constraints test, but that are constant or unset in the twin."""
+    """Warn about node attributes that constraints test, but that are constant or unset in the imported lab.
+
+    Yields each warning's code, its message, and the drill timings that it affects.
+    """
     nodes = configuration.nodes()
     present: set[str | None] = set()
     frozen: set[str | None] = set()
@@ -130,8 +154,9 @@ def _attribute_limits(configuration: CibConfiguration) -> Iterator[Limit]:
         for attribute_set in node.iterfind(PARAMETERS):
             names = {pair.get("name") for pair in attribute_set}
             present |= names
-            if attribute_set.get("id", "").startswith(FROZEN):
+            if attribute_set.get("id", "").startswith(FROZEN):  # transient in production, permanent here
                 frozen |= names
+    # unmaintained() returns the tested attributes that neither Pacemaker nor an agent of the lab sets.
     missing = set(unmaintained(configuration)) - present
     for name in sorted(_attributes_in_constraints(configuration)):
         if name in frozen:

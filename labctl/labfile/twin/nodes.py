@@ -44,7 +44,7 @@ class TwinNode:
 
 
 def refuse_unsupported(configuration: CibConfiguration) -> None:
-    """Raises BadFile for guest nodes, which are VMs inside of nodes."""
+    """Raise BadFile if the CIB has guest nodes: VMs inside of nodes, which an imported lab cannot run."""
     guests = [
         f"{value} ({primitive.get('id')})"
         for primitive in configuration.primitives()
@@ -63,9 +63,10 @@ def refuse_unsupported(configuration: CibConfiguration) -> None:
 def machines(
     configuration: CibConfiguration, corosync: CorosyncSettings, report: TwinReport
 ) -> list[TwinNode]:
-    """Return the twin's machines, members first. Raises BadFile.
+    """Return the machines of the lab that reproduces a cluster: members, remote nodes, and a qnetd server.
 
-    This also adapts the node ids and the remote nodes' connections in the CIB to these machines.
+    This also adapts the node ids and the remote nodes' connections in the CIB to these machines. Raises
+    BadFile.
     """
     remotes = [
         primitive
@@ -74,6 +75,7 @@ def machines(
     ]
     remote_names = [remote.get("id", "") for remote in remotes]
     non_member_count = len(remotes) + (corosync.quorum_device is not None)
+    # The slice bounds the search; a CIB with more remote nodes is refused below in any case.
     cluster_nodes = [
         node
         for node in configuration.section("nodes").iterfind("node")
@@ -87,7 +89,7 @@ def machines(
     for (node, entry), new_id in zip(members.items(), ids, strict=True):
         name, old_id = node.get("uname", ""), node.get("id", "")
         service, hostname = _service_and_hostname(name, taken_names)
-        votes = entry.votes if entry else 1
+        votes = entry.votes if entry else 1  # entry: from corosync's nodelist; None without a nodelist
         twin_nodes.append(TwinNode(name, service, hostname, "member", new_id, old_id, votes))
         node.set("id", str(new_id))
         report.add("node", name, " ".join(entry.addresses) if entry else "", f"services.{service}")
@@ -124,7 +126,7 @@ def _members(
     for entry in nodelist:
         name = entry.node_name
         node = by_name.get(name.lower())
-        if node is None and not entry.name:
+        if node is None and not entry.name:  # `name` is then only its address, which the CIB may not use
             node = by_id.get(str(entry.id))
         if node is None:
             node = ET.SubElement(configuration.section("nodes"), "node", id=str(entry.id), uname=name)
@@ -137,7 +139,7 @@ def _members(
         )
     removed = [node for node in nodes if node not in found]
     for node in removed:
-        report.add("node", node.get("uname", ""))
+        report.add("node", node.get("uname", ""))  # without a new value, it is reported as dropped
     configuration.remove(set(removed))
     return found
 
@@ -187,7 +189,8 @@ def _new_ids(old: Sequence[str]) -> list[int]:
             ids[position] = int(old_id)
     kept = set(ids.values())
     free = (number for number in count(1) if number not in kept)
-    # New ids follow the order of the old numbers, which decides a tie between partitions.
+    # New ids follow the order of the old numbers, which decides a tie between partitions. Sorting by length
+    # first gives numeric order, and also works for ids that are not numbers.
     for position in sorted(range(len(old)), key=lambda position: (len(old[position]), old[position])):
         if position not in ids:
             ids[position] = next(free)
@@ -217,7 +220,10 @@ def _numbered(base: str) -> Iterator[str]:
 def _connect(
     configuration: CibConfiguration, connection: ET.Element, machine: TwinNode, report: TwinReport
 ) -> None:
-    """Point a remote node's connection at its machine."""
+    """Point an ocf:pacemaker:remote resource at the lab machine that replaces its remote node.
+
+    Of its other parameters, only reconnect_interval is kept; the rest are reported as dropped.
+    """
     old = configuration.declared(connection, "instance_attributes")
     kept = {name: value for name, value in old.items() if name == "reconnect_interval"}
     configuration.replace_parameters({connection: {"server": machine.hostname, **kept}})

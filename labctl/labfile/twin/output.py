@@ -17,11 +17,14 @@ from labctl.base.text import Text
 
 
 def require_free(directory: Path) -> None:
-    """Raise UsageError unless the directory is missing or empty. An existing twin may have been edited."""
+    """Raise UsageError unless the output directory is empty, or is missing but has an existing parent.
+
+    The files of an earlier import are never overwritten, because the user may have edited them.
+    """
     try:
         used = any(directory.iterdir())
     except FileNotFoundError:
-        used = directory.is_symlink()
+        used = directory.is_symlink()  # a dangling link
     except OSError:
         used = True
     if used:
@@ -58,7 +61,7 @@ def write(directory: Path, files: Mapping[str, str], owner: tuple[int, int]) -> 
         else:
             _set_owner(staging, owner)
             staging.rename(target)
-        to_roll_back = []
+        to_roll_back = []  # success: keep the files
     except OSError as error:
         raise _write_error(directory, error) from None
     finally:

@@ -42,12 +42,14 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
             owner.set("description", cleaned)
             report.add("password", f"{subject}: description", "", REMOVED)
         for pair in owner.iterfind("*/nvpair"):
-            target = configuration.resolved(pair)
+            target = configuration.resolved(pair)  # follows an id-ref
             name, value = pair.get("name") or target.get("name", ""), target.get("value", "")
-            # Such a node attribute is kept: it may be named after a resource whose id looks like a secret.
+            # Keep the node attributes that decide placement. Their names may look like a secret only because
+            # they contain a resource id, as in the promotion score master-token-db.
             decides_placement = owner.tag == "node" and (
                 name in tested_by_rules or name.startswith("master-")
             )
+            # CIBSECRET is cibsecret(8)'s placeholder for a value in a file on the production node.
             if value == CIBSECRET or (SECRET_NAME.search(name) and not decides_placement):
                 unwanted |= {pair, target}
                 report.add("password", f"{subject}: {name}")
@@ -58,7 +60,10 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
 
 
 def masker(configuration: CibConfiguration) -> Callable[[str], str]:
-    """Return a function like without_passwords() that also masks this CIB's passwords in any text."""
+    """Return a function that masks passwords in any text, such as a log line.
+
+    It masks the values of this CIB's password parameters, and anything that looks like a password.
+    """
     secrets = set()
     for pair in configuration.element.iter("nvpair"):
         value = pair.get("value", "")
@@ -77,7 +82,7 @@ def masker(configuration: CibConfiguration) -> Callable[[str], str]:
 def without_passwords(text: str) -> str:
     """Replace the passwords that the patterns recognize in the text with REMOVED."""
     lower = text.casefold()
-    if not any(stem in lower for stem in _STEMS):
+    if not any(stem in lower for stem in _STEMS):  # a fast test: every match contains one of these strings
         return text
     for pattern in (*EMBEDDED, MYSQL_OPTION):
         text = pattern.sub(rf"\g<1>{REMOVED}", text)

@@ -11,17 +11,17 @@ WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
 
 
 def adapt(configuration: CibConfiguration, report: TwinReport) -> float | None:
-    """Rename and remove the cluster properties that the twin cannot keep.
+    """Rename and remove the properties of a production cluster that would not work in a lab.
 
     Returns the watchdog timeout in seconds if the cluster relied on self-fencing with a watchdog, else None.
     """
-    _rename(configuration, report)
+    _rename(configuration, report)  # e.g. fencing-enabled to stonith-enabled, for older Pacemakers
     values = configuration.declared(configuration.section("crm_config"), PROPERTIES)
     has_devices = bool(configuration.fence_devices())
-    # The scheduler takes have-watchdog for a fence device (lib/pengine/unpack.c, unpack_config).
+    # The scheduler counts have-watchdog as a fence device (lib/pengine/unpack.c, unpack_config).
     has_watchdog = is_true(values.get("have-watchdog")) and not has_devices
     seconds = _watchdog_seconds(values.get(WATCHDOG_TIMEOUT, ""))
-    # Pacemaker exits if it has a watchdog timeout and SBD is not running.
+    # Pacemaker exits if it has a watchdog timeout and SBD is not running, as in the lab.
     _drop(configuration, {WATCHDOG_TIMEOUT}, report)
     if is_true(values.get("have-watchdog")):
         _drop(configuration, {"have-watchdog"}, report)
@@ -36,7 +36,10 @@ def _watchdog_seconds(timeout: str) -> float:
 
 
 def _rename(configuration: CibConfiguration, report: TwinReport) -> None:
-    """Rename properties according to OLD_NAMES. If both names are set, the new name's value is kept."""
+    """Give cluster properties their older names, e.g. stonith-enabled for fencing-enabled.
+
+    The lab's Pacemaker may know only those. If both names are set, the newer name's value is kept.
+    """
     pairs = configuration.property_pairs(*OLD_NAMES)
     _drop(configuration, {OLD_NAMES[pair.attrib["name"]] for pair in pairs}, report)
     for pair in pairs:

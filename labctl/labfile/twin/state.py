@@ -28,22 +28,25 @@ def carry_over(
     report: TwinReport,
     measured: set[str],
 ) -> ET.Element:
-    """Return the twin's status section, in which all nodes are online. Call it after the agents are replaced.
+    """Convert a production CIB's status section into that of its lab copy, in which all nodes are online.
 
+    It keeps the running resources, node attributes and granted tickets, but no failures. Call it after the
+    agents are replaced with stubs (dummy agents).
     measured: attributes such as pingd. They become permanent, so that `pcs node attribute` can change them.
     """
     new_status = ET.Element("status")
     old_states = node_records(status)
     resources = configuration.resources()
     unique = _globally_unique(configuration)
+    # The attributes that the stubs set themselves stay transient, as do promotion scores.
     maintained = attributes.maintained(configuration) - measured
     offline = set()
     for machine in machines:
-        if machine.role == "qnetd":
+        if machine.role == "qnetd":  # not a Pacemaker node
             continue
         state = _add_online_state(new_status, machine)
         old_state = old_states.get(machine.name.lower(), NodeRecord(ET.Element("node_state")))
-        was_offline = bool(old_states) and not old_state.is_online
+        was_offline = bool(old_states) and not old_state.is_online  # a CIB may have no status at all
         if machine.role == "member" and was_offline:
             report.add("status", machine.name, "offline", "online")
             offline.add(machine.name)
@@ -58,7 +61,7 @@ def carry_over(
         history = ET.SubElement(ET.SubElement(state, "lrm", id=state.get("id", "")), "lrm_resources")
         for resource in old_state.resources:
             name = re.sub(r":[0-9]+$", "", resource.id)  # without a clone's instance number
-            if name in resources and (result := resource.last_result):
+            if name in resources and (result := resource.last_result):  # empty unless it is running
                 instance = resource.id if name in unique else name
                 configuration.agent(resources[name]).assign(_add_probe(history, instance, result))
     _warn_of_missing_attributes(configuration, offline, report)
@@ -95,7 +98,8 @@ def _add_online_state(status: ET.Element, machine: TwinNode) -> ET.Element:
 def _transient_attributes(record: NodeRecord, unique: set[str]) -> dict[str, str]:
     """Return a node's transient attributes, without instance numbers in anonymous clones' promotion scores.
 
-    Pacemaker 1.1 numbered these scores, and the twin's instance numbers would differ.
+    Pacemaker 1.1 numbered these scores, as in master-db:1, and the lab's instance numbers would differ.
+    unique: the primitives of globally unique clones, whose scores keep their numbers.
     """
     values = {}
     for pair in record.attributes:
@@ -116,7 +120,8 @@ def _make_permanent(
 ) -> None:
     """Store transient attributes as permanent ones, except Pacemaker's own, and report dropped fail counts.
 
-    In production, agents set these attributes again after a reboot. The twin's stubs do not.
+    In production, agents set these attributes again after a reboot. The lab's dummy agents do not.
+    state: the node's node_state element.
     """
     for name, value in values.items():
         if FAILURE.match(name) and value != "0":
@@ -124,11 +129,13 @@ def _make_permanent(
     others = {name: value for name, value in values.items() if not INTERNAL.match(name)}
     if not others:
         return
+    # Only a remote node can lack an entry in the nodes section.
     if (node := configuration.nodes().get(machine.name)) is None:
         nodes = configuration.section("nodes")
         node = ET.SubElement(nodes, "node", id=machine.name, uname=machine.name, type="remote")
     for block in node.iterfind("instance_attributes"):
         block[:] = [pair for pair in block if pair.get("name") not in others]
+    # limits.py recognizes the set by this id, and warns if a constraint tests one of its attributes.
     configuration.add_set(node, PARAMETERS, f"{limits.FROZEN}-{state.get('id')}", others)
     for name in others:
         report.add("attribute", f"{machine.name}: {name}", "transient", "permanent")
@@ -142,7 +149,7 @@ def _warn_of_missing_attributes(
     In production an agent sets them, but the CIB has no status for a node that was offline.
     """
     nodes = {name: configuration.declared(node, PARAMETERS) for name, node in configuration.nodes().items()}
-    for name in limits.unmaintained(configuration):
+    for name in limits.unmaintained(configuration):  # set neither by Pacemaker nor by an agent of the lab
         lacking = [node for node, values in nodes.items() if name not in values]
         is_set_somewhere = len(lacking) < len(nodes)
         lacking_offline = [node for node in lacking if node in offline]
@@ -151,7 +158,12 @@ def _warn_of_missing_attributes(
 
 
 def _add_probe(history: ET.Element, instance: str, result: str) -> ET.Element:
-    """Add the record of a probe that found the resource running, for nodes/cluster/lab_file_cib.py."""
+    """Add a made-up probe that found the resource running to a node's history; return the lrm_resource.
+
+    nodes/cluster/lab_file_cib.py finds these probes by their crm-debug-origin, to start each resource where
+    it ran in production.
+    result: the OCF exit code, "0" for running or "8" for promoted.
+    """
     resource = ET.SubElement(history, "lrm_resource", id=instance)
     key = f"1:0:{result}:00000000-0000-0000-0000-000000000000"
     probe = {

@@ -81,6 +81,7 @@ class StallDisk(LocalDiskFault):
     name = "stall-disk"
     description = Text("Stall the node's local disk, so that fsync hangs.")
     example = "stall-disk node2"
+    fails = ("node.running", "daemons")
 
     def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
         return True

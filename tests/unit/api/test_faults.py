@@ -130,6 +130,7 @@ def test_the_json_documents(engine, capsys):
         "networks": [], "daemon": None, "disk": None, "amount": None, "trouble": None,
     }  # fmt: skip
     engine.script(["sh"], RunResult(("sh",), 0, "", ""))
+    engine.with_disks.update(engine.observe())
     listed = document("list")
     assert [fault["id"] for fault in listed["active"]] == ["freeze-1"]
     assert [kind["kind"] for kind in listed["kinds"] if kind["lacks"]] == ["clock"]

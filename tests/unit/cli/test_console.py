@@ -16,7 +16,7 @@ from labctl.cli.output.console import fold
 WORK = """
 import sys, time
 from labctl.cli import main
-from labctl.cli import console
+from labctl.cli.output import console
 from labctl.cli.app import app
 
 def work() -> int:
@@ -43,7 +43,7 @@ def test_the_work_goes_on_when_nobody_reads(tmp_path: object, what: str, result:
 
 
 def test_a_row_is_one_line_in_a_pipe() -> None:
-    work = "from labctl.cli import console; console.table(['a', 'b'], [['x' * 90, 'y ' * 90]])"
+    work = "from labctl.cli.output import console; console.table(['a', 'b'], [['x' * 90, 'y ' * 90]])"
     said = run([sys.executable, "-c", work], timeout=60).stdout
     assert [line.split()[0] for line in said.splitlines() if "y" in line] == ["x" * 90]
 

@@ -130,7 +130,7 @@ def test_session_numbers_are_not_used_twice(kept: Path) -> None:
 
 def test_loop_config_is_the_kernel_s_structure() -> None:
     """struct loop_config of linux/loop.h has 304 bytes; flags are at 8 + 52, the name behind them."""
-    raw = loop_devices._config(7, "/run/x/lun1")
+    raw = loop_devices._config(7, "/run/x/lun1", 4 | 8 | 16)
     assert len(raw) == 304
     assert int.from_bytes(raw[:4], "little") == 7
     assert int.from_bytes(raw[60:64], "little") == 4 | 8 | 16
@@ -139,7 +139,7 @@ def test_loop_config_is_the_kernel_s_structure() -> None:
 
 @pytest.mark.parametrize(
     ("number", "words"),
-    [(28, "no free loop device"), (1, "may not make loop devices"), (2, "has no loop devices")],
+    [(28, "no free loop device"), (1, "CAP_MKNOD"), (2, "has no loop devices")],
 )
 def test_no_loop_device_is_told_in_a_sentence(number: int, words: str) -> None:
     assert words in loop_devices._reason(OSError(number, os.strerror(number)))

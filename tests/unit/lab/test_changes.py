@@ -142,7 +142,7 @@ def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, m
     monkeypatch.setattr(amend.daemon, "renew", lambda *_: None)
     context = SimpleNamespace(
         engine=engine, lab=now.lab, known=now, until=Until.ALL, paths=paths, images=paths.root,
-        secrets=made, family_paths={"corosync_log": "/log"}, say=lambda _: None, timeout_factor=3.0,
+        secrets=made, corosync_log="/log", say=lambda _: None, timeout_factor=3.0,
     )  # fmt: skip
     context.clusters = (context,)
     assert amend.amend(now.changes, context, before, pytest.fail) == set()

@@ -13,7 +13,7 @@ from labctl.base.paths import LabPaths
 from labctl.host import acceleration, capacity, vm_needs
 from labctl.image import vm
 from labctl.lab.progress import UpProgress
-from labctl.lab.up import resolve, vms
+from labctl.lab.up import node_images, resolve, vms
 from labctl.lab.up.options import UpOptions
 from labctl.lab.up.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
@@ -115,7 +115,7 @@ def test_kvm_gets_the_higher_of_the_measured_and_the_given_timeout_factor(
     monkeypatch.setattr(acceleration, "detect", detect)
     monkeypatch.setattr(vm_needs, "require", lambda: None)
     monkeypatch.setattr(vm, "find_vm_image", lambda *_, **__: base)
-    monkeypatch.setattr(resolve, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
+    monkeypatch.setattr(node_images, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
     monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", str(given))
     a_host(monkeypatch, 15 * 1024)
     request, hypervisor = UpRequest(paths.lab, UpOptions(mode="vm", nodes=2)), Hypervisor(paths)
@@ -135,7 +135,7 @@ def test_vms_created_for_kvm_do_not_start_without_it(
         )
         resolve.resolve(lab, request, hypervisor, None, UpProgress(lambda _: None))
 
-    monkeypatch.setattr(resolve, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
+    monkeypatch.setattr(node_images, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
     monkeypatch.setattr(acceleration, "unusable", lambda *_: "")
     start("kvm")
     monkeypatch.setattr(acceleration, "unusable", lambda *_: "/dev/kvm does not exist")

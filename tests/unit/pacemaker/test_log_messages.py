@@ -98,6 +98,8 @@ pacemaker-fenced: fence_x_monitor_1[5] error output [ Failed: denied ]
     Symptom fence-agent-error Failed: denied fence_x
 pacemaker-fenced: fence_x[5] stderr: [ 2026-03-03 12:00:00,398 ERROR: Please use '-h' for usage ]
     -
+pacemaker-fenced: fence_x[5] stderr: [ /usr/sbin/fence_x:5: DeprecationWarning: 'pipes' is deprecated ]
+    -
 pengine: Forcing db away from b after 3 failures (max=3)
     Symptom migration-threshold
 pengine: Preventing db from re-starting on b: operation start failed 'not installed' (5)

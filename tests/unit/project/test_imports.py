@@ -113,7 +113,7 @@ def test_the_imports_of_a_completion(line, offer, expected):
     env = {"_LABCTL_COMPLETE": "complete_bash", "COMP_WORDS": line, "COMP_CWORD": str(line.count(" "))}
     output, modules = loaded_by(labctl_with(), env)
     assert output.split() == [offer]
-    assert modules - PARSER == expected
+    assert modules - PARSER == {"cli.lab_commands", *expected}
 
 
 def test_the_list_of_all_commands_needs_none_of_their_libraries():

@@ -25,7 +25,8 @@ _FENCE_OUTPUT = containing(
     *_STDERR,
     pattern=r"(?P<subject>fence_[^\s\[:]+?)(?:_[a-z]+_\d+)?[\[:].*? \[ "
     r"(?>(?:[\d:, -]{19,})?(?:ERROR: ?)?(?:root:)?)"
-    r"(?!Please use|INFO|DEBUG|Traceback|During handling|The above|\S+: DeprecationWarning)(?P<words>\S.*) \]",
+    r"(?!Please use|INFO|DEBUG|Traceback|During handling|The above|\S+: DeprecationWarning)"
+    r"(?P<words>\S.*) \]",
 )
 
 SYMPTOM_FORMS: dict[str, tuple[MessageForm, ...]] = {

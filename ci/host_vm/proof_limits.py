@@ -8,7 +8,6 @@ from labctl.base.wait import wait_until
 
 NODE = "node1"
 BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
-KILLED = 137
 
 
 def step_limits_up() -> str:
@@ -37,6 +36,8 @@ def step_limits_crash() -> str:
 
 
 def _require_limit() -> None:
-    for mib, code in ((100, 0), (300, KILLED)):
-        result = node(NODE, f"python3 -c 'b\"x\" * ({mib} << 20)'; exit $?", timeout=120, check=False)
-        show(result.rc == code, f"allocating {mib} MiB ended with {result.rc}")
+    """Each process gets its own unit, because systemd stops the whole unit after an OOM kill."""
+    for mib, outcome in ((100, "success"), (300, "oom-kill")):
+        allocate = f"systemd-run --wait python3 -c 'b\"x\" * ({mib} << 20)' 2>&1"
+        report = node(NODE, allocate, timeout=120, check=False).stdout
+        show(f"result: {outcome}" in report, f"allocating {mib} MiB: {report}")

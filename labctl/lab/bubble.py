@@ -104,7 +104,7 @@ def prepare(
             # The bubble's Python processes must import this copy of labctl, wherever it was started from.
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },
-        callers=callers(),
+        callers=callers(),  # the UIDs of the host users who may connect to the bubble's ports
         # The command that connects the bubble to external networks.
         outside=[] if lab.isolated else outside.command(),
         forwards=[
@@ -151,8 +151,8 @@ def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) 
 
     A recent netavark has a setting for that. For an older one, this writes stubs for iptables.
     """
-    chosen = programs()
-    netavark_version = chosen.netavark_version()
+    host_programs = programs()
+    netavark_version = host_programs.netavark_version()
     can_disable_firewall = netavark_version is not None and netavark_version >= NETAVARK_WITHOUT_FIREWALL
     _stub_directory(paths).mkdir(mode=0o700, exist_ok=True)
     for name in ("iptables", "ip6tables"):
@@ -163,7 +163,7 @@ def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) 
             path.write_text(NO_IPTABLES)
             path.chmod(0o700)
     text = containers_conf(
-        chosen,
+        host_programs,
         networks=paths.networks,
         tmp=LAB_TMP_DIR,
         events="file",

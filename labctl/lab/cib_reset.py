@@ -95,19 +95,18 @@ def _power_states(engine: Engine) -> dict[str, State]:
 def _await_members(
     engine: Engine, known: ResolvedLab, names: Iterable[str], is_ready: Callable[[str, NodeFacts], bool]
 ) -> dict[str, NodeFacts]:
-    """Wait until these nodes have booted and satisfy is_ready(), and return their facts.
+    """Wait until these nodes have booted and satisfy is_ready(), and return their facts by name.
 
-    The field `answers` of each node's facts lists its shared disks.
+    Each node also runs a shell script that prints its shared disks; `answers` in its facts has the output.
     """
     driver = storage.driver(known.lab, known.until)
-    # A shell fragment that prints the node's storage state; its output lines become `answers`.
-    question = driver.question(known.lab) if driver else ""
+    storage_script = driver.question(known.lab) if driver else ""
     members: dict[str, NodeFacts] = {}
     pending = list(names)
 
     def all_ready() -> bool:
-        answers = in_parallel(lambda name: state.ask(engine.node(name), question), pending)
-        for name, member in zip(list(pending), answers, strict=True):
+        pending_facts = in_parallel(lambda name: state.ask(engine.node(name), storage_script), pending)
+        for name, member in zip(list(pending), pending_facts, strict=True):
             members[name] = member
             if member.booted and is_ready(name, member):
                 pending.remove(name)
@@ -140,11 +139,11 @@ def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
     Raises ActionFailed for a difference that waiting cannot resolve.
     """
 
-    def setup(facts: NodeFacts) -> tuple[object, ...]:
+    def cluster_setup(facts: NodeFacts) -> tuple[object, ...]:
         running = [facts.runs(unit) for unit in ("corosync", "pacemaker", "corosync-qnetd")]
-        return facts.conf, facts.has_pcsd, running
+        return facts.conf, facts.has_pcsd, running  # `conf` is corosync.conf
 
-    if setup(member) != setup(earlier):
+    if cluster_setup(member) != cluster_setup(earlier):
         raise _incomplete(
             Text("corosync.conf or the running cluster services of {node} are different", node=name)
         )
@@ -164,8 +163,9 @@ def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
 def _roll_back(engine: Engine, name: str, goal: ClusterState) -> None:
     """Return one cluster to the state `goal`, running the commands on the node `name`.
 
-    Each step replaces the configuration, even with an identical one. A write to the CIB passes through
-    corosync, so its success also shows that no node is about to be lost.
+    A Rollback compares the current state with the goal, and provides the commands that remove the difference.
+    Each step replaces the configuration, even if it is unchanged: that write passes through corosync, so its
+    success shows that no node is about to be lost.
     """
 
     def run_and_compare(script: str = "", configuration: str | None = None) -> Rollback:

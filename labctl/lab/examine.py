@@ -75,15 +75,16 @@ def examine(
 
 
 def examine_for_status(engine: Engine, known: ResolvedLab, *, since: float) -> Examined:
-    """As examine(), but a failure of labctl itself is among the results, so the rest is still shown.
+    """Examine the lab for `status`, without active tests.
 
-    The failure is raised only if it has ended the examination.
+    Unlike in examine(), a failure of labctl itself becomes one of the results, so the others are still shown.
+    It is raised only if it has aborted the examination.
     since: how many seconds of the nodes' journals to read.
     """
     paths, examined = lab_paths(known.lab.name), None
-    warn_of_restart(paths)
+    warn_of_restart(paths)  # if one of labctl's services has crashed recently
     with internal_failures.watching(paths) as watch:
-        examined = _examine(engine, known, False, "", since)
+        examined = _examine(engine, known, active_tests=False, question="", since=since)
     failure = watch.failure()
     if examined is None:
         assert failure is not None  # noqa: S101 - nothing else makes watching() suppress an error
@@ -119,7 +120,7 @@ def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Ex
     return Examined(machines, facts, StorageFacts(NONE), (), _events(known.lab, facts))
 
 
-def _why_no_outside(lab: LabSpec, active_tests: bool) -> str:
+def _reason_to_skip_outbound_test(lab: LabSpec, active_tests: bool) -> str:
     """Return the reason to skip the test of outbound connections; "" if it should run."""
     if lab.isolated:
         return Text("the lab is isolated")
@@ -135,31 +136,32 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     """Gather the facts of the nodes and the shared disks in parallel, and run the checks. See examine()."""
     lab, until, paths = known.lab, known.until, lab_paths(known.lab.name)
     faults = [_injected_fault(active) for active in record.active(paths)]
-    # The nodes reuse successful connection tests while this value stays the same; "" prevents that. The lab's
-    # daemon, which serves the BMCs, rewrites the file whenever it starts or gets new settings.
-    daemon_started = "" if faults else str(files.read_object(paths.ready).get("since", ""))
+    # The nodes reuse successful connection tests until this key changes; "" disables that. The key is the
+    # time at which the lab's daemon, which serves the BMCs, last started or got new settings.
+    cache_key = "" if faults else str(files.read_object(paths.ready).get("since", ""))
     with ThreadPool(2) as pool:
         storage_query = pool.submit(storage.look, engine, lab, until, try_it=active_tests)
-        outside_query = pool.submit(_why_no_outside, lab, active_tests)
+        skip_reason_query = pool.submit(_reason_to_skip_outbound_test, lab, active_tests)
         machines = engine.observe()
 
         def probe(*, outside: bool) -> Facts:
             return gather(
                 engine, lab, timeout=PROBE_SECONDS, outside=outside, pcsd=True, question=question,
-                since=since, machines=machines, fresh=active_tests, surroundings=daemon_started,
+                since=since, machines=machines, fresh=active_tests, surroundings=cache_key,
             )  # fmt: skip
 
-        # On an offline host, the DNS query ends only with a timeout. Do not wait for it: probe without the
-        # outbound test, and probe again if the host turns out to be online.
-        has_answer = bool(wait([outside_query], DNS_ANSWER_SECONDS).done)
-        is_known_online = has_answer and not outside_query.result()
+        # The nodes test outbound connections only if the host is online, which skip_reason_query tests with
+        # DNS. Offline, that takes until a timeout. So if it is slow, probe without the outbound test, and
+        # probe again if the host turns out to be online.
+        is_dns_done = bool(wait([skip_reason_query], DNS_ANSWER_SECONDS).done)
+        is_known_online = is_dns_done and not skip_reason_query.result()
         facts = probe(outside=is_known_online)
-        skip_outside_reason = outside_query.result()
-        if not is_known_online and not skip_outside_reason:
+        outbound_skip_reason = skip_reason_query.result()
+        if not is_known_online and not outbound_skip_reason:
             facts = probe(outside=True)
         storage_facts = storage_query.result()
-    any_failed = any(answer.failed_units for answer in facts.values() if isinstance(answer, NodeFacts))
-    tolerated = verdicts.tolerated_units(known.image) if any_failed else ()
+    has_failed_units = any(answer.failed_units for answer in facts.values() if isinstance(answer, NodeFacts))
+    tolerated_units = verdicts.tolerated_units(known.image) if has_failed_units else ()
     clusters = rosters(lab, facts)
     intended = intent.load(paths)  # the nodes that are meant to be in standby or maintenance
     # Ask each cluster's scheduler why resources are not running. A roster lists one cluster's nodes, and its
@@ -174,10 +176,10 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         lab,
         facts,
         stage=until.value,
-        no_outside=skip_outside_reason,
+        no_outside=outbound_skip_reason,
         storage=storage_facts,
         faults=faults,
-        tolerated_units=tolerated,
+        tolerated_units=tolerated_units,
         diagnoses=diagnoses,
         failure_causes=causes,
         intended=intended,

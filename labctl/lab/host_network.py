@@ -104,9 +104,9 @@ class HostNetwork:
         return {}
 
     def for_new_node(self, node: NodeSpec) -> list[File]:
-        """Return the files to create a node with.
+        """Return a new node's proxy, search domain, CA and mirror files, and record them for update().
 
-        They include the host's CA bundle, which saves the node the second that it takes to generate one.
+        They include the host's CA bundle, because generating one would take the node a second.
         """
         wanted = self._contents(node)
         wanted.pop(DNF_MIRROR, None)  # update() installs it, because a running node must apply it

@@ -82,7 +82,7 @@ def prune(
     from labctl.image.transaction import transaction
     from labctl.image.transfer import transfer
 
-    with transaction(store, say) as current:
+    with transaction(store, say) as store_transaction:
         _require_idle_labs()
         users = image_users()
         images = stored_images(store, users)
@@ -96,8 +96,10 @@ def prune(
         ids, step = [image.id for image in removed], Text("removing images")
         say(step)
         # transfer() runs any podman image command on the store; here its progress output is dropped.
-        transfer(current, lambda cli: cli.remove(ids, force=True, prune=False), step, lambda _: None)
-        current.begin_changes()  # the cleanup then removes the layers that no image has
+        transfer(
+            store_transaction, lambda cli: cli.remove(ids, force=True, prune=False), step, lambda _: None
+        )
+        store_transaction.begin_changes()  # makes the transaction remove orphaned layers when it ends
     return removed, freed
 
 

@@ -84,7 +84,7 @@ class Logins:
             elif reason := self._why_inconclusive(check, node, error):
                 results[check] = skipped(check, node.name, reason)
             else:
-                hint = _hint(check, node, errors, key, key_listed=key_listed)
+                hint = _suggested_command(check, node, errors, key, key_listed=key_listed)
                 results[check] = failed(
                     check, node.name, _problem(check, node, error), for_lab(self.lab.name, hint)
                 )
@@ -184,10 +184,13 @@ def _problem(check: str, node: NodeSpec, error: str) -> CheckProblem:
     return CheckProblem(message, after=of_machine(node.name, "reach") if check == KEY else frozenset())
 
 
-def _hint(check: str, node: NodeSpec, errors: dict[str, str], key: str, *, key_listed: bool) -> str:
+def _suggested_command(
+    check: str, node: NodeSpec, errors: dict[str, str], key: str, *, key_listed: bool
+) -> str:
     """Return the command that fixes a failed login, or else the one that shows the node's logs.
 
-    errors: the error of each login on the node.  key_listed: root's authorized_keys has the lab's `key`.
+    check: the id of the failed login (KEY, PASSWORD or PCSD).  errors: the error of each login, by that id.
+    key: the lab's public ssh key.  key_listed: root's authorized_keys (the file KEYS) contains it.
     """
     if check == KEY and not key_listed:
         add_key = f'umask 077; mkdir -p {KEYS.parent}; printf "\\n%s\\n" "$0" >>{KEYS}'

@@ -130,9 +130,9 @@ def finding(state: Path) -> RequirementFinding:
 
 
 def why_refused(paths: LabPaths) -> HostLacks | None:
-    """Return an error that names the host's program that keeps the lab's podman from starting a node.
+    """Diagnose a node that did not start: run a test container, and return an error that names the cause.
 
-    Returns None if no program is found to be at fault, so the cause may be the node itself.
+    Returns None if none of the host's programs is found to be at fault, so the cause may be the node itself.
     """
     # The test container is modelled on a node of the default lab. Any one of the real lab's networks is
     # enough to test netavark.
@@ -140,16 +140,16 @@ def why_refused(paths: LabPaths) -> HostLacks | None:
     node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
     networks = sorted(path.stem for path in paths.networks.glob("lab-*.json"))
     try:
-        verdict = _run_trial(paths, {**node, "networks": {name: {} for name in networks[:1]}})
+        trial = _run_trial(paths, {**node, "networks": {name: {} for name in networks[:1]}})
     except HostLacks as error:
         return error
     except LabError:
         return None
-    if not verdict.at_fault:
+    if not trial.at_fault:
         return None
     state_directory = paths.root.parent.parent
     # An unsuitable file system also makes these programs fail, so it is reported first.
-    return doctor.unusable_state(state_directory) or verdict.error()
+    return doctor.unusable_state(state_directory) or trial.error()
 
 
 def _run_trial(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
@@ -159,31 +159,31 @@ def _run_trial(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult
     image.
     """
     api = Api(paths.lab, paths.socket)
-    root = paths.conf / "trial"
+    rootfs = paths.conf / "trial"
     try:
-        parts = _programs_involved(api, _netavark())
-        document = _with_host_programs(node, root)
-        with _finished_container(api, document) as (error, _):
+        involved_programs = _programs_involved(api, _netavark())
+        container_spec = _with_host_programs(node, rootfs)
+        with _finished_container(api, container_spec) as (error, _):
             if not error:
-                return ContainerTrialResult(parts)
+                return ContainerTrialResult(involved_programs)
         # Try again on the host's network, which does not involve netavark.
-        on_host_network = {key: value for key, value in document.items() if key != "networks"}
+        on_host_network = {key: value for key, value in container_spec.items() if key != "networks"}
         on_host_network["netns"] = {"nsmode": "host"}
-        with _finished_container(api, on_host_network) as (second_error, container_id):
-            if not second_error:
-                return ContainerTrialResult(parts, "netavark", error)
+        with _finished_container(api, on_host_network) as (host_network_error, container_id):
+            if not host_network_error:
+                return ContainerTrialResult(involved_programs, "netavark", error)
             if not container_id:  # it was not even created, so the program at fault is unknown
-                return ContainerTrialResult(parts, "", error)
-            runtime_error = _run_with_runtime(paths, parts["runtime"], container_id)
+                return ContainerTrialResult(involved_programs, "", error)
+            runtime_error = _run_with_runtime(paths, involved_programs["runtime"], container_id)
         if runtime_error:
-            return ContainerTrialResult(parts, "runtime", runtime_error)
+            return ContainerTrialResult(involved_programs, "runtime", runtime_error)
         # The runtime works when it is called directly, which leaves conmon as the cause.
-        return ContainerTrialResult(parts, "conmon", error)
+        return ContainerTrialResult(involved_programs, "conmon", error)
     finally:
         api.close()
         # This deletes only links and empty directories: the host's directories are mounted there only in the
         # container's namespace.
-        shutil.rmtree(root, ignore_errors=True)
+        shutil.rmtree(rootfs, ignore_errors=True)
 
 
 def _netavark() -> Program:

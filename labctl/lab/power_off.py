@@ -79,25 +79,25 @@ def save_volatile_state(paths: LabPaths, say: ProgressCallback, warn: ProgressCa
 
 
 def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
-    """Save a node's volatile state, and return whether that succeeded.
+    """Save the state that a node would lose in a power-off, and return whether that succeeded.
 
-    The first command also queries the CIB, and a second one runs only if the node has attributes to keep.
-    Most nodes have none, which speeds up the start of an exercise.
+    To be fast, one command both saves the state without Pacemaker's transient attributes and queries the CIB.
+    The state is saved again only if the CIB has attributes to keep, which is rare.
     """
-    node, source = engine.node(spec.name), scripts.source("volatile_state.py")
+    node, script_text = engine.node(spec.name), scripts.source("volatile_state.py")
     volumes = [volume.target for volume in spec.extras.volumes if volume.type != "tmpfs"]
-    query = ["timeout", f"{scaled(QUERY_SECONDS, engine):.0f}", "cibadmin", "--query"]
+    query_cib = ["timeout", f"{scaled(QUERY_SECONDS, engine):.0f}", "cibadmin", "--query"]
 
     def save(attributes: dict[str, str], then: str) -> str:
         # SAVE installs the script from standard input at the path $0, and runs it with the other arguments.
         # It prints only to stderr, so the result is the output of the shell command `then`.
         arguments = [str(volatile_state.SCRIPT), "save", json.dumps(attributes), *volumes]
         return node.run(
-            ["sh", "-ec", f"{SAVE}; {then}", *arguments], timeout=SAVE_SECONDS, stdin=source
+            ["sh", "-ec", f"{SAVE}; {then}", *arguments], timeout=SAVE_SECONDS, stdin=script_text
         ).stdout
 
     try:
-        cib = save({}, then=f"{shlex.join(query)} || true")  # it fails where Pacemaker is not running
+        cib = save({}, then=f"{shlex.join(query_cib)} || true")  # it fails where Pacemaker is not running
         if attributes := kept_attributes(cib, spec):
             save(attributes, then="true")
     except LabError as error:

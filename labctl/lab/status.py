@@ -49,13 +49,13 @@ def lab_status(
     causes: the causes of failed actions, by each cluster's reference (the node whose status is used).
     """
     states = {node.name: machine_state(machines, node.name) for node in lab.nodes}
-    gone = {name for name, state in states.items() if state in GONE}
+    powered_off = {name for name, state in states.items() if state in GONE}
     clusters = rosters(lab, facts)  # the nodes of each cluster that actually exists
-    names = [roster.lab.cluster.name for roster in clusters]
-    has_duplicate_names = len(set(names)) < len(names)
+    cluster_names = [roster.lab.cluster.name for roster in clusters]
+    has_duplicate_names = len(set(cluster_names)) < len(cluster_names)
     if has_duplicate_names:  # a user has built more clusters than the lab file names
-        names = [roster.name for roster in clusters]  # the names in corosync.conf
-    named_clusters = list(zip(names, clusters, strict=True))
+        cluster_names = [roster.name for roster in clusters]  # the names in corosync.conf
+    named_clusters = list(zip(cluster_names, clusters, strict=True))
 
     def node_status(node: NodeSpec) -> NodeStatus:
         status = _node_status(node, states[node.name], facts, clusters)
@@ -66,7 +66,7 @@ def lab_status(
         return NodeStatusWithRole(**dict(status), role=node.role, cluster_name=cluster)
 
     cluster_statuses = [
-        _cluster_status(name, roster, facts, gone, causes.get(roster.reference or "", {}))
+        _cluster_status(name, roster, facts, powered_off, causes.get(roster.reference or "", {}))
         for name, roster in named_clusters
     ]
     return LabStatus(
@@ -187,14 +187,14 @@ def _cluster_status(
     gone: the machines that are off. They are shown as offline even if the cluster has not noticed yet.
     """
     view = roster.view
-    dead = {entry.name for entry in roster.entries if entry.machine in gone}
-    online = [node for node in view.online if node not in dead] if view else []
+    powered_off_members = {entry.name for entry in roster.entries if entry.machine in gone}
+    online = [node for node in view.online if node not in powered_off_members] if view else []
     resources = view.resources if view else ()
     failures = view.failures if view else ()
-    answers = _answering_nodes(roster.lab, facts)
-    names_in_corosync = [answer.corosync.cluster_name for answer in answers if answer.corosync]
+    member_facts = _answering_nodes(roster.lab, facts)
+    names_in_corosync = [member.corosync.cluster_name for member in member_facts if member.corosync]
     names_in_pacemaker = [
-        answer.fencing.cluster_name for answer in answers if answer.cluster and answer.fencing
+        member.fencing.cluster_name for member in member_facts if member.cluster and member.fencing
     ]
     return ClusterStatus(
         name=name,
@@ -204,11 +204,14 @@ def _cluster_status(
         offline=[entry.name for entry in roster.entries if entry.name not in online],
         fencing="enabled" if view and view.stonith else "disabled",
         maintenance=bool(view and view.maintenance),
-        resources=[_resource_status(resource, dead) for resource in resources],
-        clones=clone_statuses(view, facts, dead),
+        resources=[_resource_status(resource, powered_off_members) for resource in resources],
+        clones=clone_statuses(view, facts, powered_off_members),
         duplicates=duplicates(roster, facts),
         failures=[FailedAction.of(failure, failure.node, causes, roster.lab.name) for failure in failures],
-        configured=any(answer.corosync_conf or answer.cluster for answer in answers) if answers else None,
+        # Whether any member has a corosync.conf or a running Pacemaker; None if no member answers.
+        configured=any(member.corosync_conf or member.cluster for member in member_facts)
+        if member_facts
+        else None,
         # The name that the running cluster reports, which may differ from `name`.
         found=next(filter(None, names_in_corosync + names_in_pacemaker), None),
     )

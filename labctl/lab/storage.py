@@ -158,15 +158,15 @@ def reason_of(lab: LabSpec) -> str:
 
 
 def why_none(lab: LabSpec) -> tuple[str, str]:
-    """Return the reason why this host cannot provide shared disks, and a command that fixes it."""
+    """Return the reason why this lab has no shared disks, and a command that lets the host provide them."""
     reason = reason_of(lab)
     recreate = f"labctl down{lab_flag(lab.name)} && labctl up{lab_flag(lab.name)}"
     # Either driver would do. Suggest LIO (the kernel's target) if only its packages are missing, and
     # otherwise the kernel modules of the userspace driver.
-    lacks = _lio_lacks(lab)
-    lacks_only_packages = len(lacks) == 1 and lacks[0].fix == lio_host.install_command()
+    missing_for_lio = _lio_lacks(lab)
+    lacks_only_packages = len(missing_for_lio) == 1 and missing_for_lio[0].fix == lio_host.install_command()
     if lacks_only_packages:
-        return reason, f"{lacks[0].fix} && {recreate}"
+        return reason, f"{missing_for_lio[0].fix} && {recreate}"
     return reason, f"modprobe -a fuse loop && {recreate}"
 
 

@@ -152,14 +152,15 @@ def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
     """
     if lab.cib_text:  # a lab with its own CIB does not have the lab's fence devices
         return
-    kernel_agents = [agent for feature in FEATURES for agent in feature.agents]
-    # libvirt's default network has its hypervisor at the BMCs' address, so the agent matters, too.
+    agents_needing_kernel = [agent for feature in FEATURES for agent in feature.agents]
+    # Matches an IPMI agent with the lab's BMC address, or with an address from a shell variable. The address
+    # alone is not enough, because libvirt's default network has its hypervisor at the same one.
     lab_bmc_pattern = f"(ipmi|idrac|ilo[345]|imm).*({literal(str(lab.bmc_address))}([^0-9]|$)|=.?[$])"
-    # The first rule skips agents that only supplement power fencing, those that have their own advice about
-    # the kernel, and IPMI agents with the lab's BMC address or an address from a shell variable.
+    # The first rule skips such devices, agents that only supplement power fencing, and agents that need a
+    # kernel feature, which have their own advice.
     supplementary_agents = [agent for agent in INSUFFICIENT_AGENTS if agent not in TEST_AGENTS]
-    needs_no_advice = "|".join([*supplementary_agents, *kernel_agents, lab_bmc_pattern])
-    options = fence_options(lab, node)
+    exempt_pattern = "|".join([*supplementary_agents, *agents_needing_kernel, lab_bmc_pattern])
+    bmc_options = fence_options(lab, node)
     yield Rule(
         "always",
         f"{CREATE}(stonith:[^ ]+|fence_[^ ]+)",
@@ -168,9 +169,9 @@ def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
             " For this node, use:"
         ),
         "pcs stonith create DEVICE fence_ipmilan lanplus=1 \\\n"
-        f"  ip={options['ip']} ipport={options['ipport']} \\\n"
-        f"  username={shlex.quote(options['username'])} password=PASSWORD pcmk_host_list=NODE",
-        test=f"known={shlex.quote(needs_no_advice)}; ! [[ $line =~ $known ]]",
+        f"  ip={bmc_options['ip']} ipport={bmc_options['ipport']} \\\n"
+        f"  username={shlex.quote(bmc_options['username'])} password=PASSWORD pcmk_host_list=NODE",
+        test=f"known={shlex.quote(exempt_pattern)}; ! [[ $line =~ $known ]]",
         topic="fencing",
     )
     yield Rule(
@@ -184,8 +185,10 @@ def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
     )
     # own_fencing.py reads the CIB and prints the commands that leave fencing to the user's devices, or fails
     # if there are none. Its arguments are the agents that cannot replace a BMC.
-    insufficient = [*INSUFFICIENT_AGENTS, *(() if node.runtime.own_kernel else kernel_agents)]
-    script = shlex.join(["python3", "-IS", "-c", scripts.source("own_fencing.py"), *insufficient])
+    insufficient = [*INSUFFICIENT_AGENTS, *(() if node.runtime.own_kernel else agents_needing_kernel)]
+    own_fencing_command = shlex.join(
+        ["python3", "-IS", "-c", scripts.source("own_fencing.py"), *insufficient]
+    )
     yield Rule(
         "always",
         f"stonith +(create|fence|disable)|cib-push|{CREATE}stonith:[^ ]+|node +fence"
@@ -194,7 +197,7 @@ def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
             "The lab's own fencing takes the place of your device, so a fence test says nothing about yours."
             " To use only your device:"
         ),
-        test=f"timeout {QUERY_SECONDS} cibadmin --query --scope=configuration | {script}",
+        test=f"timeout {QUERY_SECONDS} cibadmin --query --scope=configuration | {own_fencing_command}",
         topic="fencing",
     )
 

@@ -116,13 +116,15 @@ def take(
     """
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
     used = copying.usage(paths.root, swap.content(paths))
-    fix = free_space(paths)  # the advice for a full disk
-    copying.require_space(paths.snapshots, used.disk, Text("creating snapshot {name}", name=name), fix)
+    disk_full_advice = free_space(paths)
+    copying.require_space(
+        paths.snapshots, used.disk, Text("creating snapshot {name}", name=name), disk_full_advice
+    )
     partial = paths.snapshots / f".{name}{PARTIAL}"
     with copying.on_disk_full(
         Text("The disk became full while creating snapshot {name}; the partial copy was removed.", name=name),
         Text("The lab uses {size} of disk space.", size=copying.format_size(used.disk)),
-        fix,
+        disk_full_advice,
     ):
         try:
             partial.mkdir(mode=0o700)

@@ -61,8 +61,8 @@ def copy_lab(
 ) -> StateDuringCopy:
     """Copy the lab's files to `tree`, and return the lab's state during the copy.
 
-    Most of a running lab is copied while it runs, and the rest while its processes are frozen. A guard thaws
-    them after a time limit; this then raises ActionFailed, because the files change too fast to be copied.
+    Most of a running lab is copied while it runs, and the rest while its processes are frozen. Raises
+    ActionFailed if that rest takes too long, because the Freezer thaws the lab after a time limit.
     used: the size of the lab's files.  fast: skip the flush of the shared disks and the quorum query.
     """
     if bubble.find(paths) is None:  # the lab is off
@@ -72,25 +72,25 @@ def copy_lab(
     max_frozen_seconds = freeze.LONGEST if lab.has_vms else scaled(freeze.LONGEST, engine)
     with freeze.Freezer(paths, longest=max_frozen_seconds) as freezer:
         machines, quorate = _flush_and_observe(engine, say, fast=fast)
-        vms, disks = machines_of_lab.names(lab), _node_disks(paths)
-        if vms:
-            _sync_vms(engine, vms, say)
-        if vms or disks:  # flushing makes their image files grow, so measure again
+        vm_names, disks = machines_of_lab.names(lab), _node_disks(paths)
+        if vm_names:
+            _sync_vms(engine, vm_names, say)
+        if vm_names or disks:  # flushing makes their image files grow, so measure again
             in_parallel(NodeDisk.flush, disks)
             used = copying.usage(paths.root, swap.content(paths))
         # With reflinks, the whole copy is fast enough to be made while the lab is frozen.
-        since = None if copying.can_clone(tree) else _copy_most(paths, tree, used, say)
+        last_pass_began = None if copying.can_clone(tree) else _copy_while_running(paths, tree, used, say)
         say(Text("pausing the lab briefly"))
-        began = time.monotonic()
+        pause_began = time.monotonic()
         # In a lab of only VMs, this also pauses them and saves their RAM.
         with memory.saved(engine, lab, paths, tree.parent / memory.MEMORY, say):
             freezer.freeze()
             try:
                 in_parallel(NodeDisk.flush, disks)
-                _copy_rest(paths, tree, since)
+                _copy_while_frozen(paths, tree, last_pass_began)
             finally:
                 stayed_frozen = freezer.thaw()
-        frozen_seconds = time.monotonic() - began
+        frozen_seconds = time.monotonic() - pause_began
     if not stayed_frozen:
         raise ActionFailed(
             Text(
@@ -141,7 +141,9 @@ def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> No
     in_parallel(sync, names)
 
 
-def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: ProgressCallback) -> float | None:
+def _copy_while_running(
+    paths: LabPaths, tree: Path, used: copying.TreeUsage, say: ProgressCallback
+) -> float | None:
     """Copy the running lab's files to `tree` in passes, until the rest is small enough to copy while frozen.
 
     Returns the time of the last flush, after which changed files must be copied again, or None if the lab is
@@ -170,7 +172,7 @@ def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: Progre
     return since
 
 
-def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
+def _copy_while_frozen(paths: LabPaths, tree: Path, since: float | None) -> None:
     """Complete the copy while the lab is frozen.
 
     since: when the last pass over the running lab began; None if there was none, so everything is copied.

@@ -74,26 +74,26 @@ def restore(
     command = f"labctl snapshot restore {name} --lab {paths.lab}"
     with lock.held(paths.lab, command, lock_timeout=lock_timeout, on_wait=progress.say):
         with progress.during(Text("restore")):
-            chosen = snapshot.load(paths, name)
+            metadata = snapshot.load(paths, name)
             snapshot.remove_incomplete(paths)
             undo.recover(paths, progress.say)  # cleans up after an interrupted restore
-            record = verify(paths, chosen)
+            record = verify(paths, metadata)
             if for_start and (current_record := resolved.load(paths)):
-                require_same_machines(paths, chosen, current_record.lab)
+                require_same_machines(paths, metadata, current_record.lab)
                 current_description = {
                     "options": current_record.options,
                     "described": current_record.described,
                     "lab": current_record.lab,
                 }
                 record = record.model_copy(update=current_description)
-            commit = _stage_copy(paths, chosen, progress, discard_first=discard_first)
+            swap_in = _stage_copy(paths, metadata, progress, discard_first=discard_first)
             progress.say(Text("stopping the lab and replacing its files with the snapshot"))
             freeze.thaw_if_frozen(paths)
             was_running = bubble.find(paths) is not None
-            commit(paths, chosen.names, name)
+            swap_in(paths, metadata.names, name)
             resolved.save(paths, record)
             on_swap()
-        memory_directory = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
+        memory_directory = snapshot.folder(paths, name) / memory.MEMORY if metadata.memory else None
         request = UpRequest(
             paths.lab,
             reread=False,  # ignore changes to the user's lab file
@@ -105,12 +105,12 @@ def restore(
         )
         with swap.deleting_old_content(paths):
             bring_up_locked(request, progress, memory_in=memory_directory)
-        quorate = chosen.quorate
+        quorate = metadata.quorate
         # `up` has waited for quorum only if it has started the cluster itself.
         if quorate and (boot_only or record.until == Until.NODES):
             with progress.during(Text("cluster")):
                 quorate = _await_quorum(record.lab, paths, progress)
-    return Restored(chosen, quorate, time.monotonic() - began, progress.times)
+    return Restored(metadata, quorate, time.monotonic() - began, progress.times)
 
 
 def _is_stored(image: str) -> bool:
@@ -260,7 +260,7 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
     then deletes the lab's content before it copies.
     """
     needed = chosen.size - chosen.memory  # the VMs' saved RAM is read from the snapshot, not copied
-    what = Text("restoring snapshot {name}", name=chosen.name)
+    activity = Text("restoring snapshot {name}", name=chosen.name)
     lab = paths.lab
     fix = Text(
         "delete a snapshot (labctl snapshot delete … --lab {lab}), or discard the lab's current state first:"
@@ -272,7 +272,7 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
         "The disk became full while restoring snapshot {name}; the lab is unchanged.", name=chosen.name
     )
     try:
-        copying.require_space(paths.root, needed, what, fix)
+        copying.require_space(paths.root, needed, activity, fix)
         progress.say(Text("copying {amount} of lab data", amount=copying.format_size(needed)))
         with copying.on_disk_full(
             disk_full_message,
@@ -291,9 +291,10 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
         if not discard_first:
             raise
         shortage = error
+    # There is no space for both states, so check that deleting the current one frees enough.
     current_bytes = copying.usage(paths.root, swap.content(paths)).disk
-    copying.require_space(paths.root, needed, what, snapshot.free_space(paths), freed=current_bytes)
-    # The calling command can no longer be undone. This raises if the current work must be saved.
+    copying.require_space(paths.root, needed, activity, snapshot.free_space(paths), freed=current_bytes)
+    # Give up keeping the current files for a rollback. This raises if the student's work must be saved.
     undo.release_content(paths, shortage)
     progress.say(
         Text(

@@ -56,10 +56,11 @@ def abort(paths: LabPaths) -> None:
 
 
 def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "", *, undoable: bool = False) -> None:
-    """Stop the lab and move the prepared entries into place. snapshot: the name of their source.
+    """Stop the lab, and replace its files with those that were copied into the directory from prepare().
 
-    The old content remains until deleting_old_content() or the next command deletes it.
-    undoable: move it to the open transaction instead (undo.py).
+    names: the new top-level entries.  snapshot: the snapshot that they come from, if any.
+    undoable: keep the old files for undo.roll_back(). Otherwise deleting_old_content() or the next command
+    deletes them.
     """
     _mark(paths, names, snapshot, whole=True, undoable=undoable)
     _swap_if_marked(paths)
@@ -75,15 +76,15 @@ def deleting_old_content(paths: LabPaths) -> Iterator[None]:
 
 
 def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> None:
-    """Stop the lab, delete its content, then copy the snapshot in. This needs no space for both.
+    """Stop the lab, delete its files, then copy the snapshot in, so that the disk need not hold both.
 
-    _mark() records the plan in a marker file, and finish_interrupted() performs it, as it would after a kill.
-    names: the snapshot's top-level entries.  `whole=False` means that they still have to be copied.
+    The plan is first written to a marker file (_mark), so a later command can complete it after a kill.
+    names: the snapshot's top-level entries.
     Raises HostLacks if there is still no space; a later command then completes the swap.
     """
     remove_tree(_work_directory(paths))
     try:
-        _mark(paths, names, snapshot, whole=False)
+        _mark(paths, names, snapshot, whole=False)  # not whole: the entries still have to be copied
     except OSError as error:
         if not is_full(error):
             raise
@@ -91,26 +92,25 @@ def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> Non
         end_processes(paths)
         empty(paths)
         _mark(paths, names, snapshot, whole=False)
-    finish_interrupted(paths)
+    finish_interrupted(paths)  # performs the marker's plan
 
 
 def clear(paths: LabPaths, kept: Sequence[str]) -> None:
-    """Stop the lab and delete its content, except for these entries. Works on a full disk.
+    """Stop the lab and delete its files, except for the top-level entries `kept`. Works on a full disk.
 
-    _mark() records the entries to keep in a marker file, with no snapshot to copy from. finish_interrupted()
-    then deletes the others, as it would after a kill.
+    The plan is first written to a marker file (_mark), so a later command can complete it after a kill.
     """
     try:
-        _mark(paths, kept, "", whole=True)
-        finish_interrupted(paths)
+        _mark(paths, kept, snapshot="", whole=True)  # whole: nothing has to be copied
+        finish_interrupted(paths)  # performs the marker's plan
     except OSError as error:
         if not is_full(error):
             raise
         # No space for the marker. A kill before it is written only leaves less to delete.
         end_processes(paths)
-        remove_tree(_work_directory(paths) / "old")
+        remove_tree(_work_directory(paths) / "old")  # the files that a swap has already moved aside
         empty(paths, kept)
-        _mark(paths, kept, "", whole=True)
+        _mark(paths, kept, snapshot="", whole=True)
         finish_interrupted(paths)
 
 

@@ -97,16 +97,16 @@ def has_content(paths: LabPaths) -> bool:
 def claim_content(paths: LabPaths) -> bool:
     """Return whether the lab's files, which are about to be replaced, must be kept for a rollback.
 
-    Only the first replacement in an undo transaction keeps them, and only if saving is not turned off (`save`
-    is True or None) and the undo data still exists. If that replacement keeps nothing, the undo data is
-    deleted.
+    Only the first replacement in an undo transaction keeps them. If that one cannot, because saving is turned
+    off or the undo data is gone, this also deletes the rest of the undo data.
     """
-    transaction = _awaiting_content(paths)
+    transaction = _transaction_without_old_files(paths)
     if transaction is None:
         return False
-    if transaction.save is not False and is_open(paths):
+    is_saving_on = transaction.save is not False  # None means: save if there is space
+    if is_saving_on and is_open(paths):
         return True
-    _discard_content(transaction)
+    _discard_undo_data(transaction)
     return False
 
 
@@ -115,26 +115,26 @@ def release_content(paths: LabPaths, error: HostLacks) -> None:
 
     error: the shortage of space. Raises HostLacks if the files must be saved.
     """
-    if transaction := _awaiting_content(paths):
+    if transaction := _transaction_without_old_files(paths):
         transaction.give_up(error.details)
-        _discard_content(transaction)
+        _discard_undo_data(transaction)
 
 
-def _discard_content(transaction: ContentTransaction) -> None:
+def _discard_undo_data(transaction: ContentTransaction) -> None:
     transaction.is_discarded = True
     discard(transaction.paths)
 
 
-def _awaiting_content(paths: LabPaths) -> ContentTransaction | None:
+def _transaction_without_old_files(paths: LabPaths) -> ContentTransaction | None:
     """Return the lab's running transaction, unless it already holds the replaced content."""
     return _RUNNING.get() if is_running(paths) and not has_content(paths) else None
 
 
 def record_power_off(paths: LabPaths) -> None:
-    """Move the record of the nodes' saved volatile state (power-off.json) into the replaced content.
+    """Let the lab's old files, which are kept in TREE, boot with the nodes' saved volatile state.
 
-    Until then the record stays in the transaction's directory, because it would be wrong for a lab that keeps
-    running.
+    This moves power-off.json, the list of nodes that saved their state, into TREE. Until then it is kept
+    outside the lab's files, because it would be wrong for a lab that keeps running.
     """
     with contextlib.suppress(FileNotFoundError):
         (paths.undo / paths.power_off.name).rename(paths.undo / TREE / paths.power_off.name)

@@ -73,9 +73,10 @@ def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
 
 
 def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
-    """Return the command with a marker in its environment, and a command that kills it and its children.
+    """Make a command in a node killable: return a wrapper for it, and a command that kills its processes.
 
-    Neither podman nor ssh stops a command in the node when its client goes away.
+    Neither podman nor ssh stops a command in the node when its client goes away. The shell script MARKED
+    puts a random marker into the command's environment, by which end_command.py finds it.
     """
     mark = os.urandom(8).hex()
     kill_command = ["python3", "-IS", "-c", scripts.source("end_command.py"), mark]

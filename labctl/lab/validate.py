@@ -30,7 +30,7 @@ def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
     warn_of_restart(paths)
     with internal_failures.watching(paths) as watch, closing(engine_of(paths, known)) as engine:
         examined = examine(engine, known, active_tests=True)
-        if known.lab.cluster.enabled and _awaited_pcsd(engine, examined.facts):
+        if known.lab.cluster.enabled and _wait_for_starting_pcsd(engine, examined.facts):
             examined = examine(engine, known, active_tests=True)
         login_results = Logins(known.lab, paths, bubble, engine, examined.facts).check()
         # Give each failure that merely follows from another one a link to its root cause.
@@ -38,7 +38,7 @@ def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
     return after_internal_failure(results, watch.failure())
 
 
-def _awaited_pcsd(engine: Engine, facts: Facts) -> bool:
+def _wait_for_starting_pcsd(engine: Engine, facts: Facts) -> bool:
     """Wait for pcsd on nodes that have just booted. Returns whether the facts are out of date."""
     waited = False
     for name, answer in facts.items():

@@ -362,14 +362,14 @@ def _create(context: UpContext, node: NodeSpec, setup: ClusterSetup, join_files:
     engine, lab = context.engine, context.lab
     driver = context.driver if node.is_member else None  # only members use the shared disks
     files = base_files(lab, node, context.secrets, lab.family_of(node).paths)
-    # The shell's advice assumes a labctl image; a plain node runs the user's base image.
+    # The hints in the node's shell assume a labctl image; a plain node runs the user's base image.
     if not node.is_plain:
         files.append(prompt_advice.profile(lab, node))
     files += context.host_network.for_new_node(node)
     if setup in (ClusterSetup.FIRST, ClusterSetup.JOIN):
         files += _cluster_files(context, node, setup, join_files)
     elif not node.is_member and context.known.with_cluster and Service.CLUSTER in node.services:
-        files += other_files(lab, node, context.secrets)
+        files += other_files(lab, node, context.secrets)  # for pcs, Pacemaker Remote or corosync-qnetd
     if driver:
         files += driver.node_files(lab, node, login=context.until.with_storage)
     for volume in node.extras.volumes:
@@ -392,21 +392,22 @@ def _cluster_files(
 
     join_files: the corosync.conf and keys of an existing cluster; empty if the node forms a new one.
     """
-    of_cluster = context.of_cluster(node)
+    cluster_context = context.of_cluster(node)
     # The members may run different versions of Pacemaker, and all of them must accept the first CIB.
-    oldest_cib = min(of_cluster.empty_cibs.values(), key=feature_set)
+    oldest_cib = min(cluster_context.empty_cibs.values(), key=feature_set)
     files = cluster_files(
-        of_cluster.lab,
-        of_cluster.secrets,
+        cluster_context.lab,
+        cluster_context.secrets,
         empty_cib=oldest_cib,
-        corosync_log=of_cluster.corosync_log,
+        corosync_log=cluster_context.corosync_log,
         first=setup is ClusterSetup.FIRST,
         living=join_files,
         whole=context.lab,
     )
     if Service.PCSD not in node.services:
         files = [file for file in files if not file.path.startswith(PCSD_DIRECTORY)]
-    return files + older_members_first(of_cluster.empty_cibs[node.name], oldest_cib)
+    # A member with a newer Pacemaker also gets a systemd drop-in that delays it until an older one runs.
+    return files + older_members_first(cluster_context.empty_cibs[node.name], oldest_cib)
 
 
 def together(items: Collection[T], work: Callable[[T], None]) -> None:

@@ -143,6 +143,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     known, image = resolve(asked, request, hypervisor, store, progress)
     lab = known.lab
     context = _context(request, known, image, store, progress)
+    # `machines` is the VMs' hardware. With `replaces`, they ran a moment ago and need no additional memory.
     if before and before.machines and not request.replaces:
         vms.require_memory(lab, before.machines, context.engine, hypervisor, runs=prepared.running)
     _save_record_before_changes(paths, known, before)
@@ -174,13 +175,14 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
 
     # Check and repair an existing lab. A roster describes one cluster; its view is Pacemaker's status.
     clusters = observed.rosters(lab)
-    wrong: tuple[CheckResult, ...] = ()
+    failed_checks: tuple[CheckResult, ...] = ()
     repaired: list[PlanAction] = []
     if request.check and not prepared.is_new:
         with progress.during(Text("checks")):
             still_current = None if actions else examined  # any action outdates the first examination
-            repaired, healed = heal(context, still_current, repair=request.repair)
-        clusters, wrong = rosters(lab, healed.facts), unrepaired(healed.failures, repaired)
+            repaired, after_repairs = heal(context, still_current, repair=request.repair)
+        clusters = rosters(lab, after_repairs.facts)
+        failed_checks = unrepaired(after_repairs.failures, repaired)
     stonith_enabled = [roster.view.stonith for roster in clusters if roster.view]
     actions += repaired
     return UpOutcome(
@@ -191,7 +193,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         forwards=tuple(bubble.forwards(paths)),
         disks_refused=before is None and _lacks_requested_disks(asked, known),
         held=asked.changes.held if asked.changes else (),
-        wrong=wrong,
+        wrong=failed_checks,
         fencing=all(stonith_enabled) if stonith_enabled else None,
         clusters=tuple(roster.name for roster in clusters),
         until=known.until,
@@ -213,7 +215,7 @@ def _context(
         say=progress.say,
         driver=storage.driver(lab),
         fencing=request.fencing and not lab.cib_text,  # a lab's own CIB may disable its devices
-        keep_nodes=not request.reread,
+        keep_nodes=not request.reread,  # if the lab file is ignored, no node is removed or recreated
     )
 
 
@@ -255,18 +257,18 @@ def _lacks_requested_disks(asked: ResolvedLab, known: ResolvedLab) -> bool:
 def _dry_run_outcome(prepared: PreparedUp, store: ImageStore, progress: UpProgress) -> UpOutcome:
     """Return the result of `up --dry-run`: the changes of the lab file, followed by the planned actions."""
     request, asked = prepared.request, prepared.asked
-    lab, actions, wrong = _dry_run(asked, request, lab_paths(request.lab), store, progress)
+    lab, actions, failed_checks = _dry_run(asked, request, lab_paths(request.lab), store, progress)
     if request.boot_only:
         actions = limited_to_boot(actions)
     actions = [*amend.planned(asked.changes, asked.until), *actions]
-    # `wrong` holds the failed checks, and `held` the changed keys that require recreating the lab.
+    # `held` lists the changed keys that require recreating the lab.
     return UpOutcome(
         lab,
         seconds=time.monotonic() - prepared.began,
         stages={},
         actions=tuple(actions),
         forwards=(),
-        wrong=wrong,
+        wrong=failed_checks,
         held=asked.changes.held if asked.changes else (),
         until=asked.until,
     )
@@ -277,7 +279,7 @@ def _dry_run(
 ) -> tuple[LabSpec, list[PlanAction], tuple[CheckResult, ...]]:
     """Return the lab, the actions that `up` would take, and the failed checks that it would leave.
 
-    Nothing is built or started.
+    Nothing is built or started. asked: the requested lab, which may still have "auto" values.
     """
     if request.options.vm_image and asked.machines is None:
         from labctl.image.cloud_file import inspect
@@ -292,17 +294,17 @@ def _dry_run(
         lab = NodeImages(asked.images, store, progress, make=False).assigned(lab, image)
         image_id = image.id
     driver = storage.driver(lab, asked.until)
-    changed = asked.changes.nodes if asked.changes else {}
+    changed_keys_by_node = asked.changes.nodes if asked.changes else {}
     # A lab whose namespaces are not running cannot be queried, so plan as if it had no machines.
     if bubble.find(paths) is None:
         observed = ObservedLab(
             image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None)
         )
-        return lab, plan(lab, observed, asked.until, changed), ()
+        return lab, plan(lab, observed, asked.until, changed_keys_by_node), ()
     engine, known = engine_of(paths, asked), asked.model_copy(update={"lab": lab})
     examined = examine(engine, known, active_tests=False, question=driver.question(lab) if driver else "")
     observed = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
-    actions = plan(lab, observed, asked.until, changed)
+    actions = plan(lab, observed, asked.until, changed_keys_by_node)
     # Remote nodes and repairs can be predicted only if no earlier step would change the lab.
     if not actions and lab.remotes and asked.until is not Until.NODES:
         for remote in remotes.find(engine, lab, observed):
@@ -355,12 +357,12 @@ def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:
 
     If the daemon cannot be restarted, stop the lab, so that `up` boots it again.
     """
-    # `crash` is the error of a lab service that is still broken; `running` holds the lab's namespaces.
-    crash, running = crashes.lasting(paths), bubble.find(paths)
-    if running and crash and not daemon.can_restart(paths, running):
+    # `crash` is the error of a lab service that is still broken; `namespaces` is None if the lab is stopped.
+    crash, namespaces = crashes.lasting(paths), bubble.find(paths)
+    if namespaces and crash and not daemon.can_restart(paths, namespaces):
         progress.say(Text("labctl was moved while the lab was running; rebooting the lab"))
         end_processes(paths)
-    elif running and (crash or daemon.has_lost_python(running)):
+    elif namespaces and (crash or daemon.has_lost_python(namespaces)):
         daemon.restart(paths)
     if crash:
         progress.notes.append(Text("{crash}. It was restarted.", crash=crash.message))

@@ -109,21 +109,23 @@ def compare(
         name = _node_of(key)
         return f"services.{name}" if name in added_or_removed else file_key(key)
 
-    parts: dict[Component, tuple[str, ...]] = {}
-    nodes: dict[str, tuple[str, ...]] = {}
+    keys_by_component: dict[Component, tuple[str, ...]] = {}
+    keys_by_node: dict[str, tuple[str, ...]] = {}
     for key in changed_keys:
         if key in held:
             continue
         reported = reported_key(key)
-        for part in _components_of(key) or ():
-            parts[part] = _with_key(parts.get(part, ()), reported)
+        for component in _components_of(key) or ():
+            keys_by_component[component] = _with_key(keys_by_component.get(component, ()), reported)
         if key.startswith("nodes."):
             name = _node_of(key)
-            nodes[name] = _with_key(nodes.get(name, ()), reported)
-    described = merged(before, now, held) if held else now
-    ordered_parts = {part: parts[part] for part in Component if part in parts}
+            keys_by_node[name] = _with_key(keys_by_node.get(name, ()), reported)
+    applicable_lab = merged(before, now, held) if held else now
+    in_component_order = {
+        component: keys_by_component[component] for component in Component if component in keys_by_component
+    }
     held_keys = tuple(dict.fromkeys(map(reported_key, sorted(held))))
-    return LabChanges(described, ordered_parts, held_keys, nodes)
+    return LabChanges(applicable_lab, in_component_order, held_keys, keys_by_node)
 
 
 def _with_key(keys: tuple[str, ...], key: str) -> tuple[str, ...]:
@@ -222,7 +224,7 @@ def merged(before: LabSpec, now: LabSpec, held: set[str]) -> LabSpec:
     held: the dotted keys whose changes are not applied, e.g. nodes.node2.hostname.
     """
     old, new = _tree(before), _tree(now)
-    paths = set()
+    paths_to_revert = set()
     for key in held:
         path = key.split(".")
         # If a node or network was added or removed, revert all of it. Its keys with the value None are not
@@ -230,12 +232,12 @@ def merged(before: LabSpec, now: LabSpec, held: set[str]) -> LabSpec:
         entry = path[:2]  # e.g. nodes.node2
         was_absent = _get(old, entry) is _ABSENT
         is_absent = _get(new, entry) is _ABSENT
-        paths.add(tuple(entry if was_absent != is_absent else path))
-    for changed in paths:
-        _put(new, changed, _get(old, changed))
-    plain = _plain(new)
-    plain["nodes"].sort(key=lambda node: node["index"])
-    return LabSpec.model_validate({**plain, "source": now.source})
+        paths_to_revert.add(tuple(entry if was_absent != is_absent else path))
+    for key_path in paths_to_revert:
+        _put(new, key_path, _get(old, key_path))
+    lab_fields = _plain(new)
+    lab_fields["nodes"].sort(key=lambda node: node["index"])
+    return LabSpec.model_validate({**lab_fields, "source": now.source})
 
 
 def _tree(lab: LabSpec) -> Any:

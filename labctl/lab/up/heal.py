@@ -164,10 +164,11 @@ def _perform(action: PlanAction, context: UpContext) -> None:
 
 
 def _authorise_pcs(context: UpContext) -> None:
-    """Give every running machine the pcs tokens for the others, under their lab and cluster names."""
+    """Give every running machine the pcs tokens for the others, by host name and by node name."""
     lab, engine = context.lab, context.engine
     names: dict[str, NodeSpec] = {}
-    # Collect the member names of each cluster (roster). pcs_token_files() adds the lab's names itself.
+    # Collect the node names in each cluster's corosync.conf. labs_own=False omits the lab's host names,
+    # which pcs_token_files() adds itself.
     for roster in current_rosters(engine, lab):
         names.update(pcs.wanted_hosts(lab, roster, labs_own=False))
 
@@ -193,16 +194,17 @@ def write_fence_devices(context: UpContext) -> None:
             with_user_levels = frozenset(
                 entry.name for entry in roster.entries if fencing.has_own_order(entry, cib)
             )
-            cluster = _with_node_names(context.lab, roster, names)
+            cluster = _cluster_to_fence(context.lab, roster, names)
             devices = fence_devices(cluster, without_level=with_user_levels)
             node.run(modify, stdin=devices, timeout=COMMAND_SECONDS)
 
 
-def _with_node_names(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:
-    """Return a description of one cluster (`roster`) that has only the machines in `names`.
+def _cluster_to_fence(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:
+    """Return the input for fence_devices(): one cluster (`roster`), limited to the machines in `names`.
 
     names: each machine's node name in the running cluster, which may differ from that in the lab file.
-    Remote nodes are listed as members, so that fence_devices() generates a device for them too.
+    Remote nodes are listed as members, so that they get a device too. Their separate list (remotes_of_view)
+    is therefore emptied.
     """
     nodes = [
         lab.node(machine).model_copy(update={"node_name": name, "role": "member"})

@@ -91,11 +91,11 @@ def _configuration(context: UpContext, node: NodeAccess, cib: ET.Element) -> ET.
     """Return the CIB file's configuration, adapted to the lab and its Pacemaker's schema. Raises BadFile."""
     file_name, element = context.lab.cluster.cib, next(cib.iter("configuration"))
     # Find a schema that the configuration satisfies, and upgrade from it to the node's newest schema.
-    accepted = schema.accepted(node, element, cib.get("validate-with", ""), file_name)
-    element, _ = schema.upgraded(node, element, accepted, file_name)
-    live = node.run(["cibadmin", "--query", "--scope=configuration"], timeout=SECONDS).stdout
-    properties = CibConfiguration(parse_xml(live)).properties()
-    return lab_file_cib.for_lab(element, context.lab, properties)
+    accepted_schema = schema.accepted(node, element, cib.get("validate-with", ""), file_name)
+    element, _ = schema.upgraded(node, element, accepted_schema, file_name)
+    live_xml = node.run(["cibadmin", "--query", "--scope=configuration"], timeout=SECONDS).stdout
+    live_properties = CibConfiguration(parse_xml(live_xml)).properties()
+    return lab_file_cib.for_lab(element, context.lab, live_properties)
 
 
 def _add_quorum_device(context: UpContext, node: NodeAccess) -> None:

@@ -55,9 +55,9 @@ class NodeImages:
     def __init__(
         self, recorded: Mapping[str, str], store: ImageStore, progress: UpProgress, *, make: bool = True
     ) -> None:
-        self._recorded, self._store, self._progress, self._make = recorded, store, progress, make
+        self._recorded, self._store, self._progress, self._may_build = recorded, store, progress, make
         self._bases: dict[str, BuiltImage | None] = {}
-        self._custom: dict[tuple[str, CustomImageSpec], str] = {}
+        self._custom_image_ids: dict[tuple[str, CustomImageSpec], str] = {}
 
     @property
     def used(self) -> dict[str, str]:
@@ -103,14 +103,14 @@ class NodeImages:
     def _plain_image(self, node: NodeSpec) -> BuiltImage | None:
         recorded = self._recorded.get(key_of(node))
         kept = stored_plain_image(recorded, self._store) if recorded else None
-        if kept or not self._make:
+        if kept or not self._may_build:
             return kept
         return plain_image(node.base_image, node.extras.packages, self._store, self._progress.say)
 
     def _family_image(self, family: str) -> BuiltImage | None:
         if kept := stored_image(self._recorded.get(family, ""), family, store=self._store):
             return kept
-        if self._make:
+        if self._may_build:
             return node_image(family, self._store, self._progress)
         return find_image(family, store=self._store)
 
@@ -124,9 +124,11 @@ class NodeImages:
         if not extras.needs_image:
             return ""
         wanted = CustomImageSpec(extras.image, extras.build, extras.context, extras.packages)
-        if (base.id, wanted) not in self._custom:
-            found = custom_image(wanted, base, self._store, self._progress.say, make=self._make, for_lab=True)
-            self._custom[base.id, wanted] = found
+        if (base.id, wanted) not in self._custom_image_ids:
+            found = custom_image(
+                wanted, base, self._store, self._progress.say, make=self._may_build, for_lab=True
+            )
+            self._custom_image_ids[base.id, wanted] = found
             if wanted.image and not found:
                 self._progress.notes.append(
                     Text(
@@ -136,4 +138,4 @@ class NodeImages:
                         base=base.tag,
                     )
                 )
-        return self._custom[base.id, wanted]
+        return self._custom_image_ids[base.id, wanted]

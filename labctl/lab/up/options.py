@@ -128,7 +128,7 @@ class LabOptions(BasicLabOptions):
         variables = Variables(
             user_environment(os.environ), project(self.file, self.overrides), self.variables
         )
-        described = load_lab(
+        spec = load_lab(
             lab,
             file=self.file,
             overrides=self.overrides,
@@ -138,16 +138,16 @@ class LabOptions(BasicLabOptions):
             say=say,
         )
         if self.mode:
-            described = described.with_mode(self.mode)
+            spec = spec.with_mode(self.mode)
         if self.vm_memory:
-            nodes = tuple(node.model_copy(update={"memory_mib": self.vm_memory}) for node in described.nodes)
-            described = described.model_copy(update={"nodes": nodes})
-        described = _without_unsupported(described, say)
-        driver = self.storage or described.storage.driver
-        if driver == "auto" and described.members_without(Service.ISCSI):
+            nodes = tuple(node.model_copy(update={"memory_mib": self.vm_memory}) for node in spec.nodes)
+            spec = spec.model_copy(update={"nodes": nodes})
+        spec = _without_unsupported(spec, say)
+        driver = self.storage or spec.storage.driver
+        if driver == "auto" and spec.members_without(Service.ISCSI):
             driver = "none"
-        described = settled(described, self.family or described.family, driver)
-        return self.model_copy(update={"variables": variables.used}), described
+        spec = settled(spec, self.family or spec.family, driver)
+        return self.model_copy(update={"variables": variables.used}), spec
 
 
 class UpOptions(LabOptions):

@@ -169,7 +169,8 @@ def _start_daemon(context: UpContext, remote_node: Remote) -> None:
             fix=Text("add it to the image, then recreate the lab"),
             code="remote.not_installed",
         )
-    action = "start"
+    start_verb = "start"
+    # Both keys are digests: of the machine's authkey, and of that on a running member (remote_node.member).
     has_cluster_key = daemon and daemon.key and daemon.key == remote_node.key
     if not has_cluster_key:
         if remote_node.key:
@@ -180,8 +181,8 @@ def _start_daemon(context: UpContext, remote_node: Remote) -> None:
                 engine.node(member).put(pacemaker_key_files(key))
         machine.put(pacemaker_key_files(key))
         if not (daemon and daemon.connected):
-            action = "restart"  # the daemon caches the key
-    for verb in ("enable", action):
+            start_verb = "restart"  # the daemon caches the key
+    for verb in ("enable", start_verb):
         machine.run(["systemctl", verb, remote.UNIT], timeout=SYSTEMCTL_SECONDS)
 
 
@@ -224,7 +225,8 @@ def _is_disabled(view: ClusterView, connection: str) -> bool:
 def _await_online(context: UpContext, remote: Remote) -> None:
     """Wait until the node is online, or until the idle cluster leaves it offline, e.g. because of a ban.
 
-    The cluster may not have noticed yet that the machine was restarted, so the machine must confirm.
+    The cluster may not have noticed yet that the machine was restarted, so the node counts as online only if
+    its Pacemaker Remote daemon also reports a connection.
     """
     engine, members = context.engine, [node.name for node in remote.roster.lab.nodes]
     idle_polls, is_cleaned = 0, False

@@ -71,7 +71,7 @@ def asked_for(
     if before and not request.reread:
         return before.model_copy(update={"until": request.until})
     if before:
-        _require_unchanged(request.options, before, hypervisor)
+        _require_same_creation_options(request.options, before, hypervisor)
     options = request.options.over(before.options if before else defaults.load(request.lab))
     options, described = options.described(request.lab, note)
     _require_vms_for_vm_options(described, request.options)
@@ -104,9 +104,13 @@ def _changed_lab(
     they keep their old values, and are reported to `note`.
     """
     # Nodes may be added or removed only if this call names a lab file or scenario.
-    redescribed = request.options.redescribes
+    may_change_nodes = request.options.redescribes
     changes = compare(
-        before.described, described, made=before.lab, whole=redescribed, is_bare=before.until is Until.NODES
+        before.described,
+        described,
+        made=before.lab,
+        whole=may_change_nodes,
+        is_bare=before.until is Until.NODES,
     )
     _require_compatible_cib(before.described, described, changes, options)
     described = changes.described
@@ -120,11 +124,18 @@ def _changed_lab(
                 options=options.words(),
             )
         )
-    lab = _with_original_choices(described, before, count=None if redescribed else len(before.lab.members))
+    member_count = None if may_change_nodes else len(before.lab.members)
+    lab = _with_original_choices(described, before, count=member_count)
     require_supported(lab)
     until = reachable_stage(lab, request.until, is_explicit=bool(request.options.until))
-    new = {"options": options, "described": described, "lab": lab, "until": until, "changes": changes}
-    return before.model_copy(update=new)
+    updated_fields = {
+        "options": options,
+        "described": described,
+        "lab": lab,
+        "until": until,
+        "changes": changes,
+    }
+    return before.model_copy(update=updated_fields)
 
 
 def _require_compatible_cib(before: LabSpec, now: LabSpec, changes: LabChanges, options: LabOptions) -> None:
@@ -153,6 +164,7 @@ def _require_compatible_cib(before: LabSpec, now: LabSpec, changes: LabChanges, 
 def _with_original_choices(described: LabSpec, before: ResolvedLab, *, count: int | None) -> LabSpec:
     """Return the description with the existing lab's family, storage driver, mode and VM sizes.
 
+    before.described is the existing lab as it was requested, and before.lab as it was created on this host.
     count: the number of members to keep in a lab with at most one cluster; None to follow the description.
     """
     lab = settled(described, before.lab.family, before.lab.storage.driver)
@@ -176,8 +188,8 @@ def mode_of(lab: LabSpec) -> str:
     return modes.pop() if len(modes) == 1 else MIXED
 
 
-def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hypervisor) -> None:
-    """Raises UsageError for an option that would require recreating the lab."""
+def _require_same_creation_options(options: UpOptions, before: ResolvedLab, hypervisor: Hypervisor) -> None:
+    """Raise UsageError if an option that is fixed at creation differs from the existing lab (`before`)."""
     lab, image, uri = before.lab, options.vm_image, options.libvirt_uri
     # Reject an unusable URI first, so that the error below does not suggest it.
     if uri:

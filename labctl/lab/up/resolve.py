@@ -52,8 +52,9 @@ def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
     """
     image = stored_image(asked.image, asked.lab.family, store=store)
     # A plain node runs the user's base image; any other runs labctl's image of a distribution (family).
-    has_first_family_node = image and is_plain(image) and not asked.lab.is_plain
-    if has_first_family_node:  # all nodes were plain until now, so the lab needs its family's image
+    # If all nodes were plain until now and one no longer is, the lab needs its family's image instead.
+    needs_family_image = image and is_plain(image) and not asked.lab.is_plain
+    if needs_family_image:
         return None
     if image is None and asked.image in asked.container_images and store.inspect(asked.image) is None:
         raise image_missing(asked.lab.name, asked.image)

@@ -68,11 +68,11 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
     """
     awaited = context.lab.nodes if nodes is None else nodes
     booting = {node.name: True for node in awaited}
-    pending = Pending(context)
+    progress = Pending(context)
 
     def await_node(node: NodeSpec) -> None:
         """Wait until one node has booted. On a timeout, add the end of its log to the error."""
-        member = NodeFacts()
+        node_facts = NodeFacts()
         restart_deadline: Deadline | None = None
 
         def booted() -> bool:
@@ -80,9 +80,11 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
 
             A node that is off gets OFF_SECONDS to come back, because it may be rebooting or fenced.
             """
-            nonlocal member, restart_deadline
-            member = state.ask_until(context.engine.node(node.name), lambda now: now.booted, state.BOOT_TOOLS)
-            is_off = member.failure and not context.engine.is_on(node.name)
+            nonlocal node_facts, restart_deadline
+            node_facts = state.ask_until(
+                context.engine.node(node.name), lambda now: now.booted, state.BOOT_TOOLS
+            )
+            is_off = node_facts.failure and not context.engine.is_on(node.name)
             if not is_off:
                 restart_deadline = None
             elif restart_deadline is None:
@@ -90,13 +92,13 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
                 restart_deadline = Deadline(OFF_SECONDS, context)
             elif restart_deadline.expired or init_has_exited(context.engine, node.name):
                 message = Text("{node} powered off while booting.", node=node.name)
-                raise _boot_failure(context, node.name, message, member)
-            _require_not_stuck(context, node, member)
-            booting[node.name] = not member.booted
-            if not member.booted:
+                raise _boot_failure(context, node.name, message, node_facts)
+            _require_not_stuck(context, node, node_facts)
+            booting[node.name] = not node_facts.booted
+            if not node_facts.booted:
                 names = ", ".join(name for name, is_booting in booting.items() if is_booting)
-                pending.report(Text("nodes not yet booted: {nodes}", nodes=names))
-            return member.booted
+                progress.report(Text("nodes not yet booted: {nodes}", nodes=names))
+            return node_facts.booted
 
         try:
             wait_until(
@@ -104,7 +106,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
                 booted,
                 timeout=context.deadline(BOOT_SECONDS),
                 every=scaled(POLL_SECONDS, context),
-                last_seen=lambda: member.failure or Text("systemd is still starting units"),
+                last_seen=lambda: node_facts.failure or Text("systemd is still starting units"),
                 code="node.boot_timed_out",
             )
         except TimedOut as error:
@@ -208,7 +210,7 @@ class _ClusterFormation:
         """
         lab = self._context.lab
         # A fenced node is off for a moment; fail if one has not restarted by its deadline.
-        _require_restarts(self._context, self._restart_deadlines)
+        _fail_if_node_stays_off(self._context, self._restart_deadlines)
         self.last_seen = Text("Pacemaker does not answer on any node")
         memberships: dict[str, Membership] = {}
         formed: set[str] = set()  # the machines of the clusters that have formed
@@ -241,12 +243,12 @@ class _ClusterFormation:
         In a new cluster, raise ActionFailed if the node's console shows that its boot is stuck.
         """
         context = self._context
-        member = state.ask_until(
+        node_facts = state.ask_until(
             context.engine.node(node.name), lambda now: has_settled(now, context.fencing)
         )
         if self._is_new:  # an existing cluster fences a node that has crashed
-            _require_not_stuck(context, node, member)
-        return member
+            _require_not_stuck(context, node, node_facts)
+        return node_facts
 
     def _has_formed(self, roster: Roster, view: ClusterView, reference: str) -> bool:
         """Whether one cluster (`roster`) has formed and is neither fencing nor starting fence devices.
@@ -293,7 +295,7 @@ def has_settled(member: NodeFacts, fencing: bool) -> bool:
     return view.quorate and is_complete and not (view.being_fenced or awaits_fence_devices)
 
 
-def _require_restarts(context: UpContext, restarts: dict[str, Deadline]) -> None:
+def _fail_if_node_stays_off(context: UpContext, restarts: dict[str, Deadline]) -> None:
     """Raise ActionFailed if a node stays off for longer than OFF_SECONDS.
 
     restarts: the deadline of each node that is off, which the caller keeps between calls.

@@ -21,7 +21,7 @@ class CauseWatch:
     def __init__(self, engine: Engine, known: ResolvedLab, on_change: Callable[[], None]) -> None:
         self._engine, self._known, self._on_change = engine, known, on_change
         self._pool = ThreadPool(1)
-        self._searched_state: object = None
+        self._last_search_input: object = None
         self._causes: dict[str, FailureCauses] = {}
         self._search: Future[dict[str, FailureCauses]] | None = None
 
@@ -34,18 +34,18 @@ class CauseWatch:
         previous causes are returned until it has finished.
         reports: the latest facts of each node.
         """
-        operations = []
+        failed_actions = []
         for roster in clusters:
             # The view is Pacemaker's status of this cluster; it is None if no member answers.
             if roster.view:
-                operations += [failed for failed in failed_operations(roster.view) if failed.needs_repair]
+                failed_actions += [failed for failed in failed_operations(roster.view) if failed.needs_repair]
         if self._search and self._search.done():
             self._causes, self._search = self._search.result(), None
-        state = operations, {name: report.mounts for name, report in reports.items()}
-        if not operations:
-            self._causes, self._searched_state = {}, None
-        elif state != self._searched_state and self._search is None:
-            self._searched_state, self._search = state, self._pool.submit(self._examine)
+        search_input = failed_actions, {name: report.mounts for name, report in reports.items()}
+        if not failed_actions:
+            self._causes, self._last_search_input = {}, None
+        elif search_input != self._last_search_input and self._search is None:
+            self._last_search_input, self._search = search_input, self._pool.submit(self._examine)
             self._search.add_done_callback(lambda _: self._on_change())
         return self._causes
 

@@ -67,9 +67,9 @@ class Feed:
         self.ended: float | None = None
         self.crash: str | None = None
         # The end of the script's standard error, to recognize a crash.
-        self._errors = b""
+        self._stderr_tail = b""
         self._transport, self._node, self._engine, self._on_change = transport, node, engine, on_change
-        self._journal: list[tuple[str, float]] = []
+        self._new_journal_lines: list[tuple[str, float]] = []
         self._lock = threading.Lock()
         # Whether this node reports changes of Pacemaker's status without delay.
         self._leads = False
@@ -81,12 +81,12 @@ class Feed:
         """Set whether this node is to report changes of Pacemaker's status without delay."""
         if leads != self._leads:
             self._leads = leads
-            self._send_role()
+            self._send_leader_flag()
 
     def take_journal(self) -> list[tuple[str, float]]:
         """The new journal lines, each with the seconds by which the node's clock was behind the host's."""
         with self._lock:
-            lines, self._journal = self._journal, []
+            lines, self._new_journal_lines = self._new_journal_lines, []
         return lines
 
     def close(self, *, wait: bool = False) -> None:
@@ -101,8 +101,10 @@ class Feed:
             if code == SSH_FAILED and self.report is None:
                 self._poll_guest_agent(cancel)
             # The pattern recognizes a crash of the node's Python by its exit code and error output.
-            elif PYTHON_FAILED.search(ending := f"{code}\n{self._errors.decode(errors='replace').strip()}"):
-                self._note_crash(ending)
+            elif PYTHON_FAILED.search(
+                code_and_stderr := f"{code}\n{self._stderr_tail.decode(errors='replace').strip()}"
+            ):
+                self._note_crash(code_and_stderr)
         except (Interrupted, LabError, OSError) as error:  # a node may lose power at any time
             log.info("the reports of %s ended: %r", self._node.name, error)
         except Exception:  # noqa: BLE001 (no thread waits for this one)
@@ -160,8 +162,9 @@ class Feed:
         while not cancel.cancelled and len(partial_line) < MAX_REPORT_BYTES:
             if heartbeat.expired:
                 heartbeat = Deadline.fixed(HEARTBEAT_SECONDS)
-                # The node's script exits if the host falls silent; this one-byte message keeps it running.
-                self._send_role()
+                # The node's script exits if the host falls silent. Any message keeps it running, so repeat
+                # the one that tells it whether to report Pacemaker's status without delay.
+                self._send_leader_flag()
             if not poller.poll(READ_TIMEOUT_MS):
                 continue
             try:
@@ -171,7 +174,7 @@ class Feed:
             if not data:
                 return
             output, errors = frames.split(data) if frames else (data, b"")
-            self._errors = (self._errors + errors)[-MAX_ERROR_BYTES:]
+            self._stderr_tail = (self._stderr_tail + errors)[-MAX_ERROR_BYTES:]
             *lines, partial_line = (partial_line + output).split(b"\n")
             for line in lines:
                 self._receive(line)
@@ -206,12 +209,12 @@ class Feed:
         if abs(clock_lag) <= scaled(CLOCK_TOLERANCE_SECONDS, self._engine):
             clock_lag = 0.0
         with self._lock:
-            self._journal += [(str(line), clock_lag) for line in message.pop("journal", ())]
+            self._new_journal_lines += [(str(line), clock_lag) for line in message.pop("journal", ())]
         if message:
             self.report = parse_node(message["state"])
         self._on_change()
 
-    def _send_role(self) -> None:
+    def _send_leader_flag(self) -> None:
         """Send "L" if the node leads (see lead()), and otherwise "F". This is also the host's heartbeat."""
         with self._lock, contextlib.suppress(OSError):  # the reader notices the end of the connection
             if self._channel:

@@ -16,7 +16,7 @@ class ReportedJournals:
 
     def __init__(self) -> None:
         self._lines: dict[str, dict[str, str]] = {}  # node → reported line → same line in host time
-        self._names: list[dict[int, str]] = []  # for each cluster, its node names by corosync id
+        self._names_by_id: list[dict[int, str]] = []  # for each cluster, its node names by corosync id
         self._events: list[LogEvent] | None = None  # None if the lines must be parsed again
 
     def add(self, node: str, lines: Iterable[tuple[str, float]]) -> None:
@@ -43,17 +43,17 @@ class ReportedJournals:
         """
         # Map corosync ids to names for each cluster. Earlier entries are kept, so that the events of a
         # removed node keep its name, unless the number of clusters has changed.
-        earlier = self._names if len(self._names) == len(rosters) else [{}] * len(rosters)
-        names = [
-            known | {member.id: member.name for member in roster.members}
-            for known, roster in zip(earlier, rosters, strict=True)
+        earlier_names = self._names_by_id if len(self._names_by_id) == len(rosters) else [{}] * len(rosters)
+        names_by_id = [
+            old_names | {member.id: member.name for member in roster.members}
+            for old_names, roster in zip(earlier_names, rosters, strict=True)
         ]
-        if self._events is None or names != self._names:
-            self._names, self._events = names, []
-            for roster, by_id in zip(rosters, names, strict=True):
-                by_node = {name: sorted(self._lines.get(name, {}).values()) for name in roster.machines}
-                self._events += (_renamed(event, roster) for event in history(by_node, by_id))
-                for name, lines in by_node.items():
+        if self._events is None or names_by_id != self._names_by_id:
+            self._names_by_id, self._events = names_by_id, []
+            for roster, cluster_names in zip(rosters, names_by_id, strict=True):
+                lines_by_node = {name: sorted(self._lines.get(name, {}).values()) for name in roster.machines}
+                self._events += (_renamed(event, roster) for event in history(lines_by_node, cluster_names))
+                for name, lines in lines_by_node.items():
                     self._events += read_transitions(name, lines)
         return self._events
 

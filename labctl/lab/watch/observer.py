@@ -91,51 +91,59 @@ class Observer:
         self._paths = paths
         self._record_mtime: object = None
         self._known: ResolvedLab | None = None
-        self._run: _Run | None = None
+        self._live_watch: _LiveWatch | None = None
 
     def observe(self) -> WatchedLab:
         """Return the lab's current state. An error is reported in its field `problem`, not raised."""
         self.changed.clear()
-        seen = WatchedLab(exists=self._paths.root.is_dir(), holder=lock.holder(self._paths.lab))
+        state = WatchedLab(exists=self._paths.root.is_dir(), holder=lock.holder(self._paths.lab))
         try:
-            self._follow_lab()
-            seen = replace(
-                seen, known=self._known, running=bool(self._run), snapshots=tuple(snapshot.names(self._paths))
+            self._reload_and_reconnect()
+            state = replace(
+                state,
+                known=self._known,
+                running=bool(self._live_watch),
+                snapshots=tuple(snapshot.names(self._paths)),
             )
-            # While the lab runs, _run adds the state of its machines and clusters.
-            seen = self._run.observe(seen) if self._run else seen
+            # While the lab runs, _live_watch adds the state of its machines and clusters.
+            state = self._live_watch.observe(state) if self._live_watch else state
             crash = crashes.lasting(self._paths)
-            return replace(seen, problem=crash.message) if crash else seen
+            return replace(state, problem=crash.message) if crash else state
         except (LabError, OSError) as error:
             # Whoever holds the lock may be replacing the lab's files and services.
             problem = error.message if isinstance(error, LabError) else str(error)
-            return replace(seen, known=self._known, problem=None if seen.holder else problem)
+            return replace(state, known=self._known, problem=None if state.holder else problem)
 
     def close(self, *, wait: bool = True) -> None:
-        if self._run:
-            self._run.close(wait=wait)
-            self._run = None
+        if self._live_watch:
+            self._live_watch.close(wait=wait)
+            self._live_watch = None
 
-    def _follow_lab(self) -> None:
+    def _reload_and_reconnect(self) -> None:
         """Reload the lab's state file if it has changed, and connect to or disconnect from the lab.
 
-        A _Run holds the connections for one lifetime of the lab's namespaces (its bubble). It is replaced if
-        the lab is restarted or its description changes.
+        A _LiveWatch holds the connections for one lifetime of the lab's namespaces (its bubble). It is
+        replaced if the lab is restarted or its description changes.
         """
         mtime = self._paths.record.stat().st_mtime_ns if self._paths.record.exists() else None
         if mtime != self._record_mtime:
             # Forget the old state first, in case loading fails.
             self._known = None
             self._known, self._record_mtime = resolved.load(self._paths), mtime
-        run, known = self._run, self._known
-        if run and not (known and run.is_current(known)):
+        watch, known = self._live_watch, self._known
+        if watch and not (known and watch.is_current(known)):
             self.close(wait=False)
-        if known and not self._run and self._paths.ready.exists() and (bubble := start.find(self._paths)):
-            self._run = _Run(Transport(self._paths, bubble, known.lab), known, self.changed)
+        if (
+            known
+            and not self._live_watch
+            and self._paths.ready.exists()
+            and (bubble := start.find(self._paths))
+        ):
+            self._live_watch = _LiveWatch(Transport(self._paths, bubble, known.lab), known, self.changed)
 
 
-class _Run:
-    """One run of the lab, from the start of its bubble to its end."""
+class _LiveWatch:
+    """Watches a running lab, from the start of its namespaces (its bubble) to their end."""
 
     def __init__(self, transport: Transport, known: ResolvedLab, changed: threading.Event) -> None:
         """Prepare to watch a running lab. `changed` is set whenever there is something new to observe."""
@@ -143,13 +151,13 @@ class _Run:
         self._engine: Engine = engine_of(transport.paths, known)
         # A feed is the stream of status reports from one node.
         self._feeds: dict[str, Feed] = {}
-        self._crashes: dict[str, str] = {}  # by node; they outlast the feed, which is replaced
+        self._feed_crashes: dict[str, str] = {}  # error messages by node; kept when a feed is replaced
         self._journal = ReportedJournals()
-        self._failures = CauseWatch(self._engine, known, changed.set)
-        self._events: deque[LogEvent] = deque(maxlen=MAX_EVENTS)
+        self._cause_watch = CauseWatch(self._engine, known, changed.set)
+        self._host_events: deque[LogEvent] = deque(maxlen=MAX_EVENTS)
         self._duplicated_resources: set[str] = set()
-        self._last: WatchedLab | None = None
-        self._listed_at = 0.0
+        self._previous: WatchedLab | None = None
+        self._machines_listed_at = 0.0
         self._power_changed_at = time.monotonic()
 
     def is_current(self, known: ResolvedLab) -> bool:
@@ -164,42 +172,48 @@ class _Run:
         if wait:  # all feeds are cancelled by now, so they end in parallel
             for feed in self._feeds.values():
                 feed.close(wait=True)
-        self._failures.close(wait=wait)
+        self._cause_watch.close(wait=wait)
         self._engine.close()
 
-    def observe(self, seen: WatchedLab) -> WatchedLab:
-        """Return `seen` completed with the live state: faults, machines, node reports, clusters and events.
+    def observe(self, state: WatchedLab) -> WatchedLab:
+        """Return `state` with the running lab's faults, machines, node reports, clusters and events added.
 
         Each node streams its reports through a feed. The machine list and the clusters are reused from the
-        last call unless they may have changed. The _note methods record events for the differences.
+        previous call unless they may have changed. Differences from that call are recorded as events.
         """
-        last = self._last or seen
+        previous = self._previous or state  # the first call has no earlier result to compare with
         faults = record.active(self._transport.paths)
         # The intent lists the machines that are meant to be in standby or maintenance.
-        seen = replace(seen, intended=intent.load(self._transport.paths))
-        seen = replace(seen, faults=faults, machines=last.machines, target=last.target, problem=last.problem)
-        self._note_faults(last.faults, faults)
-        self._crashes |= {name: feed.crash for name, feed in self._feeds.items() if feed.crash}
-        if self._should_list(last, seen):
-            seen = self._with_machines(seen)
-        reports = self._current_reports(seen.machines)
-        clusters = last.clusters if last.clusters and reports == last.reports else self._clusters(reports)
+        state = replace(state, intended=intent.load(self._transport.paths))
+        state = replace(
+            state, faults=faults, machines=previous.machines, target=previous.target, problem=previous.problem
+        )
+        self._note_faults(previous.faults, faults)
+        self._feed_crashes |= {name: feed.crash for name, feed in self._feeds.items() if feed.crash}
+        if self._should_list_machines(previous, state):
+            state = self._with_machines(state)
+        reports = self._current_reports(state.machines)
+        clusters = (
+            previous.clusters
+            if previous.clusters and reports == previous.reports
+            else self._clusters(reports)
+        )
         rosters = [roster for roster, _ in clusters]
-        if clusters is not last.clusters:
+        if clusters is not previous.clusters:
             self._note_duplicates(rosters, reports)
         events = self._all_events(rosters)
         history = fault_history.read(self._transport.paths)
-        causes = self._failures.causes(rosters, reports)
-        self._last = replace(
-            seen, reports=reports, clusters=clusters, events=events, history=history, failure_causes=causes
+        causes = self._cause_watch.causes(rosters, reports)
+        self._previous = replace(
+            state, reports=reports, clusters=clusters, events=events, history=history, failure_causes=causes
         )
-        # A crash is forgotten when its node reports again, or no longer has a feed.
-        self._crashes = {
+        # The crash of a feed is forgotten when its node reports again, or no longer has a feed.
+        self._feed_crashes = {
             name: crash
-            for name, crash in self._crashes.items()
+            for name, crash in self._feed_crashes.items()
             if name in self._feeds and name not in reports
         }
-        return replace(self._last, problem=seen.problem or next(iter(self._crashes.values()), None))
+        return replace(self._previous, problem=state.problem or next(iter(self._feed_crashes.values()), None))
 
     def _current_reports(self, machines: Mapping[str, ObservedMachine]) -> dict[str, NodeFacts]:
         """Return the latest report of each node that is on and still responds."""
@@ -214,24 +228,24 @@ class _Run:
         """Collect the feeds' new journal lines, and return the nodes' and the host's events, oldest first."""
         for name, feed in self._feeds.items():
             self._journal.add(name, feed.take_journal())
-        events = (*self._journal.events(rosters), *self._events)
+        events = (*self._journal.events(rosters), *self._host_events)
         return tuple(sorted(events, key=lambda event: event.at))
 
-    def _with_machines(self, seen: WatchedLab) -> WatchedLab:
-        """Return `seen` with the current power states, and connect to or disconnect from nodes accordingly.
+    def _with_machines(self, state: WatchedLab) -> WatchedLab:
+        """Return `state` with the current power states, and connect to or disconnect from nodes accordingly.
 
         If the engine (podman or libvirt) does not answer, keep the last known states.
         """
-        self._listed_at = time.monotonic()
+        self._machines_listed_at = time.monotonic()
         try:
             machines, target = self._engine.observe(), self._engine.appliances().get(TARGET)
         except LabError as error:
             # The error is expected while another command holds the lab's lock and changes the lab.
-            return replace(seen, problem=None if seen.holder else error.message)
-        self._note_power(seen.machines, machines)
-        self._update_feeds(seen.machines, machines)
+            return replace(state, problem=None if state.holder else error.message)
+        self._note_power(state.machines, machines)
+        self._update_feeds(state.machines, machines)
         return replace(
-            seen, machines=machines, target=target.state if target else State.MISSING, problem=None
+            state, machines=machines, target=target.state if target else State.MISSING, problem=None
         )
 
     def _clusters(self, reports: Mapping[str, NodeFacts]) -> tuple[tuple[Roster, tuple[Partition, ...]], ...]:
@@ -252,14 +266,14 @@ class _Run:
     def _is_silent(self, feed: Feed, seconds: float) -> bool:
         return time.monotonic() > feed.heard + scaled(seconds, self._known)
 
-    def _should_list(self, last: WatchedLab, seen: WatchedLab) -> bool:
+    def _should_list_machines(self, previous: WatchedLab, state: WatchedLab) -> bool:
         """Whether to query the machines' power states now: after a sign of change, or else at intervals.
 
         The signs are the end of a node's status stream (feed), and a change of the injected faults or of the
         holder of the lab's lock. The query is expensive, so the interval is longer while nothing happens.
         """
-        has_lost_feed = any(feed.ended and name in last.reports for name, feed in self._feeds.items())
-        if has_lost_feed or (last.faults, last.holder) != (seen.faults, seen.holder):
+        has_lost_feed = any(feed.ended and name in previous.reports for name, feed in self._feeds.items())
+        if has_lost_feed or (previous.faults, previous.holder) != (state.faults, state.holder):
             return True
         now = time.monotonic()
         live_feeds = [
@@ -268,12 +282,12 @@ class _Run:
         interval = LIST_SECONDS
         # VMs are always listed often, because libvirt answers cheaply and ssh does not notice a power-off.
         has_vms = self._known.machines is not None
-        if not (seen.holder or has_vms):
+        if not (state.holder or has_vms):
             if len(live_feeds) == len(self._known.lab.nodes):
                 interval = LIST_SECONDS_IDLE
             elif now > self._power_changed_at + RECENT_SECONDS:
                 interval = LIST_SECONDS_NODE_DOWN
-        return now >= self._listed_at + interval
+        return now >= self._machines_listed_at + interval
 
     def _update_feeds(
         self, before: Mapping[str, ObservedMachine], machines: Mapping[str, ObservedMachine]
@@ -306,7 +320,7 @@ class _Run:
             powered_off_at = feed.ended if feed and feed.ended else time.time()
             for kind in _power_events(old, new):
                 at = powered_off_at if kind == "power-off" else time.time()
-                self._events.append(LogEvent(at, kind, name, name))
+                self._host_events.append(LogEvent(at, kind, name, name))
                 self._power_changed_at = time.monotonic()
 
     def _note_duplicates(self, rosters: list[Roster], reports: Mapping[str, NodeFacts]) -> None:
@@ -322,7 +336,7 @@ class _Run:
                 ]
         for resource, nodes in machines_by_resource.items():
             if resource not in self._duplicated_resources:
-                self._events.append(LogEvent(time.time(), "twice", resource, task=", ".join(nodes)))
+                self._host_events.append(LogEvent(time.time(), "twice", resource, task=", ".join(nodes)))
         self._duplicated_resources = set(machines_by_resource)
 
     def _note_faults(
@@ -333,13 +347,15 @@ class _Run:
         new = {fault.id: fault for fault in active}
         for fault_id in new.keys() - old.keys():
             injected = new[fault_id]
-            self._events.append(LogEvent(injected.since, "fault", injected.id, task=injected.fault.words))
+            self._host_events.append(
+                LogEvent(injected.since, "fault", injected.id, task=injected.fault.words)
+            )
         for fault_id in old.keys() - new.keys():
             ended = old[fault_id]
             # A fault that does not last, i.e. a one-time action, needs no "healed" event.
             is_momentary = ended.fault.kind in KINDS and not KINDS[ended.fault.kind].lasts
             if not is_momentary:
-                self._events.append(LogEvent(time.time(), "healed", ended.id, task=ended.fault.words))
+                self._host_events.append(LogEvent(time.time(), "healed", ended.id, task=ended.fault.words))
 
 
 def _power_events(old: ObservedMachine, new: ObservedMachine) -> list[LogEventKind]:

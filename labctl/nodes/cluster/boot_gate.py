@@ -39,14 +39,15 @@ class BootGate:
         is_vm: bool,
         peers: Collection[str] | None = None,
     ) -> None:
-        """Create the gate for one start of the node with this name and these addresses.
+        """Prepare to delay one start of a node until its cluster is ready for it to rejoin.
 
-        is_vm: the node is a VM. Its boot takes longer than a recovery, so the gate does not wait for that.
+        is_vm: the node is a VM. It does not wait for the recovery of its resources, because its boot takes
+        longer than that.
         peers: the only nodes to ask (default: all).
         """
         self._engine, self._name, self._addresses = engine, name, frozenset(addresses)
         self._peers, self._timeout_factor = peers, timeout_factor
-        self._deadline = Deadline(FENCING_SECONDS, timeout_factor)
+        self._fencing_deadline = Deadline(FENCING_SECONDS, timeout_factor)
         self._recovery_seconds = 0.0 if is_vm else RECOVERY_SECONDS
         self._recovery_deadline: Deadline | None = None
         self._last_error = ""
@@ -58,7 +59,7 @@ class BootGate:
         and finished fencing. Each wait has a deadline. If the other nodes cannot be listed, it waits until
         the deadline.
         """
-        is_overdue = self._deadline.expired
+        is_overdue = self._fencing_deadline.expired
         try:
             peer, is_member = _peer_to_ask(self._running_peers(), self._addresses)
         except LabError as error:

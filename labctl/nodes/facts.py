@@ -237,46 +237,47 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if document["format"] != FORMAT:
         raise ValueError(f"the probe's format is {document['format']}, not {FORMAT}")
     commands: Mapping[str, Mapping[str, Any]] = document["commands"]
-    # The output of each program, by its name. It is "" in `exited` if the program has no exit code, and in
-    # `succeeded` unless its exit code is 0.
-    exited: dict[str, str] = {}
-    succeeded: dict[str, str] = {}
+    # The output of each program, by its name; "" if the condition is not met. "ok" means exit code 0.
+    output_if_exited: dict[str, str] = {}
+    output_if_ok: dict[str, str] = {}
     for name, result in commands.items():
-        exited[name] = str(result["out"]) if result["rc"] is not None else ""
-        succeeded[name] = exited[name] if result["rc"] == 0 else ""
+        output_if_exited[name] = str(result["out"]) if result["rc"] is not None else ""
+        output_if_ok[name] = output_if_exited[name] if result["rc"] == 0 else ""
 
-    cib, whole_cib = succeeded.get("cib", ""), ""
+    cib, whole_cib = output_if_ok.get("cib", ""), ""
     if cib.startswith("<cib"):  # the probe has read the status too
         cib, whole_cib = _configuration_section(cib), cib
     depends_on_time = "<date_expression" in cib  # the result must not be cached then
     parse = _configuration.__wrapped__ if depends_on_time else _configuration  # __wrapped__ has no cache
     fencing, policy, clones = parse(cib)
 
-    controller = controller_state(succeeded.get("controller", ""))
-    cluster = _view(succeeded.get("crm_mon", ""))
+    controller = controller_state(output_if_ok.get("controller", ""))
+    cluster = _view(output_if_ok.get("crm_mon", ""))
     if cluster is not None:
         cluster = replace(cluster, busy=is_busy_state(controller, of_dc=False))
-    corosync = parse_corosync(succeeded.get("links", ""), exited.get("quorum", ""), succeeded.get("cmap", ""))
+    corosync = parse_corosync(
+        output_if_ok.get("links", ""), output_if_exited.get("quorum", ""), output_if_ok.get("cmap", "")
+    )
     if "quorum" in commands and commands["quorum"]["rc"] is None:
         corosync = None  # the other tools' answers alone would read as a cluster without members or votes
     return NodeFacts(
         hostname=str(document["hostname"]),
         uptime=float(document["uptime"]),
         clock=clock,
-        units=_units(exited.get("units", ""), float(document["monotonic"])),
-        failed_units=parse_failed_units(exited.get("failed", "")),
-        jobs=_units_with_jobs(exited.get("jobs", "")),
-        nics={nic.name: nic for nic in map(_nic, _documents(succeeded, "addresses"))},
-        gateway=_default_gateway(_documents(succeeded, "routes")),
+        units=_units(output_if_exited.get("units", ""), float(document["monotonic"])),
+        failed_units=parse_failed_units(output_if_exited.get("failed", "")),
+        jobs=_units_with_jobs(output_if_exited.get("jobs", "")),
+        nics={nic.name: nic for nic in map(_nic, _json_objects(output_if_ok, "addresses"))},
+        gateway=_default_gateway(_json_objects(output_if_ok, "routes")),
         names={name: tuple(addresses) for name, addresses in document["names"].items()},
         reach=dict(document["reach"]),
         outside=document["outside"],
         disk_free=int(document["root"]["free"]),
         full=tuple(document.get("full", ())),
-        blocks={str(disk["name"]): int(disk["size"] or 0) for disk in _documents(succeeded, "blocks")},
+        blocks={str(disk["name"]): int(disk["size"] or 0) for disk in _json_objects(output_if_ok, "blocks")},
         mounts={point: (kind, source) for point, kind, source in document["mounts"]},
-        stratum=_stratum(succeeded.get("tracking", "")),
-        sources=_sources(succeeded.get("sources", "")),
+        stratum=_stratum(output_if_ok.get("tracking", "")),
+        sources=_sources(output_if_ok.get("sources", "")),
         corosync_conf=bool(document["corosync_conf"]),
         corosync=corosync,
         cluster=cluster,
@@ -293,12 +294,12 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         pcsd=dict(document.get("pcsd", {})),
         qnetd=dict(document.get("qnetd", {})),
         at_boot=frozenset(str(unit).removesuffix(".service") for unit in document.get("at_boot", ())),
-        filters=any("drop" in line or "reject" in line for line in _rows(succeeded, "filter")),
+        filters=any("drop" in line or "reject" in line for line in _rows(output_if_ok, "filter")),
         conf=str(document.get("conf", "")),
-        boot=exited.get("boot", "").strip(),
-        answers=tuple(_rows(exited, "question")),
-        scores=parse_scores(succeeded.get("scores", "")),
-        journal=tuple(_rows(succeeded, "journal")),
+        boot=output_if_exited.get("boot", "").strip(),
+        answers=tuple(_rows(output_if_exited, "question")),
+        scores=parse_scores(output_if_ok.get("scores", "")),
+        journal=tuple(_rows(output_if_ok, "journal")),
         clones=clones,
         hosts=parse_hosts(str(document.get("hosts", ""))),
         # If the CIB was not requested, the probe attaches it to a crm_mon result that has remote nodes.
@@ -429,7 +430,7 @@ def _reason(answer: Mapping[str, Any]) -> str:
     return str(answer["err"]).strip() or f"exit code {answer['rc']}"
 
 
-def _documents(outputs: Mapping[str, str], name: str) -> list[Mapping[str, Any]]:
+def _json_objects(outputs: Mapping[str, str], name: str) -> list[Mapping[str, Any]]:
     """Return the objects in the JSON that the ip(8) or lsblk(8) command `name` printed; [] if invalid."""
     try:
         parsed = json.loads(outputs.get(name, ""))

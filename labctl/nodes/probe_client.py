@@ -66,7 +66,7 @@ def probe_node(
     except _ProbeCrash as crash:
         reason = internal_failures.noted(crash).message  # also reports it as a failure of labctl itself
     except LabError as error:
-        # The details end with the last line of the output. They begin with the probe's source.
+        # Show only the last line of the output, because the details begin with the probe's whole source.
         last_line = error.details.strip().splitlines()[-1:]
         reason = Text("it does not answer: {reason}", reason=Joined(" ", [error.message, *last_line]))
     return ProbeFailure(node.name, State.ON.value, reason)
@@ -174,7 +174,7 @@ def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -
     """Send a request to the monitor, labctl's resident process in the node, and return its answer as JSON.
 
     The monitor is started if necessary. Returns None if the node must be asked directly: it is a VM, or the
-    monitor is busy or has crashed. An answer that reports a crash is MONITOR_CRASHED followed by the reason.
+    monitor is busy or has crashed.
     """
     directory, name = node.run_directory(), _socket_name(node.name)
     if directory is None:
@@ -189,6 +189,7 @@ def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -
             answer = MONITOR_CRASHED + crash.details.splitlines()[-1]
     except OSError:
         return None
+    # A crash is reported as this prefix, followed by the reason.
     if not answer.startswith(MONITOR_CRASHED):
         return answer
     _warn_once(node.name, answer.removeprefix(MONITOR_CRASHED).strip())
@@ -197,7 +198,7 @@ def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -
 
 @functools.lru_cache
 def _warn_once(node: str, reason: str) -> None:
-    """Warn that a node's monitor has crashed. The cache suppresses repeats of the same warning."""
+    """Warn that a node's monitor has crashed. lru_cache suppresses repeats of the same warning."""
     message = Text(
         "labctl's monitor crashed on {node}, so the node is queried directly: {reason}",
         node=node,

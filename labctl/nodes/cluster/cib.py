@@ -35,8 +35,8 @@ def first_cib(lab: LabSpec, empty: str) -> str:
     # If the lab file names its own CIB, that is loaded later, and the id AWAITING marks this one as a
     # placeholder. It has no fence devices, so an early transition must not wait for a fencing.
     if lab.cib_text:
-        waiting = {**cluster_properties(lab), "stonith-enabled": "false"}
-        _add_properties(configuration, AWAITING, waiting)
+        placeholder_properties = {**cluster_properties(lab), "stonith-enabled": "false"}
+        _add_properties(configuration, AWAITING, placeholder_properties)
         return ET.tostring(cib, encoding="unicode") + "\n"
     _add_properties(configuration, "cib-bootstrap-options", cluster_properties(lab))
     if lab.cluster.op_timeout:

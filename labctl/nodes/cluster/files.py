@@ -131,21 +131,27 @@ def pcs_token_files(
     """Return the files that `pcs host auth` writes: the token to send to each node, and the one to accept.
 
     names: additional names for the lab's machines.
-    present: the content of the node's PCS_FILES. Their other entries are kept.
+    present: the current content of these two files on the node, by path. Their other entries are kept.
     """
-    before = _json(present.get(KNOWN_HOSTS), dict)
-    hosts = dict(before["known_hosts"]) if isinstance(before.get("known_hosts"), dict) else {}
+    old_known_hosts = _json(present.get(KNOWN_HOSTS), dict)
+    hosts = (
+        dict(old_known_hosts["known_hosts"]) if isinstance(old_known_hosts.get("known_hosts"), dict) else {}
+    )
     for name, node in {**_nodes_by_pcs_name(lab, hosts), **names}.items():
         hosts[name] = {
             "dest_list": [{"addr": node.hostname, "port": pcs.PCSD_PORT}],
             "token": secrets.pcs_token,
         }
-    known = {"format_version": 1, "data_version": before.get("data_version", 1), "known_hosts": hosts}
+    new_known_hosts = {
+        "format_version": 1,
+        "data_version": old_known_hosts.get("data_version", 1),
+        "known_hosts": hosts,
+    }
     created = time.strftime("%Y-%m-%d %H:%M:%S +0000", time.gmtime())
     users = [user for user in _json(present.get(PCS_USERS), list) if secrets.pcs_token not in str(user)]
     users.append({"creation_date": created, "token": secrets.pcs_token, "username": "hacluster"})
     return [
-        _text(KNOWN_HOSTS, json.dumps(known, indent=2), mode=0o600),
+        _text(KNOWN_HOSTS, json.dumps(new_known_hosts, indent=2), mode=0o600),
         _text(PCS_USERS, json.dumps(users, indent=2), mode=0o600),
     ]
 

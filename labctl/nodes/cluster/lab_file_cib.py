@@ -69,29 +69,31 @@ def _set_nodes(configuration: CibConfiguration, lab: LabSpec) -> None:
 def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
     """Return the configurations to load in turn, so that resources run where the CIB's status shows them.
 
-    The first stage only probes most resources, and the last is `element`, the final configuration. A stub (a
-    placeholder agent) is already marked as running on its node, where the probe finds it. Fence devices,
-    remote connections and real agents have to be started, so temporary constraints pin them to their nodes.
+    element: the final <configuration>, which is the last stage.
+    cib: the user's whole CIB, of which the status section is read.
+    The first stage only probes most resources. A stub (a placeholder agent) is already marked as running on
+    its node, where the probe finds it. Fence devices, remote connections and real agents have to be started,
+    so temporary constraints pin them to their nodes.
     """
     configuration = CibConfiguration(copy.deepcopy(element))
     # This marker makes the next `up` repeat the load if it is interrupted before the last stage.
     configuration.add(configuration.section("crm_config"), PROPERTIES, AWAITING)
-    top_level = {}  # the outermost group or clone of each resource, or the resource itself, by its id
+    outermost_by_id = {}  # the outermost group or clone of each resource, or the resource itself, by its id
     for outermost in configuration.section("resources"):
         for member in configuration.members(outermost):
-            top_level[member] = outermost
+            outermost_by_id[member] = outermost
     has_real_agents = False
     for node in node_records(cib).values():
         for resource in node.resources:
-            agent, top = ResourceAgent.of(resource.element), top_level.get(resource.id)
-            if top is None or agent.provider == STUB_PROVIDER or not resource.last_result:
+            agent, pin_target = ResourceAgent.of(resource.element), outermost_by_id.get(resource.id)
+            if pin_target is None or agent.provider == STUB_PROVIDER or not resource.last_result:
                 continue
-            if not _starts_early(agent):
+            if not _is_remote_or_fence_device(agent):
                 has_real_agents = True
-            location = {"rsc": top.get("id", ""), "node": node.name, "score": "INFINITY"}
+            location = {"rsc": pin_target.get("id", ""), "node": node.name, "score": "INFINITY"}
             if resource.last_result == RUNNING_PROMOTED:
                 location["role"] = "Promoted"
-            elif configuration.is_promotable(top):
+            elif configuration.is_promotable(pin_target):
                 continue  # of a promotable clone, only the promoted instances are pinned
             constraints = configuration.section("constraints")
             configuration.add(constraints, "rsc_location", f"{AWAITING}-{resource.id}", **location)
@@ -102,7 +104,7 @@ def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
     return [_unmanaged(pinned), element]
 
 
-def _starts_early(agent: ResourceAgent) -> bool:
+def _is_remote_or_fence_device(agent: ResourceAgent) -> bool:
     """Whether this is a remote connection or a fence device, which stay managed in the first stage."""
     return agent == REMOTE_AGENT or agent.standard == "stonith"
 
@@ -114,12 +116,13 @@ def _unmanaged(element: ET.Element) -> ET.Element:
     """
     configuration = CibConfiguration(copy.deepcopy(element))
     for primitive in configuration.primitives():
-        # Remote connections and fence devices stay managed.
-        if not _starts_early(configuration.agent(primitive)):
+        if not _is_remote_or_fence_device(configuration.agent(primitive)):
             name = f"{primitive.get('id')}-{AWAITING}"
-            block = configuration.add_set(primitive, "meta_attributes", name, {"is-managed": "false"})
+            meta_attributes = configuration.add_set(
+                primitive, "meta_attributes", name, {"is-managed": "false"}
+            )
             # The highest score makes this set override the resource's own meta attributes.
-            block.set("score", "INFINITY")
+            meta_attributes.set("score", "INFINITY")
     return configuration.element
 
 

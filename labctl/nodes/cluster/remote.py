@@ -80,15 +80,15 @@ def additions(
     configuration: the XML of the cluster's current configuration.
     lengthen: adjusts a number of seconds for the lab's timeout factor.
     """
-    name, added = node.member_name, ET.Element("configuration")
-    resources, constraints = ET.SubElement(added, "resources"), ET.SubElement(added, "constraints")
-    fencing, settings = parse_cib(configuration), parse_configuration(configuration)
+    name, addition = node.member_name, ET.Element("configuration")
+    resources, constraints = ET.SubElement(addition, "resources"), ET.SubElement(addition, "constraints")
+    fence_setup, policy = parse_cib(configuration), parse_configuration(configuration)
     fenceable_nodes: set[str] = set()
-    if fencing:
-        for device in fencing.devices:
+    if fence_setup:
+        for device in fence_setup.devices:
             fenceable_nodes.update(target.lower() for target in device.hosts)
     if lab.fencing.enabled and name.lower() not in fenceable_nodes:
-        remote_fence_device(lab, node, added)
+        remote_fence_device(lab, node, addition)
     options = {"server": node.hostname, "reconnect_interval": f"{lengthen(RECONNECT_SECONDS)}s"}
     timeout = f"{lengthen(TIMEOUT_SECONDS)}s"
     operations = [
@@ -96,8 +96,10 @@ def additions(
         for action, interval in (("start", 0), ("monitor", lengthen(MONITOR_SECONDS)))
     ]
     resources.append(primitive(name, REMOTE_AGENT, options, operations))
-    if settings and settings.is_opt_in:  # in an opt-in cluster, a resource needs a constraint to run
+    if policy and policy.is_opt_in:  # in an opt-in cluster, a resource needs a constraint to run
         for resource in resources:
-            added_id = resource.get("id", "")
-            constraints.append(rule_location(f"location-{added_id}-members", added_id, "#kind eq cluster"))
-    return added
+            resource_id = resource.get("id", "")
+            constraints.append(
+                rule_location(f"location-{resource_id}-members", resource_id, "#kind eq cluster")
+            )
+    return addition

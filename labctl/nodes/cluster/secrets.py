@@ -113,7 +113,7 @@ def _ssh_pair(comment: str) -> tuple[str, str]:
 def _certificate(name: str) -> tuple[str, str]:
     """Generate a private key and a self-signed certificate for pcsd, valid for ten years like pcsd's own.
 
-    The key is an elliptic-curve key, because generating four RSA keys takes seconds on a small laptop.
+    The key is an elliptic-curve key, because generating RSA keys is slow on a small laptop.
     """
     import datetime as dt
 

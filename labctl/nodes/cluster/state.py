@@ -23,16 +23,18 @@ PAUSE_PER_ANSWER_TIME = 3
 
 
 def ask(node: NodeAccess, question: str = "", *, only: Iterable[str] = TOOLS) -> NodeFacts:
-    """Run the probe script in one node, and return its facts. If it does not answer, only `failure` is set.
+    """Collect a node's state with labctl's probe script. If the node does not answer, only `failure` is set.
 
-    question: a shell fragment to run as well.  only: the probe's programs to run.
+    question: a shell fragment to run as well. The lines of its output are returned in `answers`.
+    only: the programs that the script runs, by their names in it, such as "crm_mon".
     """
-    # "pace" is the multiplier for the programs' timeouts. facts.silent has the error of each that failed.
+    # "pace" is the multiplier for the programs' timeouts.
     request = {"only": [*only], "units": UNITS, "question": question, "pace": scaled(TOOL_TIME_FACTOR, node)}
     facts = probe_node(node, request, timeout=ASK_TIMEOUT, fresh=False)
     if not isinstance(facts, NodeFacts):
         return NodeFacts(failure=facts.reason)
-    # The daemon of a tool that hangs must not count as stopped.
+    # facts.silent has the error of each program that failed. A timeout counts as no answer from the node,
+    # because the daemon that the program queries would otherwise appear to be stopped.
     hanging = [f"{tool}: {reason}" for tool, reason in facts.silent.items() if TIMED_OUT in reason]
     return NodeFacts(failure=hanging[0]) if hanging else facts
 

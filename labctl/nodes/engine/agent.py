@@ -62,23 +62,26 @@ def execute(
 ) -> tuple[int, bytes, bytes]:
     """Run a command in a VM, and return its exit code, stdout and stderr. Raises TimedOut, ActionFailed.
 
+    Input or output that is too large for one message of the QEMU guest agent goes through temporary files.
     ask: sends one command of the agent's protocol, and returns its result.
     timeout: how long to wait, in seconds. The command is not terminated.
     """
     prefix = f"{SPOOL}/labctl-{secrets.token_hex(8)}"
-    transfer = partial(_transfer, ask, timeout_factor)
+    run_file_command = partial(_run_file_command, ask, timeout_factor)
 
     def remove_files() -> None:
         with contextlib.suppress(LabError):
-            transfer(["/bin/rm", "-f", *(f"{prefix}.{name}" for name in ("in.gz", "in", "out", "err"))])
+            run_file_command(
+                ["/bin/rm", "-f", *(f"{prefix}.{name}" for name in ("in.gz", "in", "out", "err"))]
+            )
 
     with contextlib.ExitStack() as cleanup:
         if len(stdin) > INPUT_CHUNK_BYTES:
             cleanup.callback(remove_files)
             # An emulated agent parses JSON slowly, and a CIB shrinks to a twentieth.
-            transfer(["/bin/sh", "-c", CREATE_PRIVATE, f"{prefix}.in.gz"])
+            run_file_command(["/bin/sh", "-c", CREATE_PRIVATE, f"{prefix}.in.gz"])
             _write_file(ask, f"{prefix}.in.gz", gzip.compress(stdin, compresslevel=6))
-            transfer(["/bin/gzip", "--decompress", f"{prefix}.in.gz"])
+            run_file_command(["/bin/gzip", "--decompress", f"{prefix}.in.gz"])
             stdin = b""
         # WRAPPER feeds PREFIX.in to the command if that file exists. It passes on the first chunk of each
         # output stream and one more byte, and stores the rest in PREFIX.out and PREFIX.err.
@@ -88,8 +91,8 @@ def execute(
             cleanup.callback(remove_files)
         return (
             code,
-            _complete_output(transfer, out, f"{prefix}.out"),
-            _complete_output(transfer, err, f"{prefix}.err"),
+            _complete_output(run_file_command, out, f"{prefix}.out"),
+            _complete_output(run_file_command, err, f"{prefix}.err"),
         )
 
 
@@ -109,22 +112,26 @@ def _write_file(ask: Ask, path: str, data: bytes) -> None:
             call("close", handle=handle)
 
 
-def _complete_output(transfer: Callable[[Sequence[str]], bytes], beginning: bytes, file: str) -> bytes:
+def _complete_output(
+    run_file_command: Callable[[Sequence[str]], bytes], beginning: bytes, file: str
+) -> bytes:
     """Return all of a command's stdout or stderr, given the beginning that the agent has captured.
 
     If the beginning is longer than a chunk, the rest is in `file` in the VM, where WRAPPER has stored it.
-    transfer: runs a command in the VM, and returns its stdout.
+    run_file_command: runs a command in the VM, and returns its stdout.
     """
     if len(beginning) <= CHUNK_BYTES:
         return beginning
     chunks: list[bytes] = []
     while not chunks or len(chunks[-1]) == CHUNK_BYTES:
         position = [f"bs={CHUNK_BYTES}", f"skip={len(chunks)}", "count=1"]
-        chunks.append(transfer(["/bin/dd", f"if={file}", *position, "iflag=fullblock", "status=none"]))
+        chunks.append(
+            run_file_command(["/bin/dd", f"if={file}", *position, "iflag=fullblock", "status=none"])
+        )
     return b"".join([beginning, *chunks])
 
 
-def _transfer(ask: Ask, timeout_factor: float, argv: Sequence[str]) -> bytes:
+def _run_file_command(ask: Ask, timeout_factor: float, argv: Sequence[str]) -> bytes:
     """Run a helper command on the VM's temporary input and output files, and return its stdout.
 
     Raises ActionFailed if it fails, which is assumed to mean that their directory, SPOOL, is full.
@@ -156,17 +163,17 @@ def _guest_exec(
     }
     pid = ask({"execute": "guest-exec", "arguments": arguments})["pid"]
 
-    def ended() -> dict[str, Any]:
+    def status_if_exited() -> dict[str, Any]:
         status: dict[str, Any] = ask({"execute": "guest-exec-status", "arguments": {"pid": pid}})
         return status if status["exited"] else {}
 
-    at_most = max(MAX_POLL_SECONDS, scaled(MAX_POLL_PER_FACTOR, timeout_factor))
+    longest_pause = max(MAX_POLL_SECONDS, scaled(MAX_POLL_PER_FACTOR, timeout_factor))
     status = wait_until(
         Text("{program} to exit", program=program or argv[0]),
-        ended,
+        status_if_exited,
         timeout=Deadline.fixed(timeout),
         every=POLL_SECONDS,
-        at_most=at_most,
+        at_most=longest_pause,
     )
     # Report a signal as shells do.
     code = status["exitcode"] if "exitcode" in status else 128 + int(status.get("signal", 0))

@@ -16,7 +16,7 @@ LABEL_LAB = "labctl.lab"
 LABEL_SPEC = "labctl.spec"
 LABEL_APPLIANCE = "labctl.appliance"
 # Containers inherit the image's labels, and podman writes them to its event log twice for every command.
-_BLANKED = {"labctl.packages": "", "labctl.empty_cib": ""}
+_EMPTIED_IMAGE_LABELS = {"labctl.packages": "", "labctl.empty_cib": ""}
 JOURNAL = "/var/log/journal"
 SIGTERM = 15
 SIGRTMIN_3 = 37  # systemd's orderly halt
@@ -55,8 +55,8 @@ def of_node(
         "sysctl": dict(extras.sysctls),
         "networks": nics,
         "mounts": [*_binds(journal_directories), *_mounts(extras.volumes)],
-        # _BLANKED empties the image's long labels, which podman would log for every command.
-        "labels": {**_BLANKED, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
+        # podman would log the image's long labels for every command.
+        "labels": {**_EMPTIED_IMAGE_LABELS, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
         "systemd": "always",
         "stop_signal": SIGRTMIN_3,
         "volumes": volumes,
@@ -78,8 +78,8 @@ def of_appliance(name: str, appliance: Appliance, image: str, limits: Limits) ->
         "networks": {network_name(appliance.network): nic},
         "mounts": _binds(appliance.mounts),
         "labels": {
-            # This empties the image's long labels, which podman would log for every command.
-            **_BLANKED,
+            # podman would log the image's long labels for every command.
+            **_EMPTIED_IMAGE_LABELS,
             LABEL_LAB: name,
             LABEL_SPEC: appliance.spec_hash(image),
             LABEL_APPLIANCE: appliance.name,
@@ -116,8 +116,9 @@ def _common(name: str, hostname: str, image: str, limits: Limits) -> dict[str, A
         "image": image,
         "hostname": hostname,
         "privileged": True,
-        # configfs has no namespace, and rtslib mounts it unless something is mounted there (mount_configfs()
-        # in rtslib/utils.py): the distribution's targetcli would edit the targets of the host.
+        # Hide two paths through which a container could harm the host. configfs has no namespace, so
+        # targetcli would edit the host's iSCSI targets; it mounts configfs unless something is mounted there
+        # (mount_configfs() in rtslib/utils.py).
         # Pacemaker's panic writes to sysrq-trigger (lib/common/watchdog.c), which would reboot the host.
         "mask": ["/sys/kernel/config", "/proc/sysrq-trigger"],
         "netns": {"nsmode": "bridge"},

@@ -104,9 +104,9 @@ def of_appliance(appliance: Appliance, image: str, folder: Path) -> DomainSpec:
     """Describe the VM of an appliance, a machine that starts one program and no cluster services."""
     nics = (DomainNic(bridge_name(appliance.network), "eth0"),)
     kernel_arguments = f"systemd.unit={APPLIANCE_TARGET}"
-    spec = appliance.spec_hash(image)
+    spec_hash = appliance.spec_hash(image)
     return DomainSpec(
-        appliance.name, APPLIANCE, spec, image, APPLIANCE_MEMORY_MIB, 1, nics, folder, kernel_arguments
+        appliance.name, APPLIANCE, spec_hash, image, APPLIANCE_MEMORY_MIB, 1, nics, folder, kernel_arguments
     )
 
 
@@ -180,7 +180,7 @@ def memory_only(document: str, file: str) -> str:
 
 def _add_disks(devices: ET.Element, vm: DomainSpec) -> None:
     """Add the VM's system disk, and the read-only disk with the files that it unpacks at boot."""
-    # The system's disk is sda, so that the shared ones are sdb, sdc and sdd, as in the course.
+    # The system disk is SCSI and takes sda, so that the shared disks are sdb, sdc and sdd, as in the course.
     _add(devices, "controller", type="scsi", model="virtio-scsi")
     # Flushed writes reach the host's page cache, so they survive a killed VM. Only the iSCSI target's
     # VM (the appliance), which has the shared disks, also flushes them to the host's disk.

@@ -128,11 +128,11 @@ async def _serve(socket: Path, vm: str, disks: Disks) -> None:
     disks: the blockdev-add options of each disk, by its kind (SYSTEM or FILES).
     """
     async with _connected(socket) as client:
-        await _close(client, [export_name(vm, disk) for disk in (SYSTEM, FILES)])
-        for disk, about in disks.items():
-            name = export_name(vm, disk)
-            await client.execute("blockdev-add", {"node-name": _block_node_name(name), **about})
-            writable = not about.get("read-only", False)
+        await _close(client, [export_name(vm, kind) for kind in (SYSTEM, FILES)])
+        for kind, options in disks.items():
+            name = export_name(vm, kind)
+            await client.execute("blockdev-add", {"node-name": _block_node_name(name), **options})
+            writable = not options.get("read-only", False)
             await client.execute(
                 "block-export-add",
                 {

@@ -154,15 +154,15 @@ def timeout_files(timeout_factor: float) -> list[File]:
     bus_seconds = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
     unit_seconds = f"{max(IMAGE_SECONDS, scaled(SYSTEMD_SECONDS, timeout_factor)):.0f}"
     keys = ("DefaultTimeoutStartSec", "DefaultTimeoutStopSec", "DefaultDeviceTimeoutSec")
-    manager = "[Manager]\n" + "".join(f"{key}={unit_seconds}\n" for key in keys)
-    # Agents call systemctl. Without a reply within 25 s (sd_bus_set_method_call_timeout(3)), nfsserver
-    # reports that its program is not installed, and the service leaves the node.
-    manager += f"DefaultEnvironment=SYSTEMD_BUS_TIMEOUT={bus_seconds}\n"
-    logins = f"SetEnv SYSTEMD_BUS_TIMEOUT={bus_seconds}\n"  # sshd_config(5)
+    systemd_conf = "[Manager]\n" + "".join(f"{key}={unit_seconds}\n" for key in keys)
+    # Resource agents call systemctl. If it gets no reply within 25 s (sd_bus_set_method_call_timeout(3)), the
+    # nfsserver agent reports that its program is not installed, and its resource leaves the node.
+    systemd_conf += f"DefaultEnvironment=SYSTEMD_BUS_TIMEOUT={bus_seconds}\n"
+    sshd_conf = f"SetEnv SYSTEMD_BUS_TIMEOUT={bus_seconds}\n"  # sshd_config(5)
     return [
         # The last file by name wins (systemd-system.conf(5)), and the image has a vm.conf.
-        File("/etc/systemd/system.conf.d/zz-vm-pace.conf", manager.encode()),
-        File("/etc/ssh/sshd_config.d/vm-pace.conf", logins.encode()),
+        File("/etc/systemd/system.conf.d/zz-vm-pace.conf", systemd_conf.encode()),
+        File("/etc/ssh/sshd_config.d/vm-pace.conf", sshd_conf.encode()),
     ]
 
 
@@ -175,20 +175,21 @@ def cluster_timeout_files(timeout_factor: float) -> list[File]:
     # EMULATED is the factor above which a node counts as slow.
     if timeout_factor <= EMULATED:
         return []
-    limit = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
-    delay, timeout_unit = f"{scaled(PCSD_DELAY_SECONDS, timeout_factor):.0f}", "labctl-pcs-timeout.service"
-    pacemaker = PACEMAKER_DROP_IN.format(
-        limit=limit, seconds=round(scaled(PACEMAKER_SECONDS, timeout_factor))
+    start_timeout = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
+    pcsd_delay = f"{scaled(PCSD_DELAY_SECONDS, timeout_factor):.0f}"
+    pcs_unit = "labctl-pcs-timeout.service"
+    pacemaker_drop_in = PACEMAKER_DROP_IN.format(
+        limit=start_timeout, seconds=round(scaled(PACEMAKER_SECONDS, timeout_factor))
     )
     return [
         *pcsd_not_at_boot(),
         File(f"{UNITS}/pcsd.service.d/vm-pace.conf", PCSD_POLL_INTERVAL.encode()),
-        File(f"{UNITS}/pacemaker.service.d/vm-pace.conf", pacemaker.encode()),
+        File(f"{UNITS}/pacemaker.service.d/vm-pace.conf", pacemaker_drop_in.encode()),
         File(f"{UNITS}/systemd-udevd.service.d/vm-pace.conf", UDEV_FIRST.encode()),
-        File(f"{UNITS}/labctl-pcsd.timer", PCSD_TIMER.format(delay=delay, wants=WANTS).encode()),
+        File(f"{UNITS}/labctl-pcsd.timer", PCSD_TIMER.format(delay=pcsd_delay, wants=WANTS).encode()),
         File(f"{UNITS}/timers.target.wants/labctl-pcsd.timer", b"", link_to=f"{UNITS}/labctl-pcsd.timer"),
-        File(f"{UNITS}/{timeout_unit}", PCS_TIMEOUT_UNIT.encode()),
-        at_boot(timeout_unit, UNITS),
+        File(f"{UNITS}/{pcs_unit}", PCS_TIMEOUT_UNIT.encode()),
+        at_boot(pcs_unit, UNITS),
         *pcs_timeout_files(timeout_factor),
     ]
 

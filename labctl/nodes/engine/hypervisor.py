@@ -131,7 +131,10 @@ class Hypervisor:
         return vm
 
     def about(self, found: Any) -> dict[str, str]:
-        """Return labctl's metadata of a domain; empty if it is not the lab's, or no longer exists."""
+        """Return labctl's metadata of a domain; empty if it is not the lab's, or no longer exists.
+
+        found: libvirt's object for the domain.
+        """
         api = binding()
         try:
             return domain.about(found.XMLDesc())

@@ -121,8 +121,9 @@ class HostHypervisor(Hypervisor):
         with libvirt_host.closing(self.connect()) as connection:
             # A VM without its XML file is incomplete, and `up` creates it again.
             xml_files = sorted(self.paths.vms.glob(f"*/{DESCRIPTION}"))
-            # Give the account that libvirt runs QEMU as access to the VMs' files.
-            self._hand_over(self._look(connection), [file.parent for file in xml_files])
+            qemu_account = self._look(connection)
+            # Give that account access to the VMs' files.
+            self._hand_over(qemu_account, [file.parent for file in xml_files])
             for file in xml_files:
                 document = file.read_text()
                 # For a remote host, this forwards the VM's network sockets; otherwise it does nothing.
@@ -149,7 +150,7 @@ class HostHypervisor(Hypervisor):
         try:
             ran = self._end_all()
         except (HostLacks, CommandFailed, TimedOut, binding().libvirtError) as error:
-            # The VMs may then still be using the lab's disks.
+            # This must not be ignored, because the VMs may still be using the lab's disks.
             raise HostLacks(
                 Text(
                     "Cannot stop the VMs of lab {lab}: {refused}",
@@ -157,7 +158,7 @@ class HostHypervisor(Hypervisor):
                     refused=error.message if isinstance(error, LabError) else str(error),
                 ),
                 details=Text("The VMs are managed by libvirt at {uri}.", uri=self.uri),
-                # Without this file, labctl no longer looks for the lab's VMs in that libvirt.
+                # The advice ends with a last resort: without this file, labctl no longer looks for the VMs.
                 fix=self._fix(f"rm {shlex.quote(str(self.paths.libvirt_uri_file))}"),
                 code="libvirt.unreachable",
             ) from None
@@ -167,7 +168,7 @@ class HostHypervisor(Hypervisor):
     def _end_all(self) -> bool:
         """Stop and undefine all of the lab's domains. Returns whether any was running."""
         with libvirt_host.closing(self.connect()) as connection:
-            ran = [_end(found) for found in connection.listAllDomains() if self.about(found)]
+            ran = [_stop_and_undefine(found) for found in connection.listAllDomains() if self.about(found)]
             return any(ran)
 
     def _fix(self, forget: str) -> str:
@@ -244,11 +245,12 @@ class HostHypervisor(Hypervisor):
         return document
 
     def _add_cards(self, document: ET.Element, vm: domain.DomainSpec) -> None:
-        """Add network cards on Unix sockets, which libvirt's XML supports only for passt.
+        """Give the VM network cards that exchange their packets over Unix sockets.
 
-        QEMU listens on them, so that the relay (labctl.bubble.wires) can reconnect after a restart.
+        They are added as QEMU arguments, because libvirt's XML supports such cards only for passt. QEMU
+        listens, so that the relay to the lab's bridges (labctl.bubble.wires) can reconnect after a restart.
         """
-        line = ET.SubElement(document, f"{{{QEMU}}}commandline")
+        qemu_command_line = ET.SubElement(document, f"{{{QEMU}}}commandline")
         for number, nic in enumerate(vm.nics):
             path = str(self.folder / wire_name(vm.name, nic))
             address = {"type": "unix", "path": path}
@@ -261,8 +263,8 @@ class HostHypervisor(Hypervisor):
                 "addr": f"{FIRST_SLOT + number:#x}",
             }
             for option, value in (("-netdev", netdev), ("-device", card)):
-                ET.SubElement(line, f"{{{QEMU}}}arg", value=option)
-                ET.SubElement(line, f"{{{QEMU}}}arg", value=json.dumps(value))
+                ET.SubElement(qemu_command_line, f"{{{QEMU}}}arg", value=option)
+                ET.SubElement(qemu_command_line, f"{{{QEMU}}}arg", value=json.dumps(value))
 
     def _wire(self, vm: str, document: str) -> None:
         """Prepare a VM's network sockets and console log. Only a remote hypervisor has anything to do."""
@@ -291,15 +293,15 @@ def wire_name(vm: str, nic: domain.DomainNic) -> str:
     return f"{domain.port_name(vm, nic)}@{nic.bridge}"
 
 
-def _end(found: Any) -> bool:
+def _stop_and_undefine(libvirt_domain: Any) -> bool:
     """Stop and undefine a domain. True if it was running."""
-    ran = bool(found.isActive())
-    if ran:
+    was_running = bool(libvirt_domain.isActive())
+    if was_running:
         try:
-            found.destroy()
+            libvirt_domain.destroy()
         except binding().libvirtError:
-            if found.isActive():  # otherwise it has stopped by itself
+            if libvirt_domain.isActive():  # otherwise it has stopped by itself
                 raise
-    if found.isPersistent():
-        undefine(found)
-    return ran
+    if libvirt_domain.isPersistent():
+        undefine(libvirt_domain)
+    return was_running

@@ -97,7 +97,8 @@ class RemoteHypervisor(HostHypervisor):
         self._ensure_ssh()
         folder = str(self.folder)
         with libvirt_host.closing(self.connect()) as connection:
-            group = self.ssh.make_folder(folder, self._look(connection).gid)
+            qemu_account = self._look(connection)
+            group = self.ssh.make_folder(folder, qemu_account.gid)
         # _account() reads this file, so that new VMs run with the group of the remote directory.
         (self.paths.remote / GROUP).write_text(str(group))
         self.ssh.send(boots, folder, timeout=UPLOAD_SECONDS)

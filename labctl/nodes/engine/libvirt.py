@@ -68,19 +68,19 @@ class LibvirtEngine(LibvirtConnection):
         """Return the lab's VMs that have this role (domain.NODE or domain.APPLIANCE), by name."""
         machines = {}
         with self._errors(Text("libvirt failed to list the VMs.")):
-            for found in self._connection().listAllDomains():
-                # This is labctl's metadata in the domain XML; it is empty if the domain is not the lab's.
-                about = self._hypervisor.about(found)
-                if about.get("role") == role:
-                    name = about.get("name", found.name())
-                    domain_id = found.ID()  # it changes at each start, and is -1 while the VM is off
+            for vm in self._connection().listAllDomains():
+                # labctl stores this in the domain XML. It is empty if the domain is not the lab's.
+                metadata = self._hypervisor.about(vm)
+                if metadata.get("role") == role:
+                    name = metadata.get("name", vm.name())
+                    domain_id = vm.ID()  # it changes at each start, and is -1 while the VM is off
                     machines[name] = ObservedMachine(
                         name=name,
-                        state=self._state_of(found),
-                        image=about["image"],
-                        spec_hash=about["spec"],
+                        state=self._state_of(vm),
+                        image=metadata["image"],
+                        spec_hash=metadata["spec"],
                         started=str(domain_id) if domain_id >= 0 else "",
-                        labels=about,
+                        labels=metadata,
                     )
         return machines
 
@@ -130,47 +130,47 @@ class LibvirtEngine(LibvirtConnection):
 
     def start(self, name: str) -> None:
         """Boot a VM that is off, or resume a paused one. Raises HostLacks if the host's disk is full."""
-        found = self._domain(name)
+        vm = self._domain(name)
         self._require_free_space(name)
         with (
             self._hypervisor.start_lock(name),
             self._errors(Text("libvirt failed to start {node}.", node=name)),
         ):
-            state = self._state_of(found)
+            state = self._state_of(vm)
             if state is State.FROZEN:
-                found.resume()
+                vm.resume()
             elif state is State.OFF:
                 # This line separates the boots in the console's log.
                 self._hypervisor.add_to_console(name, f"\n{domain.SWITCHED_ON}\n")
                 # For a remote host, this exports the VM's disks; otherwise it does nothing.
-                self._hypervisor.serve(found, name)
+                self._hypervisor.serve(vm, name)
                 try:
-                    found.create()
+                    vm.create()
                 except binding().libvirtError:
-                    if self._state_of(found) is State.OFF:
+                    if self._state_of(vm) is State.OFF:
                         raise  # otherwise its BMC has started it meanwhile
 
     def stop(self, name: str, *, timeout: float) -> None:
         """Shut a VM down cleanly. Cut its power if it is paused, or is still on after the timeout."""
-        found = self._domain(name)
-        if self._state_of(found) is State.ON:
+        vm = self._domain(name)
+        if self._state_of(vm) is State.ON:
             with contextlib.suppress(TimedOut):
                 with self._errors(Text("libvirt failed to shut down {node}.", node=name)):
-                    found.shutdown()
+                    vm.shutdown()
                 wait_until(
                     Text("{node} to shut down", node=name),
-                    lambda: self._state_of(found) is not State.ON,
+                    lambda: self._state_of(vm) is not State.ON,
                     timeout=Deadline(timeout, self),
                 )
         self.power_off(name)
 
     def remove(self, name: str) -> None:
         """Power off a VM, undefine it, and delete its files. It is not an error if it does not exist."""
-        found = self._found(name)
-        if found is not None:
+        vm = self._found(name)
+        if vm is not None:
             self.power_off(name)
             with self._errors(Text("libvirt failed to remove {node}.", node=name)):
-                undefine(found)
+                undefine(vm)
         self._hypervisor.remove(name)
         shutil.rmtree(self._folder(name), ignore_errors=True)
 
@@ -182,12 +182,12 @@ class LibvirtEngine(LibvirtConnection):
 
     def power_off(self, name: str) -> None:
         """Terminate the VM's QEMU process, even if the VM is paused."""
-        found = self._found(name)
-        if found is None:
+        vm = self._found(name)
+        if vm is None:
             return
         api = binding()
         try:
-            found.destroy()
+            vm.destroy()
         except api.libvirtError as error:
             if error.get_error_code() != api.VIR_ERR_OPERATION_INVALID:  # it is off already
                 raise self._failed(Text("libvirt failed to power off {node}.", node=name), error) from None
@@ -202,13 +202,13 @@ class LibvirtEngine(LibvirtConnection):
     def thaw(self, name: str) -> None:
         """Resume a paused VM. Raises HostLacks if a full disk on the host would pause it again."""
         self._require_free_space(name)
-        found = self._domain(name)
+        vm = self._domain(name)
         with self._errors(Text("libvirt failed to resume {node}.", node=name)):
-            was_full = binding().VIR_DOMAIN_DISK_ERROR_NO_SPACE in found.diskErrors().values()
-            found.resume()
+            was_full = binding().VIR_DOMAIN_DISK_ERROR_NO_SPACE in vm.diskErrors().values()
+            vm.resume()
         # QEMU retries the failed write at once, so check that the VM does not pause again.
         if was_full:
-            self._require_running(found, name)
+            self._require_running(vm, name)
 
     def set_carrier(self, name: str, network: str, *, present: bool) -> None:
         found = self._found(name)
@@ -228,23 +228,24 @@ class LibvirtEngine(LibvirtConnection):
         return True
 
     def set_disk_stalled(self, name: str, *, stalled: bool) -> None:
-        """Limit the writes to one byte per second; 0 is no limit (iotune in libvirt's formatdomain.html)."""
-        found = self._found(name)
-        if found is None or self._state_of(found) is State.OFF:
+        """Stall the writes to a VM's system disk, or let them continue. Does nothing if the VM is off."""
+        vm = self._found(name)
+        if vm is None or self._state_of(vm) is State.OFF:
             return
         with self._errors(Text("libvirt failed to throttle the disk of {node}.", node=name)):
+            # One byte per second is a stall, and 0 is no limit (iotune in libvirt's formatdomain.html).
             limits = {"write_bytes_sec": int(stalled)}
-            found.setBlockIoTune(domain.SYSTEM_DISK, limits, binding().VIR_DOMAIN_AFFECT_LIVE)
+            vm.setBlockIoTune(domain.SYSTEM_DISK, limits, binding().VIR_DOMAIN_AFFECT_LIVE)
 
     def save_memory(self, name: str, file: Path) -> None:
         """Save a paused VM's memory and device state to a file. It stays paused.
 
         https://libvirt.org/formatsnapshot.html, memory of kind external.
         """
-        path, found = self._hypervisor.memory_file(file), self._domain(name)
+        path, vm = self._hypervisor.memory_file(file), self._domain(name)
         with self._errors(Text("libvirt failed to save the memory state of {node}.", node=name)):
-            document = domain.memory_only(found.XMLDesc(), path)
-            found.snapshotCreateXML(document, binding().VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA)
+            document = domain.memory_only(vm.XMLDesc(), path)
+            vm.snapshotCreateXML(document, binding().VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA)
 
     def held_in_memory(self, name: str) -> int:
         """An upper bound, in bytes, of what save_memory() would write."""
@@ -269,13 +270,13 @@ class LibvirtEngine(LibvirtConnection):
         self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
     ) -> tuple[int, bytes, bytes]:
         """Run a command through the guest agent, and return its exit code, stdout and stderr."""
-        found = self._domain(name)
+        vm = self._domain(name)
         send = agent_binding().qemuAgentCommand
         agent_timeout = int(host_seconds(scaled(AGENT_SECONDS, self)))
 
         def ask(command: dict[str, Any]) -> Any:
             with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
-                return json.loads(send(found, json.dumps(command), agent_timeout, 0))["return"]
+                return json.loads(send(vm, json.dumps(command), agent_timeout, 0))["return"]
 
         return agent.execute(ask, argv, stdin, timeout, timeout_factor=self.timeout_factor)
 
@@ -299,15 +300,15 @@ class LibvirtEngine(LibvirtConnection):
         While the VM is off, only the files that labctl has queued for a boot can be read.
         """
         if not self._runs(name):
-            found = pending.find(self._folder(name) / pending.NAME, path)
-            if found is None:
+            queued_content = pending.find(self._folder(name) / pending.NAME, path)
+            if queued_content is None:
                 fix = f"labctl up --lab {self._paths.lab}"
                 raise ActionFailed(
                     Text("Cannot read {path} on {node}: the VM is powered off.", path=path, node=name),
                     fix=fix,
                     code="node.off",
                 )
-            return found
+            return queued_content
         rc, out, _ = self.execute(name, ["/usr/bin/cat", "--", path], b"", scaled(AGENT_SECONDS, self))
         if rc != 0:
             raise ActionFailed(

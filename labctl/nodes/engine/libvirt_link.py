@@ -75,11 +75,11 @@ class LibvirtConnection:
         """Whether a VM is on or frozen. Raises ActionFailed if it does not exist."""
         return self._state_of(self._domain(name)) is not State.OFF
 
-    def _state_of(self, found: Any) -> State:
+    def _state_of(self, vm: Any) -> State:
         """Translate the state of a libvirt domain into a power state."""
         api = binding()
         with self._errors(Text("libvirt failed to report the state of a VM.")):
-            state, reason = found.state()
+            state, reason = vm.state()
         if state == api.VIR_DOMAIN_PAUSED and reason == api.VIR_DOMAIN_PAUSED_STARTING_UP:
             return State.ON  # libvirt pauses a starting VM, and resumes it by itself
         if state in (api.VIR_DOMAIN_PAUSED, api.VIR_DOMAIN_PMSUSPENDED):
@@ -109,13 +109,16 @@ class LibvirtConnection:
         if free < MIN_FREE_BYTES:
             raise self._disk_full_error(name)
 
-    def _require_running(self, found: Any, name: str) -> None:
-        """Raise HostLacks if the resumed VM pauses again: QEMU retries the failed write immediately."""
+    def _require_running(self, vm: Any, name: str) -> None:
+        """Raise HostLacks if a VM that was paused by a full host disk pauses again after it is resumed.
+
+        A short wait is enough, because QEMU retries the failed write immediately.
+        """
         # A timeout is the good outcome: the VM has kept running.
         with contextlib.suppress(TimedOut):
             wait_until(
                 Text("{node} to pause", node=name),
-                lambda: self._state_of(found) is State.FROZEN,
+                lambda: self._state_of(vm) is State.FROZEN,
                 timeout=Deadline.fixed(PAUSE_AGAIN_SECONDS),
                 every=0.1,
             )

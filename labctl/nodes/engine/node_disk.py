@@ -147,24 +147,25 @@ class NodeDisk:
         """
         self._directory.mkdir(parents=True, exist_ok=True)
         with contextlib.ExitStack() as stack:
-            # _released() waits for the image's lock, and yields the locked file.
-            backing = stack.enter_context(_released(self.image))
-            number, loop = loop_devices.attach(
-                backing, str(self.image), loop_devices.AUTOCLEAR, self._directory
+            image_fd = stack.enter_context(_lock_once_detached(self.image))
+            loop_number, loop_fd = loop_devices.attach(
+                image_fd, str(self.image), loop_devices.AUTOCLEAR, self._directory
             )
-            stack.callback(os.close, loop)
-            device = os.makedev(loop_devices.LOOP_MAJOR, number)
+            stack.callback(os.close, loop_fd)
+            device = os.makedev(loop_devices.LOOP_MAJOR, loop_number)
             # mount(8) gets a temporary device file, under the path that it has in the lab's namespaces.
-            with loop_devices.device_node(stat.S_IFBLK, device, self._directory.parent) as node:
-                self._run("mount", "-t", "ext4", "-o", MOUNT_OPTIONS, MOUNTS / node.name, self.mount_point)
+            with loop_devices.device_node(stat.S_IFBLK, device, self._directory.parent) as device_file:
+                self._run(
+                    "mount", "-t", "ext4", "-o", MOUNT_OPTIONS, MOUNTS / device_file.name, self.mount_point
+                )
 
     @contextlib.contextmanager
     def reserve_released(self) -> Iterator[None]:
-        """Delete the reserve file during the `with` block, in which the container's overlay is mounted.
+        """Free a little reserved space during the `with` block, so that a node with a full disk can boot.
 
-        The file holds back a little space. Without space for its work directory, an overlay is read-only
-        (ovl_make_workdir() in Linux), and a node with a full disk would not boot. Files that were put into
-        the node while it was off are synced.
+        The block mounts the container's overlay, which is read-only if there is no space for its work
+        directory (ovl_make_workdir() in Linux). At other times, a file holds that space.
+        This also syncs the files that were put into the node while it was off.
         """
         reserve = self._directory / RESERVE
         reserve.unlink(missing_ok=True)
@@ -246,7 +247,7 @@ def images(lab_directory: Path) -> list[Path]:
 
 
 def end_stalls(lab_directory: Path, root: Path | None) -> None:
-    """Let the writes to all disks of a lab continue, because a process that waits for one cannot be killed.
+    """Unfreeze all of a lab's node disks, because a process that waits for a frozen one cannot be killed.
 
     root: the root directory of the lab's mount namespace; None if the lab is not running. A killed lab has
     lost its mounts, but processes may still wait. Their file system is then mounted once more to unfreeze it.
@@ -257,14 +258,16 @@ def end_stalls(lab_directory: Path, root: Path | None) -> None:
         elif device := loop_devices.open_attached(image):
             with contextlib.closing(device):
                 thaw = 'mount -t ext4 "$0" "$1" && fsfreeze --unfreeze "$1"'
-                with loop_devices.device_node(stat.S_IFBLK, os.fstat(device.fileno()).st_rdev) as node:
-                    succeeds(["unshare", "--mount", "sh", "-c", thaw, node, image.parent], timeout=SECONDS)
+                with loop_devices.device_node(stat.S_IFBLK, os.fstat(device.fileno()).st_rdev) as device_file:
+                    succeeds(
+                        ["unshare", "--mount", "sh", "-c", thaw, device_file, image.parent], timeout=SECONDS
+                    )
 
 
 def await_release(lab_directory: Path) -> None:
     """Wait until the kernel has written and detached the disks of a lab that has ended. Raises TimedOut."""
     for image in images(lab_directory):
-        with _released(image):
+        with _lock_once_detached(image):
             pass
 
 
@@ -279,7 +282,7 @@ def fallback_warning(error: HostLacks) -> Text:
 
 
 @contextlib.contextmanager
-def _released(image: Path) -> Iterator[int]:
+def _lock_once_detached(image: Path) -> Iterator[int]:
     """Wait until no loop device has the image locked, and yield its descriptor. Raises TimedOut, OSError."""
     image.stat()  # files.locked() would create it
     with files.locked(

@@ -25,10 +25,10 @@ def add(disk: Path, files: Sequence[File]) -> None:
 
     disk: a tar file of tar archives, which the VM sees as a read-only disk.
     """
-    known = [*_archives(disk), pack(files)]
-    # With --libvirt-uri, QEMU reads the disk under its own account (labctl.nodes.engine.hypervisor_host).
+    archives = [*_archives(disk), pack(files)]
+    # replacing() keeps the file's owner, which is QEMU's own account in a lab with --libvirt-uri.
     with replacing(disk, mode=0o600) as new, tarfile.open(fileobj=new, mode="w") as outer:
-        for number, content in enumerate(known, 1):
+        for number, content in enumerate(archives, 1):
             entry = tarfile.TarInfo(f"{number:04d}.tar")
             entry.size = len(content)
             outer.addfile(entry, io.BytesIO(content))

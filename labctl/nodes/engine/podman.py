@@ -87,12 +87,12 @@ class PodmanEngine:
         self._socket = socket
         self._api = Api(lab, socket, timeout_factor)
         self._limits = dict(limits or {})
-        self._blame = functools.cache(blame)
-        self._blaming = threading.Lock()
+        self._find_host_error = functools.cache(blame)
+        self._diagnosis_lock = threading.Lock()
         # This calls proc() once, and shares its result between threads.
-        self._proc = functools.partial(SharedResults[Path | None]().get, None, proc)
-        self._pids: dict[str, int] = {}  # of each container's init, as last listed
-        self._creating = threading.Lock()
+        self._proc_directory = functools.partial(SharedResults[Path | None]().get, None, proc)
+        self._pids: dict[str, int] = {}  # PID 1 of each running container, by name, as last listed
+        self._creation_lock = threading.Lock()
         self.timeout_factor = timeout_factor
 
     # -- machines -------------------------------------------------------------------------
@@ -171,16 +171,15 @@ class PodmanEngine:
     def _create(
         self, document: Mapping[str, Any], files: Sequence[File], disk: NodeDisk | None = None
     ) -> None:
-        """Create the container under a temporary name, so that a kill never leaves one without its files.
+        """Create a container from podman's specification (`document`), and write these files into it.
 
-        Containers are created one at a time. podman 4.3 replaces its table of layers at its first mount, and
-        concurrent requests keep the old table (store.mount() in containers/storage 1.43). One of them then
-        stores the mount count of a container that put() has already unmounted, and that container cannot
-        start.
+        It has a temporary name until it is complete, in case labctl is killed. Containers are created one at
+        a time, because concurrent requests can make podman 4.3 store a stale mount count, and that container
+        then cannot start (store.mount() in containers/storage 1.43).
         """
         name = str(document["name"])
         temporary_name = f"{name}{INCOMPLETE_SUFFIX}"
-        with self._creating:
+        with self._creation_lock:
             self.remove(temporary_name)
             self._api.call("POST", "/containers/create", document={**document, "name": temporary_name})
             # Move the container's writable overlay layer to the node's own disk.
@@ -198,14 +197,14 @@ class PodmanEngine:
             return
         # If a node that is off has its own disk, mount it. `init` then mounts the container's overlay, which
         # needs the disk's reserved space in case the disk is full.
-        if disk := self._provided_disk(name):
+        if disk := self._mount_disk_if_off(name):
             with disk.reserve_released():  # if this fails, so does the start, which reports the error
                 self._api.call("POST", f"/containers/{name}/init", accept=(NOT_MODIFIED, SERVER_ERROR))
         answer = self._api.call("POST", f"/containers/{name}/start", accept=(NOT_MODIFIED, SERVER_ERROR))
         if answer.status_code == SERVER_ERROR:
             # Prefer an error that names a cause on the host to podman's own message.
             raise (
-                self._limit_out_of_reach(name)
+                self._resource_limit_error(name)
                 or self._diagnose()
                 or ActionFailed(
                     Text("podman failed to start {node}.", node=name),
@@ -214,7 +213,7 @@ class PodmanEngine:
                 )
             )
 
-    def _limit_out_of_reach(self, name: str) -> LabError | None:
+    def _resource_limit_error(self, name: str) -> LabError | None:
         """Return an error if the container has a resource limit that the host can no longer grant."""
         ulimits = (self._inspect(name) or {}).get("HostConfig", {}).get("Ulimits") or ()
         return out_of_reach(name, {limit["Name"]: limit["Hard"] for limit in ulimits})
@@ -260,7 +259,7 @@ class PodmanEngine:
         image = node_disk.image_of(self._socket.parent, name)
         return NodeDisk(image, self._root()) if image.exists() else None
 
-    def _provided_disk(self, name: str) -> NodeDisk | None:
+    def _mount_disk_if_off(self, name: str) -> NodeDisk | None:
         """Return the disk of a node that is off, after mounting it if necessary.
 
         Returns None if the node has no disk of its own, or if its container is already using it.
@@ -274,7 +273,7 @@ class PodmanEngine:
 
     def _root(self) -> Path:
         """Return the bubble's root directory, as this process sees it. Raises ActionFailed."""
-        if proc := self._proc():
+        if proc := self._proc_directory():
             return proc.parent
         if not _is_inside_bubble():
             raise self._api.unreachable(Text("the lab is not running"))
@@ -294,7 +293,7 @@ class PodmanEngine:
         document = self._inspect(name)
         if document is None or document["State"]["Status"] not in states:
             return None
-        proc = self._proc()
+        proc = self._proc_directory()
         return RunningContainer.of(document, proc.parent if proc else INSIDE, self._disk(name))
 
     def power_off(self, name: str) -> None:
@@ -368,7 +367,7 @@ class PodmanEngine:
         return connected.port(container.bridge_name(network)) if connected else None
 
     def create_ports(self, name: str) -> None:
-        disk = self._provided_disk(name)
+        disk = self._mount_disk_if_off(name)
         with disk.reserve_released() if disk else contextlib.nullcontext():
             self._api.call("POST", f"/containers/{name}/init", accept=(NOT_MODIFIED,))
 
@@ -382,7 +381,7 @@ class PodmanEngine:
     def _run_directory(self, name: str) -> Path | None:
         """Return the host's path to a container's /run; None if the container is not running."""
         # This is the /proc of the lab's PID namespace, in which podman's process ids are valid.
-        proc = self._proc()
+        proc = self._proc_directory()
         if proc is None:
             return None
         is_pid_current = (proc / str(self._pids.get(name))).exists()
@@ -393,7 +392,7 @@ class PodmanEngine:
 
     def put(self, name: str, files: Sequence[File]) -> None:
         """Write files into a container. If it is off, its disk is mounted first."""
-        self._provided_disk(name)
+        self._mount_disk_if_off(name)
         self._api.call(
             "PUT",
             f"/containers/{name}/archive",
@@ -406,7 +405,7 @@ class PodmanEngine:
 
         Raises ActionFailed, with the code node.not_a_file if only the file is missing.
         """
-        self._provided_disk(name)
+        self._mount_disk_if_off(name)
         answer = self._api.call(
             "GET", f"/containers/{name}/archive", params={"path": path}, accept=(NOT_FOUND,)
         )
@@ -450,15 +449,15 @@ class PodmanEngine:
         directory = self._run_directory(name)
         is_alive = directory and os.access(directory, os.F_OK) and self._state(name) == "running"
         # _diagnose() runs the test container, and returns an error if the host is the cause.
-        if is_alive and (blamed := self._diagnose()):
+        if is_alive and (host_error := self._diagnose()):
             failure = ActionFailed(
-                blamed.message, details=blamed.details, fix=blamed.fix, code="podman.refused"
+                host_error.message, details=host_error.details, fix=host_error.fix, code="podman.refused"
             )
             raise internal_failures.noted(failure)
 
     def _diagnose(self) -> LabError | None:
-        with self._blaming:  # nodes fail concurrently: one diagnosis serves all
-            return self._blame()
+        with self._diagnosis_lock:  # nodes fail concurrently: one diagnosis serves all
+            return self._find_host_error()
 
     def _execute(
         self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
@@ -494,7 +493,7 @@ class PodmanEngine:
         return int(state["ExitCode"]), out, err
 
     def writable_layer(self, name: str) -> Path | None:
-        if disk := self._provided_disk(name) or self._disk(name):
+        if disk := self._mount_disk_if_off(name) or self._disk(name):
             return disk.layer
         upper = self._layer_directories(name).get("UpperDir")
         return Path(upper) if upper else None

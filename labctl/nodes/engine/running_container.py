@@ -58,11 +58,11 @@ class RunningContainer:
         return self.root / CGROUPS / self.cgroup_name
 
     def cut_power(self) -> bool:
-        """Disconnect the container, then kill all its processes at once. False if they are still alive.
+        """Simulate a power cut: freeze the container, disconnect it, and kill all its processes at once.
 
-        The kernel closes a killed process's connections, which a server without power cannot do. The
-        processes are frozen first, so that none notices the lost links or the end of another.
-        Linux before 5.14 lacks cgroup.kill (admin-guide/cgroup-v2.rst).
+        Frozen, no process notices the lost links or the end of another. Disconnected, the container cannot
+        tell its peers that its connections are closed, just like a server without power.
+        Returns False if the processes are still alive, as on Linux before 5.14, which lacks cgroup.kill.
         """
         if not (self._cgroup / "cgroup.kill").exists():
             if self._cgroup.exists():  # otherwise self.root does not lead to the lab's namespaces
@@ -113,7 +113,7 @@ class RunningContainer:
 
         They are found by their peer's namespace, so changes to the container's interfaces do not matter.
         """
-        # The kernel assigns the ids of the peers' namespaces when it lists the links.
+        # List the links first, because only then does the kernel assign ids to their peers' namespaces.
         links = json.loads(self._ip("-json", "link", "show", "type", "veth"))
         namespaces = json.loads(self._ip("-json", "netns", "list-id"))
         ids = [namespace["nsid"] for namespace in namespaces if namespace.get("name") == self.netns]
@@ -130,11 +130,10 @@ class RunningContainer:
 
     @contextlib.contextmanager
     def mounts_kept(self) -> Iterator[None]:
-        """Keep the mount namespace until the block ends, so that none of its processes unmounts it.
+        """Hold the container's mount namespace open during the block, so that killing it cannot hang.
 
-        A process that exits releases its namespaces before its files (task work in do_exit() runs last in,
-        first out). If the last one is the FUSE server of a shared disk, unmounting the disk waits for it
-        forever.
+        Otherwise the last process to exit unmounts everything, before it closes its files (task work in
+        do_exit() runs last in, first out). If that is the FUSE server of a shared disk, it waits for itself.
         """
         with contextlib.ExitStack() as descriptors:
             # Without the cgroup, self.root does not lead to the lab, and the pid is another process's.

@@ -327,14 +327,14 @@ class SshConnection:
 @contextlib.contextmanager
 def temporary_connection(uri: str) -> Iterator[SshConnection]:
     """A temporary SSH connection with the remote libvirtd forwarded. Raises HostLacks."""
-    there = SshConnection(uri, Path(tempfile.mkdtemp(prefix="labctl-ssh-")))
+    connection = SshConnection(uri, Path(tempfile.mkdtemp(prefix="labctl-ssh-")))
     try:
-        there.open(lasting=False)
-        there.reach_libvirt()
-        yield there
+        connection.open(lasting=False)
+        connection.reach_libvirt()
+        yield connection
     finally:
         with contextlib.suppress(LabError):
-            there.close()
+            connection.close()
 
 
 def _escaped(path: str) -> str:

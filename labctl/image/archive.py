@@ -74,46 +74,47 @@ def save(
     Raises UsageError, HostLacks (the disk of path is full), ActionFailed, OSError.
     """
     output_file.require_paths(path)
-    with transaction(store, say) as current:
-        image, tar = require_image(family, store), current.scratch / "image.tar"
-        step = Text("exporting the image")
+    with transaction(store, say) as export:
+        image, tar = require_image(family, store), export.scratch / "image.tar"
+        message = Text("exporting the image")
         if with_kernel:
             with staged(store, say) as on_line:
                 vm.provide_layer(image, store, on_line)
-            say(step)  # python-on-whales cannot pass --multi-image-archive
-            both = ("--multi-image-archive", "--output", str(tar), image.tag, vm.vm_tag(image.family))
-            store.podman("save", "--quiet", *both, timeout=DEADLINE_SECONDS)
+            say(message)
+            # podman is run directly, because python-on-whales cannot pass --multi-image-archive.
+            both_images = ("--multi-image-archive", "--output", str(tar), image.tag, vm.vm_tag(image.family))
+            store.podman("save", "--quiet", *both_images, timeout=DEADLINE_SECONDS)
         else:
-            transfer(current, lambda images: images.save(image.tag, tar), step, say)
+            transfer(export, lambda images: images.save(image.tag, tar), message, say)
         parameters = zstandard.ZstdCompressionParameters.from_level(
             ZSTD_LEVEL, window_log=WINDOW_LOG, enable_ldm=True, write_checksum=True, threads=2
         )
         compressor = zstandard.ZstdCompressor(compression_params=parameters).compressobj(tar.stat().st_size)
-        with output_file.writing(path) as target, tar.open("rb") as source:
+        with output_file.writing(path) as output, tar.open("rb") as source:
             chunks = _chunks(source, Text("compressing the archive"), say)
-            size = sum(target.write(compressor.compress(chunk)) for chunk in chunks)
-            return image, size + target.write(compressor.flush())
+            size = sum(output.write(compressor.compress(chunk)) for chunk in chunks)
+            return image, size + output.write(compressor.flush())
 
 
 def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
     """Import an archive's image as the node image of its family. Raises UsageError, BadFile, OSError."""
     if not path.exists() or path.is_dir():
         raise UsageError(Text("There is no file {path}.", path=path), code="image.file_not_found")
-    with transaction(store, say) as current:
-        tar = current.scratch / "image.tar"
+    with transaction(store, say) as loading:
+        tar = loading.scratch / "image.tar"
         try:
             _decompress(path, tar, say)
-            node, *layers = _read_images(tar)
+            node_image, *kernel_images = _read_images(tar)
         except (zstandard.ZstdError, tarfile.TarError, ValueError) as error:
             raise _bad_archive(path, str(error)) from None
-        image = require_usable(node.described, str(path))
-        wanted = {image.tag: node}
+        image = require_usable(node_image.described, str(path))
+        images_by_tag = {image.tag: node_image}
         # An optional second image adds the kernel for VMs. Its label must match this node image.
-        for layer in layers:
-            if (layer.described["Labels"] or {}).get(vm.LAYER_LABEL) != vm.layer_inputs(image):
+        for kernel_image in kernel_images:
+            if (kernel_image.described["Labels"] or {}).get(vm.LAYER_LABEL) != vm.layer_inputs(image):
                 raise _bad_archive(path, Text("Its layer for virtual machines is from another labctl."))
-            wanted[vm.vm_tag(image.family)] = layer
-        _import(current, wanted, path, say)
+            images_by_tag[vm.vm_tag(image.family)] = kernel_image
+        _import(loading, images_by_tag, path, say)
         return require_image(image.family, store)
 
 
@@ -178,9 +179,10 @@ def _read_images(tar: Path) -> list[_Archived]:
         if len(entries) not in (1, 2):
             raise ValueError(f"manifest.json: {len(entries)} images")
         for index, entry in enumerate(entries):
-            raw = _read_member(archive, entry.config)
+            config_json = _read_member(archive, entry.config)
+            config = _Config.model_validate_json(config_json)
             # An image's id is the SHA-256 of its configuration.
-            config, identifier = _Config.model_validate_json(raw), hashlib.sha256(raw).hexdigest()
+            identifier = hashlib.sha256(config_json).hexdigest()
             described = {"Id": identifier, "Architecture": config.architecture, "Labels": config.labels}
             source = f"docker-archive:{tar}" + (f":@{index}" if len(entries) > 1 else "")
             images.append(_Archived(described, entry.names or [], source))

@@ -116,11 +116,11 @@ def pull(
 ) -> tuple[BaseImage | None, str]:
     """Pull a base image. Returns (image, ""), or (None, the reason in one line) if that fails.
 
-    login: the result of labctl.image.reference.login_environment().
+    login: {"REGISTRY_AUTH_FILE": the path of the registry credentials}, or empty to use root's own.
     """
     on_line(Text("Pulling {base}.", base=name))
     options = [f"--authfile={path}" for path in login.values()]
-    seconds = ANSWER_SECONDS
+    seconds = ANSWER_SECONDS  # the timeout of the current step, for the error message
     try:
         # First test with a short timeout that the registry answers at all, so that a silent one does not use
         # up the long timeout that a slow download needs.
@@ -147,13 +147,13 @@ def require_repositories(
     if not family.repository_test:
         return
     log, tag = BuildLog(on_line), f"{BASES}:repository-test"
-    text = f"FROM {base.reference}\nRUN . /run/labctl/family.sh; {family.repository_test}\n"
+    containerfile = f"FROM {base.reference}\nRUN . /run/labctl/family.sh; {family.repository_test}\n"
     with store.temporary_directory() as scripts:
         stage(family_files(sources(), family, "family.sh"), scripts)
         options = ("--no-cache", *ulimit_options(container_limits()), "--volume", f"{scripts}:/run/labctl:ro")
         try:
             result = store.build(
-                tag, text, *options, timeout=REPOSITORY_SECONDS, on_line=log.line, suite=family.suite
+                tag, containerfile, *options, timeout=REPOSITORY_SECONDS, on_line=log.line, suite=family.suite
             )
         except TimedOut:
             return
@@ -329,7 +329,7 @@ def build_after_failed_pull(
 
     why: the reason why the pull failed, which every error of this function includes.
     """
-    missing = HostLacks(
+    pull_error = HostLacks(
         Text("Cannot pull the base image {base} ({failure}).", base=family.base, failure=why),
         fix=Text("check the network and try again, or use a saved image: labctl image load FILE"),
         code="image.base_unavailable",
@@ -338,9 +338,9 @@ def build_after_failed_pull(
     if family.base_from_packages is None:
         if registry_answer.MISSING.search(why):
             # The registry no longer has the image. With this code, `auto` tries the family's successor.
-            missing.code = WITHDRAWN
-        raise missing
-    on_line(missing.message)
+            pull_error.code = WITHDRAWN
+        raise pull_error
+    on_line(pull_error.message)
     if not have_mmdebstrap():
         try:
             # "debian" is the group of host packages that contains mmdebstrap.
@@ -351,13 +351,13 @@ def build_after_failed_pull(
                 "cannot build the base image from packages instead: mmdebstrap is not installed ({refused})",
                 refused=error.message,
             )
-            missing.details = reason
-            missing.fix = Text("labctl doctor --fix (installs mmdebstrap)")
-            raise missing from error
+            pull_error.details = reason
+            pull_error.fix = Text("labctl doctor --fix (installs mmdebstrap)")
+            raise pull_error from error
     try:
         return from_packages(store, family, family.base_from_packages.suite, on_line, bare=bare)
     except (CommandFailed, TimedOut) as error:
         reason = Text("building the base image from packages also failed: {refused}", refused=error.message)
-        missing.details = Joined("\n", [reason, error.details])
-        missing.fix = Text("make sure that a registry or a Debian mirror is reachable, then retry")
-        raise missing from error
+        pull_error.details = Joined("\n", [reason, error.details])
+        pull_error.fix = Text("make sure that a registry or a Debian mirror is reachable, then retry")
+        raise pull_error from error

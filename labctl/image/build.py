@@ -93,14 +93,16 @@ def build(family: str, *, store: ImageStore, on_line: ProgressCallback, force: b
         # The previous holder of the lock may have built it.
         if not force and (found := find_image(family, store=store)):
             return found
-        return _build_first(family, store, on_line, force=force)
+        return _build_with_fallback(family, store, on_line, force=force)
 
 
-def _build_first(family: str, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
+def _build_with_fallback(
+    family: str, store: ImageStore, on_line: ProgressCallback, *, force: bool
+) -> BuiltImage:
     """Build the node image of `family`. For `auto`, try several distributions until one build succeeds."""
-    name, *following = auto_order.candidates(family, store)
-    while following:
-        on_line(attempt_notice(name, following[-1]))
+    name, *fallbacks = auto_order.candidates(family, store)
+    while fallbacks:
+        on_line(attempt_notice(name, fallbacks[-1]))
         try:
             return _build(load_family(name), store, on_line, force=force)
         except (ActionFailed, HostLacks) as error:
@@ -108,7 +110,7 @@ def _build_first(family: str, store: ImageStore, on_line: ProgressCallback, *, f
             # The family's successor becomes a candidate if the failure shows that its packages are withdrawn,
             # so the order is read again.
             order = auto_order.candidates(family, store)
-            name, *following = order[order.index(name) + 1 :]
+            name, *fallbacks = order[order.index(name) + 1 :]
             on_line(
                 Text(
                     "{failure} Falling back to {title}. To see the full error: {command}",
@@ -141,9 +143,9 @@ def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, forc
 
 
 def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
-    """Get the base image and the image with the iSCSI programs (the bundle), and build the node image.
+    """Build a family's node image from its base image and the image with the iSCSI programs (the bundle).
 
-    It is built under a temporary tag, because some of its labels are read from the finished image.
+    It is built under the temporary tag `unlabelled`, because some labels are read from the finished image.
     """
     start = time.monotonic()
     store.clear_leftovers()
@@ -153,7 +155,7 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
         on_line(Text("labctl has not been tested with {title}.", title=family.title))
     unlabelled = f"localhost/labctl/unlabelled:{family.name}"
     files = input_files(sources(), family)
-    inputs = inputs_hash(sources(), family)
+    source_hash = inputs_hash(sources(), family)
     with store.temporary_directory() as context:
         stage(files, context)
 
@@ -188,9 +190,9 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
         else:  # mmdebstrap has installed the packages
             get_bundle(store, family.name, on_line, fresh=force)
             build_on(base.reference)
-        labels = _labels(family, base, inputs, unlabelled, store)
+        labels = _labels(family, base, source_hash, unlabelled, store)
         _add_labels(family, unlabelled, labels, store, context)
-    shutil.rmtree(store.archives())
+    shutil.rmtree(store.archives())  # downloaded packages are kept only to retry a failed build
     image = _find(family, store)
     if image is None:
         values = {"image": node_tag(family.name), "path": store.graph_root}

@@ -89,13 +89,13 @@ class BuildLog:
             return disk_full_error(root, BUILD_NEEDS, BUILD, details)
         # The name of the package list that contains a failed package.
         group = next((self._groups[name] for name in self.packages if name in self._groups), "")
-        where = Text(" in package group {group}", group=group) if group else ""
-        names = ", ".join(self.packages)
-        which = ""
-        if names:
-            which = Text(": the packages {packages} cannot be installed", packages=names)
+        group_clause = Text(" in package group {group}", group=group) if group else ""
+        failed_packages = ", ".join(self.packages)
+        cause_clause = ""
+        if failed_packages:
+            cause_clause = Text(": the packages {packages} cannot be installed", packages=failed_packages)
         elif self.unfetched:
-            which = Text(": {file} could not be downloaded from any mirror", file=self.unfetched)
+            cause_clause = Text(": {file} could not be downloaded from any mirror", file=self.unfetched)
         fix = fix or Text("labctl build --family {family} (downloaded packages are reused)", family=family)
         if group:
             file = f"images/{family}/packages/{group}.txt"
@@ -104,7 +104,10 @@ class BuildLog:
             )
         return BuildFailed(
             Text(
-                "Building the {family} image failed{where}{which}.", family=family, where=where, which=which
+                "Building the {family} image failed{where}{which}.",
+                family=family,
+                where=group_clause,
+                which=cause_clause,
             ),
             group=group,
             packages=tuple(self.packages),

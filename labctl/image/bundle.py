@@ -76,7 +76,7 @@ def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fre
 
 def bundle_archive(store: ImageStore, tag: str) -> bytes:
     """Return the iSCSI programs of the image `tag` as a tar archive for a VM's /usr/lib/labctl."""
-    # After the shift, "$@" is the command `podman image`.
+    # The script mounts the image and archives the programs. After the shift, "$@" is `podman image`.
     script = """set -e; tag=$1 out=$2; shift 2; top=$("$@" mount "$tag")
         trap '"$@" unmount "$tag"' EXIT; tar -cf "$out" -C "$top/usr/lib/labctl" iscsi"""
     with store.temporary_directory() as folder:

@@ -71,7 +71,10 @@ def identity(file: CloudFile, archive: bytes) -> str:
 
 
 def find(name: str, source: Path) -> VmImage | None:
-    """The prepared disk with this id; None if it is missing or incomplete."""
+    """Return the VM base disk with the id `name`; None if it is missing or incomplete.
+
+    source: the path of the cloud image that it was made from.
+    """
     home = folder() / name
     disk, kernel, initramfs, about = (home / part for part in ("disk.img", "vmlinuz", "initramfs", _ABOUT))
     if not all(path.is_file() for path in (disk, kernel, initramfs, about)):
@@ -81,16 +84,17 @@ def find(name: str, source: Path) -> VmImage | None:
 
 
 def begin(name: str, file: CloudFile) -> Work:
-    """Create the working directory with a copy of the image, enlarged to the size of a node's disk.
+    """Create the working directory for a cloud image's first boot, which makes the VM base disk `name`.
 
+    It holds a copy of the image, enlarged to the size of a node's disk.
     The caller must hold the store's lock.
     Raises HostLacks (no free space, an image that boots only with EFI), CommandFailed, TimedOut.
     """
-    home = folder()
-    home.mkdir(parents=True, exist_ok=True, mode=0o755)
-    clear_partial(home)
-    require_free_space(home)
-    work = Work(home / f".{name}.partial")
+    prepared_disks = folder()
+    prepared_disks.mkdir(parents=True, exist_ok=True, mode=0o755)
+    clear_partial(prepared_disks)
+    require_free_space(prepared_disks)
+    work = Work(prepared_disks / f".{name}.partial")
     work.folder.mkdir(mode=0o755)
     try:
         copy: list[str | Path] = ["qemu-img", "convert", "-f", file.format, "-O", "raw", file.path, work.disk]
@@ -112,27 +116,28 @@ def finish(work: Work, name: str, source: Path) -> VmImage:
     source: the cloud image's path. Raises CommandFailed.
     """
     # Extract the kernel, initramfs and system information that the guest has written to work.out.
-    guest = taken(work.out, work.folder)
-    about = {
-        "family": guest["family"],
-        "cmdline": cmdline(guest),
-        "kernel": guest["kernel"],
+    system_info = taken(work.out, work.folder)
+    metadata = {
+        "family": system_info["family"],
+        "cmdline": cmdline(system_info),
+        "kernel": system_info["kernel"],
         "source": str(source),
     }
-    (work.folder / _ABOUT).write_text(json.dumps(about, indent=1) + "\n")
+    (work.folder / _ABOUT).write_text(json.dumps(metadata, indent=1) + "\n")
     work.seed.unlink(missing_ok=True)
     work.out.unlink()
     # Unpack the kernel, and make the files read-only.
     complete(work.folder)
     run.run(["sync", "--file-system", work.folder], timeout=COPY_SECONDS)
-    home = work.folder.with_name(name)
-    publish(work.folder, home)
-    made = find(name, source)
-    if made is None:
+    final_folder = work.folder.with_name(name)
+    publish(work.folder, final_folder)
+    disk = find(name, source)
+    if disk is None:
         raise CommandFailed(
-            Text("The VM disk image in {path} is incomplete.", path=home), code="cloud_image.prepare_failed"
+            Text("The VM disk image in {path} is incomplete.", path=final_folder),
+            code="cloud_image.prepare_failed",
         )
-    return made
+    return disk
 
 
 def taken(out: Path, target: Path) -> dict[str, str]:
@@ -153,12 +158,12 @@ def taken(out: Path, target: Path) -> dict[str, str]:
         ) from None
     for name in ("vmlinuz", "initramfs"):
         (target / name).write_bytes(contents[name])
-    guest = {}
+    system_info = {}
     for line in contents["about"].decode(errors="replace").splitlines():
         key, _, value = line.partition("=")
-        guest[key] = value
-    _require_valid_system_info(guest)
-    return guest
+        system_info[key] = value
+    _require_valid_system_info(system_info)
+    return system_info
 
 
 def _read_member(tar: tarfile.TarFile, name: str, max_bytes: int) -> bytes:

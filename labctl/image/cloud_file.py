@@ -62,7 +62,10 @@ class CloudFile:
 
 
 def inspect(path: Path) -> CloudFile:
-    """Validate the file. Raises UsageError if missing, BadFile if invalid, HostLacks without qemu-img."""
+    """Validate a cloud image, and return its format, virtual size and SHA-256.
+
+    Raises UsageError if it is missing, BadFile if it is invalid, and HostLacks without qemu-img.
+    """
     path = path.absolute()
     if not path.exists():
         raise UsageError(
@@ -199,7 +202,10 @@ def _check_qcow2(path: Path) -> int:
 
 
 def require_boot_code(disk: Path, path: Path) -> None:
-    """Raise HostLacks if a raw disk has no BIOS boot code in its first sector."""
+    """Raise HostLacks if a cloud image has no BIOS boot code in its first sector.
+
+    disk: a raw copy of the image. path: the original, for the message.
+    """
     with disk.open("rb") as file:
         if any(file.read(_BOOT_CODE_BYTES)):
             return

@@ -131,19 +131,20 @@ def _stage_family(family: Family, folder: Path, source: Path) -> None:
     files = family_files(
         source, family, "family.sh", "finish.sh", "packages", "vm/prepare.sh", "vm/packages.txt"
     )
-    moved = {"vm/prepare.sh": "prepare.sh", "vm/packages.txt": "packages/vm.txt"}
-    stage({moved.get(name, name): content for name, content in files.items()}, folder)
+    new_names = {"vm/prepare.sh": "prepare.sh", "vm/packages.txt": "packages/vm.txt"}
+    stage({new_names.get(name, name): content for name, content in files.items()}, folder)
     # Files to install in the guest: node/ has those of every node, and vm/ those that only a VM needs.
-    root = below(family_files(source, family, "root"), "root")
-    stage(read_files(source / "images/node", ".") | root, folder / "node")
+    family_root_files = below(family_files(source, family, "root"), "root")
+    stage(read_files(source / "images/node", ".") | family_root_files, folder / "node")
     stage_additions(source, family.name, folder / "vm")
 
 
 def releases() -> str:
     """Return the table in which a cloud image looks up its family.
 
-    Each line is "ID RELEASE FAMILY". Parent families come first.
+    Each line is "ID RELEASE FAMILY", with an ID from os-release(5). Parent families come first.
     """
+    # A family has its own directory and those of its ancestors, so a parent has fewer.
     ordered = sorted(map(load_family, families()), key=lambda family: len(family.directories))
     lines = []
     for family in ordered:

@@ -71,13 +71,14 @@ def custom_image(
     if wanted.build:
         context = Path(wanted.context)
         containerfile = Path(wanted.build).read_text(encoding="utf-8", errors="replace")
-        image_id = find_or_build([base.id, containerfile, *_fingerprint(context)], containerfile, context)
+        rebuild_inputs = [base.id, containerfile, *_fingerprint(context)]
+        image_id = find_or_build(rebuild_inputs, containerfile, context)
     elif wanted.image:
         image_id = _find_or_copy(wanted.image, store, make=make)
     is_build_missing = bool(wanted.build) and not image_id
     if wanted.packages and not is_build_missing:
         parent = image_id or base.id
-        # Only node images with the label FORMAT are known to have the script add-packages.
+        # Choose the Containerfile: only images with the label FORMAT are known to have add-packages.
         template = ADD_PACKAGES if FORMAT in _labels(parent, store) else PACKAGES
         containerfile = template.format(base=parent, packages=" ".join(wanted.packages))
         image_id = find_or_build([containerfile], containerfile, None)
@@ -110,19 +111,22 @@ def remove_unused(store: ImageStore, used: Container[str]) -> None:
 def _remove_with_parents(
     store: ImageStore, image: str, names_by_id: Mapping[str, list[str]], needed: Container[str]
 ) -> None:
-    """Remove an image and its untagged parents, stopping at a needed image or at labctl's node image."""
-    base = ""
+    """Remove an image and its untagged parents, stopping at a needed image or at labctl's node image.
+
+    image, needed: image ids. names_by_id: the tags of every image in the store.
+    """
+    node_image_id = ""
     while image and image not in needed:
         details = store.inspect(image) or {}
         # The label BASE of the first image holds the id of the node image that it was built on.
-        base = base or (details.get("Labels") or {}).get(BASE, "")
+        node_image_id = node_image_id or (details.get("Labels") or {}).get(BASE, "")
         with store.locked(lambda _: None, timeout=0):
-            # podman would also remove all parents, even those of nodes, which this podman cannot see.
-            # It refuses the id of an image with several tags (removeRecursive in libimage/image.go).
+            # Without --no-prune, podman would also remove parents that nodes use, as it cannot see the nodes.
+            # Tags are passed because it refuses the id of an image with several (libimage's removeRecursive).
             store.podman("rmi", "--no-prune", *(names_by_id[image] or [image]), timeout=60, check=False)
         parent = str(details.get("Parent") or "")
         parent_is_untagged = parent in names_by_id and not names_by_id[parent]
-        if parent == base or not parent_is_untagged:
+        if parent == node_image_id or not parent_is_untagged:
             return
         image = parent
 

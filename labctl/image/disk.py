@@ -42,6 +42,7 @@ def pack(store: ImageStore, reference: str, folder: Path, *, size_mib: int, extr
     extra: a directory whose files are added to those of the image.
     Raises CommandFailed (the image has no kernel, or the host no free space), TimedOut.
     """
+    # The script _PACK mounts the image with `podman image`, adds `extra` as an overlay, and runs mke2fs.
     arguments = ("sh", "-c", _PACK, "sh", reference, str(extra), str(folder), str(size_mib))
     argv = store.isolated(*arguments, *store.podman_argv("image"))
     watchdog.capture(argv, timeout=PACK_SECONDS, env=store.environment).required()

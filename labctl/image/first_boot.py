@@ -60,22 +60,22 @@ class Console:
     """
 
     def __init__(self, word: str) -> None:
-        self._word = word
-        self._rest = ""
+        self._report_prefix = word
+        self._incomplete_line = ""
         self.lines: list[str] = []
         self.steps: list[str] = []
 
     def feed(self, text: str) -> list[str]:
         """Add console output, and return the completed lines without control characters.
 
-        A line with the prefix `_word` is a progress report of labctl's setup script, and is added to `steps`.
+        The progress reports of labctl's setup script are also added to `steps`, without their prefix.
         """
-        *complete, self._rest = (self._rest + text).replace("\r", "\n").split("\n")
+        *complete, self._incomplete_line = (self._incomplete_line + text).replace("\r", "\n").split("\n")
         new_lines = [line for raw in complete if (line := plain(raw).strip())]
         self.lines = [*self.lines, *new_lines][-_KEPT_LINES:]
         for line in new_lines:
             # The prefix can be in the middle of a line, after a kernel message without a newline.
-            _, prefix, step = line.partition(f"{self._word} ")
+            _, prefix, step = line.partition(f"{self._report_prefix} ")
             if prefix:
                 self.steps.append(step)
         return new_lines
@@ -105,7 +105,7 @@ def kinds() -> Iterator[Kind]:
     # The cached result of labctl's last test of KVM, if any. "tcg" is QEMU's software emulation.
     last_test = remembered(cache_file())
     tested_kind = last_test.kind if last_test else None
-    if tested_kind != "tcg" and not excluded():
+    if tested_kind != "tcg" and not excluded():  # excluded: KVM is switched off or unusable
         yield "kvm"
     if tested_kind != "kvm":
         yield "tcg"
@@ -124,8 +124,8 @@ def command(program: Path, kind: Kind, work: Work) -> list[str]:
         "-device", "scsi-hd,drive=system,serial=root,bootindex=1",
     ]
     # The guest reads cloud-init's data from "seed", and writes its kernel and initramfs to "out".
-    for name, file, more in (("seed", work.seed, ",readonly=on"), ("out", work.out, "")):
-        argv += ["-drive", f"if=none,id={name},format=raw{more},file={option_value(file)}",
+    for name, file, extra_options in (("seed", work.seed, ",readonly=on"), ("out", work.out, "")):
+        argv += ["-drive", f"if=none,id={name},format=raw{extra_options},file={option_value(file)}",
                   "-device", f"virtio-blk-pci,drive={name},serial=labctl-{name}"]
     return [*argv, "-netdev", "user,id=way-out", "-device", "virtio-net-pci,netdev=way-out,romfile="]
 # fmt: on
@@ -139,7 +139,7 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
     Raises HostLacks if this accelerator does not work, BadFile if the image is unsupported, ActionFailed,
     TimedOut.
     """
-    limit, console = LIMITS[kind], Console(word)
+    timeouts, console = LIMITS[kind], Console(word)
     qemu_log = work.serial.with_suffix(".qemu")
     work.serial.write_text("")
     argv = command(emulator(), kind, work)
@@ -163,20 +163,21 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
                         say(line)
                 if process.poll() is not None:
                     console.feed(file.read() + "\n")
-                    return _ended(console, kind, qemu_log)
-                return _judge(console, kind, limit, time.monotonic() - began)
+                    return _ended(console, kind, qemu_log)  # QEMU has exited: True, or it raises
+                return _judge(console, kind, timeouts, time.monotonic() - began)
 
             wait_until(
-                Text("the cloud image to be prepared"), poll, timeout=Deadline.fixed(limit.end), every=0.5
+                Text("the cloud image to be prepared"), poll, timeout=Deadline.fixed(timeouts.end), every=0.5
             )
-        await_exit(process, limit.begin)  # the guest has synced its disk
+        # Allow as long for the power-off as for the boot. The guest has already synced its disk.
+        await_exit(process, timeouts.begin)
     except BuildStalled:  # a subclass of TimedOut that keeps its own message
         raise
     except TimedOut:
         raise TimedOut(
             Text(
                 "Preparing the cloud image did not finish within {minutes:.0f} minutes.",
-                minutes=limit.end / 60,
+                minutes=timeouts.end / 60,
             ),
             details=console.tail,
             code="cloud_image.timed_out",

@@ -71,22 +71,24 @@ def _apt_proxy_settings() -> list[str]:
 
 
 def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
-    """Return mmdebstrap's hooks, wrapped in further hooks that make apt trust the host's authorities.
+    """Return mmdebstrap's hooks, wrapped in further hooks that make apt trust the host's CA bundle.
 
-    This applies both to mmdebstrap's own apt and to the one in the new root file system.
+    This applies both to mmdebstrap's own (outer) apt and to the inner one, in the new root file system.
+    directory: a private directory, to which the bundle is written.
     """
-    lent = _create_settings_directory(directory)
-    if not (settings := _apt_ca_settings(lent)):
+    ca_directory = _create_settings_directory(directory)
+    if not (inner_settings := _apt_ca_settings(ca_directory)):
         return hooks
     # apt ignores SSL_CERT_FILE. mmdebstrap(1) removes this configuration at the end.
-    setting = shlex.quote(f'Acquire::https::CaInfo "{lent / BUNDLE}";')
-    setup = f'--setup-hook=echo {setting} >>"$MMDEBSTRAP_APT_CONFIG"'
+    outer_setting = shlex.quote(f'Acquire::https::CaInfo "{ca_directory / BUNDLE}";')
+    setup = f'--setup-hook=echo {outer_setting} >>"$MMDEBSTRAP_APT_CONFIG"'
     if not hooks:
         return [setup]
     # `hooks` run apt in the new root file system ($1), so it has the CA bundle only while they run.
-    lend = f'cp -r {shlex.quote(str(lent))} "$1{LENT}" && echo {shlex.quote(settings[0])} >"$1{APT_CONF}"'
+    source, inner_setting = shlex.quote(str(ca_directory)), shlex.quote(inner_settings[0])
+    install = f'cp -r {source} "$1{LENT}" && echo {inner_setting} >"$1{APT_CONF}"'
     remove = f'rm -r "$1{LENT}" "$1{APT_CONF}"'
-    return [setup, f"--customize-hook={lend}", *hooks, f"--customize-hook={remove}"]
+    return [setup, f"--customize-hook={install}", *hooks, f"--customize-hook={remove}"]
 
 
 def _create_settings_directory(directory: Path) -> Path:
@@ -94,13 +96,13 @@ def _create_settings_directory(directory: Path) -> Path:
 
     apt downloads as an unprivileged user, so everyone may read it.
     """
-    lent = directory / "host"
-    lent.mkdir()
-    lent.chmod(0o755)
+    mounted = directory / "host"
+    mounted.mkdir()
+    mounted.chmod(0o755)
     if authorities := host_authorities():
-        (lent / BUNDLE).write_text(authorities.bundle)
-        (lent / BUNDLE).chmod(0o644)
-    return lent
+        (mounted / BUNDLE).write_text(authorities.bundle)
+        (mounted / BUNDLE).chmod(0o644)
+    return mounted
 
 
 def _apt_ca_settings(lent: Path) -> list[str]:

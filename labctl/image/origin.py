@@ -46,7 +46,7 @@ def _recorded_url(package: Path) -> str:
 def _clone_url(top: Path) -> str:
     """Return the first URL of the remote `origin`, which is the one that git fetches from.
 
-    labctl.base.revision explains the option --git-dir.
+    top: the clone's directory. Without --git-dir, git would refuse root access to a user's repository.
     """
     argv = ["git", f"--git-dir={top / '.git'}", "config", "--local", "--get-all", "remote.origin.url"]
     with suppress(LabError, OSError):

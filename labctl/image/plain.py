@@ -66,14 +66,14 @@ def plain_image(name: str, packages: Sequence[str], store: ImageStore, say: Prog
     Raises BadFile if the image cannot be used, HostLacks if it cannot be obtained, ActionFailed.
     """
     with staged(store, say) as on_line:
-        base = _obtain(name, store, on_line)
+        base_id = _obtain(name, store, on_line)
         files = _layer_files()
-        step = f"RUN sh /usr/lib/labctl/install {shlex.join(packages)}" if packages else ""
-        text = CONTAINERFILE.format(base=base, packages=step)
-        inputs = hashed(text, files)
+        install_step = f"RUN sh /usr/lib/labctl/install {shlex.join(packages)}" if packages else ""
+        containerfile = CONTAINERFILE.format(base=base_id, packages=install_step)
+        inputs = hashed(containerfile, files)
         tag = f"{PLAIN_IMAGES}:{inputs[:16]}"
         if store.inspect(tag) is None:
-            distribution = _distribution(name, base, store)
+            distribution = _distribution(name, base_id, store)
             # Every node image needs these labels; the empty CIB and package versions are not recorded here.
             labels = {
                 FAMILY: distribution.family.name,
@@ -85,7 +85,7 @@ def plain_image(name: str, packages: Sequence[str], store: ImageStore, say: Prog
                 "labctl.packages": "{}",
             }
             say(Text("adding systemd, sshd and Python to {image} (needed only once)", image=name))
-            _build(name, tag, text, labels, distribution, store=store, on_line=on_line)
+            _build(name, tag, containerfile, labels, distribution, store=store, on_line=on_line)
     built = stored_plain_image(tag, store)
     if built is None:
         raise ActionFailed(Text("Building the custom node image failed."), code="image.build_failed")
@@ -113,7 +113,7 @@ def _obtain(name: str, store: ImageStore, on_line: ProgressCallback) -> str:
     if found := local_image(name, store):
         return found
     full_name = _full_name(name)
-    if known := store.inspect(full_name):  # with a digest, it has no tag
+    if known := store.inspect(full_name):  # local_image() looks up tags, so it can miss a digest
         return str(known["Id"])
     # None, unless this is the official image of a distribution that labctl can build from packages.
     family = _family_of_official(full_name)
@@ -172,11 +172,11 @@ def _distribution(name: str, image_id: str, store: ImageStore) -> Distribution:
     release = _os_release(name, image_id, store)
     os_id = release.get("ID", "")
     related_ids = [os_id, *release.get("ID_LIKE", "").split()]
-    relative = next((RELATIVES[related] for related in related_ids if related in RELATIVES), None)
-    if relative is None:
+    generic_family = next((RELATIVES[related] for related in related_ids if related in RELATIVES), None)
+    if generic_family is None:
         raise _unusable(name, Text("{distribution} uses neither apt nor dnf", distribution=os_id or "Linux"))
     # Use the generic family for apt or dnf, unless a tested (proven) one is for exactly this release.
-    family = load_family(relative)
+    family = load_family(generic_family)
     major_version = release.get("VERSION_ID", "").partition(".")[0]
     for candidate in map(load_family, families()):
         # The first of os_ids is the family's own distribution; the others are only compatible ones.

@@ -31,17 +31,17 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallbac
     family: the requested family, or "auto".
     Raises LabError. The console log of a failed boot is kept as FAILED_CONSOLE.
     """
-    file = inspect(path)
+    cloud_image = inspect(path)
     # The disk's id is a hash of the image and of what the guest gets: labctl's files and the iSCSI tools.
-    archive = payload(sources())
-    name = cloud.identity(file, archive + bundle_tag().encode())
-    disk = cloud.find(name, file.path)
+    guest_files = payload(sources())
+    disk_id = cloud.identity(cloud_image, guest_files + bundle_tag().encode())
+    disk = cloud.find(disk_id, cloud_image.path)
     if disk is None:
         with store.locked(say):
-            disk = cloud.find(name, file.path)  # the lock's previous holder may have made it
+            disk = cloud.find(disk_id, cloud_image.path)  # the lock's previous holder may have made it
             if disk is None:
-                disk = _prepare(name, file, archive, family, store=store, say=say)
-    require_family(disk.family, family, file.path)
+                disk = _prepare(disk_id, cloud_image, guest_files, family, store=store, say=say)
+    require_family(disk.family, family, cloud_image.path)
     return disk
 
 
@@ -58,7 +58,7 @@ def _prepare(
     try:
         disk = cloud.finish(work, name, file.path)
     except BaseException:
-        _clear(work)
+        _discard_failed_work(work)
         raise
     remove_unused(cloud.folder(), keep=name, labs=paths.labs_root())
     return disk
@@ -101,12 +101,12 @@ def _booted(
                 say(Text("the VM uses software emulation, so this will be slow"))
             first_boot.boot(kind, work, word=word(nonce), say=say)
         except HostLacks as error:
-            _clear(work)
+            _discard_failed_work(work)
             say(summary(error))
             failure = error
             continue
         except BaseException:
-            _clear(work)
+            _discard_failed_work(work)
             raise
         return work
     raise failure or HostLacks(
@@ -116,7 +116,7 @@ def _booted(
     )
 
 
-def _clear(work: Work) -> None:
+def _discard_failed_work(work: Work) -> None:
     """Remove an unfinished preparation, but keep its console log."""
     with contextlib.suppress(OSError):
         work.serial.replace(work.folder.parent / FAILED_CONSOLE)

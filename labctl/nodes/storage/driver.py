@@ -155,7 +155,10 @@ def login_record(lab: LabSpec) -> str:
 
 
 def log_in(node: NodeAccess, lab: LabSpec, files: Sequence[File]) -> None:
-    """Write these files into a running node, log it in, and rescan its disks. Raises ActionFailed."""
+    """Log a running node in to the lab's iSCSI target, and rescan its disks. Raises ActionFailed.
+
+    files: the iSCSI node record and the link that enables the login at boot. They are written first.
+    """
     node.put(files)
     node.run(["systemctl", "daemon-reload"], timeout=30)
     done = node.run(["iscsiadm", *_record_arguments(lab), "--login"], timeout=LOGIN_SECONDS, check=False)

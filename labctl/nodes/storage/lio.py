@@ -143,6 +143,7 @@ def access_plan(lab: LabSpec, paths: LabPaths, port: int) -> AccessPlan:
 def cut_all(lab: str, paths: LabPaths) -> None:
     """Disconnect all nodes from the disks, before the lab's processes are killed. Raises ActionFailed."""
     plan = _saved_plan(paths)
+    # Lio.prepare() saves both: the settings for attaching the nodes, and the reservation of the target.
     if plan is None or _saved_claim(lab, paths) is None:
         return
     access = DiskAccess(plan, Initiator())
@@ -162,6 +163,7 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
         return  # the objects belong to a lab of the same name in another state directory
     initiator = Initiator(sys=sys)
     problems: list[str] = []
+    # open-iscsi has one iface for each node. End its sessions, then delete its records.
     for iface in initiator.ifaces(lab):
         problems += initiator.end_all(iface)
         initiator.forget(iface)
@@ -187,8 +189,9 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
 def _updated_claim(lab: LabSpec, paths: LabPaths) -> Claim:
     """Return the lab's claim: the record of the host-wide iSCSI resources that it uses and must clean up.
 
-    It lists the current targets and disks. An existing claim keeps its port, and its record of the host's
-    state before the lab.
+    It lists the current targets and disks. A new claim also gets a port, and notes what the host lacks so
+    far: a running iscsid, the iscsi directory in configfs (the fabric), and open-iscsi's record directories.
+    An existing claim keeps these values.
     """
     previous = _saved_claim(lab.name, paths)
     document = saveconfig.document(lab)

@@ -86,6 +86,7 @@ class DiskAccess:
         A session from the node's previous boot is cut first, so its unsynced writes are lost, as they would
         be in a power failure. Raises ActionFailed, TimedOut.
         """
+        # The host's open-iscsi (self.host) logs in on the node's behalf, with a separate iface for each node.
         iface, initiator = iface_name(self.plan.lab, node), self.plan.initiators[node]
         self._await_target(engine)
         session = self.host.session(iface)
@@ -126,7 +127,7 @@ class DiskAccess:
         """Log a node out cleanly. The caller must ensure that it uses no disk. Raises ActionFailed."""
         iface = iface_name(self.plan.lab, node)
         session = self.host.session(iface)
-        # With empty input, this script removes the disks' device files from the node.
+        # Remove the disks' device files from the node, by running place_disks.sh without any disk.
         if session is not None and engine.is_on(node):
             engine.node(node).run(lio_node.argv(), stdin=lio_node.nothing(), timeout=lio_node.SECONDS)
         with self._locked(node, "session"):
@@ -235,8 +236,8 @@ class DiskAccess:
         plan, sys = self.plan, self.host.sys
         portal = lio_kernel.portal_folder(plan.target, LOOPBACK, plan.port, sys)
         if not portal.is_dir():
-            # The socket is bound in the network namespace of the process that creates the directory, so a
-            # child process does that in the host's.
+            # Creating this configfs directory opens the socket, in the network namespace of its creator.
+            # The command prefix self.host.enter runs mkdir in the host's namespace.
             made = run([*self.host.enter, "mkdir", portal], timeout=15, check=False, pass_fds=self.host.fds)
             if not made.ok and not portal.is_dir():
                 raise ActionFailed(
@@ -255,24 +256,24 @@ class DiskAccess:
 
     def _await_disks(self, session: IscsiSession) -> IscsiSession:
         """Wait until the kernel has found all disks of the session, and return the updated session."""
-        wanted = len(self.plan.names)
-        seen = session
+        disk_count = len(self.plan.names)
+        latest = session
 
-        def complete() -> IscsiSession | None:
-            nonlocal seen
-            seen = self.host.session(session.iface) or seen
-            has_all_disks = len(seen.luns) >= wanted and all(lun.size for lun in seen.luns)
-            return seen if has_all_disks else None
+        def session_with_all_disks() -> IscsiSession | None:
+            nonlocal latest
+            latest = self.host.session(session.iface) or latest
+            has_all_disks = len(latest.luns) >= disk_count and all(lun.size for lun in latest.luns)
+            return latest if has_all_disks else None
 
         return wait_until(
             Text(
                 "the shared disks to become available to iSCSI initiator {initiator}",
                 initiator=session.initiator,
             ),
-            complete,
+            session_with_all_disks,
             timeout=Deadline.fixed(PROBED_SECONDS),
             every=0.05,
-            last_seen=lambda: f"{seen.state}, LUNs {[lun.lun for lun in seen.luns]}",
+            last_seen=lambda: f"{latest.state}, LUNs {[lun.lun for lun in latest.luns]}",
         )
 
     def _create_devices(self, engine: Engine, node: str, session: IscsiSession) -> None:
@@ -282,7 +283,10 @@ class DiskAccess:
             engine.node(node).run(lio_node.argv(), stdin=text, timeout=lio_node.SECONDS)
 
     def _locked(self, node: str, what: str) -> AbstractContextManager[object]:
-        """Lock a node's session or devices, which `up` and the lab's daemon may change concurrently."""
+        """Lock a node's session or devices, which `up` and the lab's daemon may change concurrently.
+
+        what: "session" or "devices"; each has its own lock file.
+        """
         lock = Path(self.plan.conf) / f"lio-{node}.{what}.lock"
         return files.locked(
             lock,

@@ -42,18 +42,18 @@ class LioKeeper:
 
     def cut(self, node: str) -> None:
         """Disconnect a node before its power-off. Raises ActionFailed if it might still write."""
-        link = self._link()
-        if link is not None and node in link.plan.initiators:
-            link.cut(node)
+        disk_access = self._link()
+        if disk_access is not None and node in disk_access.plan.initiators:
+            disk_access.cut(node)
 
     def attach(self, node: str) -> None:
         """Attach a node's disks after power-on; retry until it succeeds, the node is off, or time runs out.
 
-        Never raises: the node runs, the log has the reason, and `up` tries again.
+        Does nothing while take_away() has made the target unreachable. A failure is logged, not raised: the
+        node keeps running, and the next `up` tries again.
         """
-        # `link` attaches nodes to their disks; it is None unless `up` has set up the lio driver.
-        link = self._link()
-        if link is None or node not in link.plan.initiators or self._is_suspended:
+        disk_access = self._link()  # None unless `up` has set up the lio driver
+        if disk_access is None or node not in disk_access.plan.initiators or self._is_suspended:
             return
         last_error = ""
 
@@ -62,7 +62,7 @@ class LioKeeper:
             nonlocal last_error
             try:
                 if self._engine.is_on(node):
-                    link.attach(self._engine, node)
+                    disk_access.attach(self._engine, node)
             except LabError as error:
                 last_error = str(error)
                 return False
@@ -82,15 +82,15 @@ class LioKeeper:
     def take_away(self) -> None:
         """Make the target unreachable, and prevent new sessions. Raises OSError."""
         self._is_suspended = True
-        if link := self._link():
-            link.suspend()
+        if disk_access := self._link():
+            disk_access.suspend()
 
     def give_back(self) -> None:
         """Undo take_away(), and attach the disks of the running nodes again."""
         self._is_suspended = False
-        if link := self._link():
-            link.resume(self._engine)
-            for node in link.plan.initiators:
+        if disk_access := self._link():
+            disk_access.resume(self._engine)
+            for node in disk_access.plan.initiators:
                 self.attach(node)
 
     def watch(self, stop: threading.Event) -> None:
@@ -102,19 +102,21 @@ class LioKeeper:
                     self._refresh(changed)
 
     def _refresh(self, changed: set[str]) -> None:
-        """Update the devices of the nodes that own these sessions, which are named as in sysfs."""
-        # `link` attaches nodes to their disks; it is None unless `up` has set up the lio driver.
-        link = self._link()
-        if link is None:
+        """Update the disk devices of the nodes whose iSCSI sessions have changed.
+
+        changed: the sessions' names in sysfs, e.g. "session3".
+        """
+        disk_access = self._link()  # None unless `up` has set up the lio driver
+        if disk_access is None:
             return
-        by_iface = {iface_name(link.plan.lab, node): node for node in link.plan.initiators}
+        node_by_iface = {iface_name(disk_access.plan.lab, node): node for node in disk_access.plan.initiators}
         for session in lio_kernel.sessions():
-            node = by_iface.get(session.iface)
+            node = node_by_iface.get(session.iface)
             if node is None or f"session{session.sid}" not in changed:
                 continue
             try:
                 if self._engine.is_on(node):
-                    link.refresh(self._engine, node)
+                    disk_access.refresh(self._engine, node)
             except LabError as error:
                 log.info("devices of %s: %s", node, error)
 

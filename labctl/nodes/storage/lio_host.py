@@ -86,7 +86,7 @@ def lacks(host: HostFacts) -> list[Lack]:
     found: list[Lack] = []
     if not host.root:
         found.append(Lack(Text("labctl is not running as root"), Text("run ./lab or use sudo")))
-    if not host.first_network:
+    if not host.first_network:  # labctl is outside the network namespace of PID 1
         found.append(
             Lack(
                 Text(
@@ -111,7 +111,7 @@ def lacks(host: HostFacts) -> list[Lack]:
     if not (host.iscsiadm and host.iscsid):
         what = "iscsiadm" if not host.iscsiadm else "iscsid"
         found.append(Lack(Text("{program} is not installed on the host", program=what), host.install))
-    if host.busy:
+    if host.busy:  # describes the other lab or target that conflicts with this lab's
         found.append(
             Lack(
                 host.busy,

@@ -79,13 +79,13 @@ def sessions(sys: Path = SYS) -> list[IscsiSession]:
 def _luns(session: Path) -> Iterator[SessionLun]:
     """Yield the LUNs below a session's directory in sysfs that the kernel has recognised as disks."""
     for device in _devices(session):
-        blocks = _entries(device / "block")
-        if not blocks:  # not probed yet, or no disk
+        block_folders = _entries(device / "block")
+        if not block_folders:  # the kernel has not probed this LUN yet, or it is not a disk
             continue
-        disk = _block(blocks[0])
+        disk = _block(block_folders[0])
         partitions = [
             _block(entry, int(files.read(entry / "partition")))
-            for entry in _entries(blocks[0])
+            for entry in _entries(block_folders[0])
             if (entry / "partition").is_file()
         ]
         wwid = NAA_WWID.fullmatch(files.read(device / "wwid"))
@@ -93,7 +93,7 @@ def _luns(session: Path) -> Iterator[SessionLun]:
             lun=int(device.name.rpartition(":")[2]),
             disk=disk,
             partitions=tuple(sorted(partitions, key=lambda part: part.partition)),
-            size=int(files.read(blocks[0] / "size") or 0) * 512,  # sysfs counts in sectors of 512 bytes
+            size=int(files.read(block_folders[0] / "size") or 0) * 512,  # sysfs counts 512-byte sectors
             naa=wwid[1] if wwid else "",
             serial=_serial(device / "vpd_pg80"),
             state=files.read(device / "state"),
@@ -248,7 +248,10 @@ def remove_target(target: str, sys: Path = SYS) -> list[str]:
 
 
 def remove_stores(serials: Collection[str], sys: Path = SYS) -> list[str]:
-    """Remove the storage objects with these serial numbers, and their empty adapters. Returns the errors."""
+    """Remove the disks (LIO's storage objects) with these serial numbers. Returns the error messages.
+
+    A backend directory in configfs is removed with its last disk.
+    """
     problems: list[str] = []
     for backend in _entries(sys / CONFIGFS / "core"):
         stores = [store for store in _entries(backend) if unit_serial(store) in serials]

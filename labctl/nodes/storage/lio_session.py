@@ -61,6 +61,7 @@ class Initiator:
 
     def iscsiadm(self, *words: str, timeout: float = 15.0, accept: Sequence[int] = ()) -> RunResult:
         """Run iscsiadm. Raises ActionFailed unless the exit code is 0 or in `accept`; HostLacks, TimedOut."""
+        # self.enter is the command prefix, if any, that enters the host's network namespace using self.fds.
         result = run([*self.enter, "iscsiadm", *words], timeout=timeout, check=False, pass_fds=self.fds)
         if not result.ok and result.rc not in accept:
             raise ActionFailed(
@@ -87,13 +88,13 @@ class Initiator:
         portal = f"{LOOPBACK}:{port},1"
         # Remove the records of any earlier login.
         self.forget(iface)
-        record = ("-m", "iface", "-I", iface)
-        self.iscsiadm(*record, "-o", "new")
-        self.iscsiadm(*record, "-o", "update", "-n", "iface.initiatorname", "-v", initiator)
-        node = ("-m", "node", "-T", target, "-p", portal, "-I", iface)
-        self.iscsiadm(*node, "-o", "new")
-        self._write(iface, _settings(chap))
-        result = self.iscsiadm(*node, "--login", timeout=LOGIN_SECONDS, accept=_ANY_EXIT_CODE)
+        iface_record = ("-m", "iface", "-I", iface)
+        self.iscsiadm(*iface_record, "-o", "new")
+        self.iscsiadm(*iface_record, "-o", "update", "-n", "iface.initiatorname", "-v", initiator)
+        node_record = ("-m", "node", "-T", target, "-p", portal, "-I", iface)
+        self.iscsiadm(*node_record, "-o", "new")
+        self._edit_node_record(iface, _settings(chap))
+        result = self.iscsiadm(*node_record, "--login", timeout=LOGIN_SECONDS, accept=_ANY_EXIT_CODE)
         # iscsiadm exits with ALREADY if the session exists.
         if not result.ok and result.rc != ALREADY:
             self.forget(iface)
@@ -102,8 +103,8 @@ class Initiator:
                 details=Joined("\n", [explain(result.rc), result.describe()]),
                 code="storage.session_failed",
             )
-        found = self.session(iface)
-        if found is None:
+        session = self.session(iface)
+        if session is None:
             raise ActionFailed(
                 Text(
                     "The iSCSI session of initiator {initiator} closed immediately after login.",
@@ -112,7 +113,7 @@ class Initiator:
                 details=result.describe(),
                 code="storage.session_failed",
             )
-        return found
+        return session
 
     def end(self, session: IscsiSession) -> None:
         """Set a session's disks offline, which discards pending writes, and log out. Raises ActionFailed."""
@@ -163,7 +164,7 @@ class Initiator:
             for folder in (path.parent, path.parent.parent):
                 with contextlib.suppress(OSError):
                     folder.rmdir()
-        for root in self.roots:
+        for root in self.roots:  # open-iscsi's record directories
             (root / "ifaces" / iface).unlink(missing_ok=True)
             for link in root.glob(f"static/*,{iface}"):
                 link.unlink()
@@ -186,8 +187,8 @@ class Initiator:
         """Node records: nodes/TARGET/ADDRESS,PORT,TPGT/IFACE."""
         return [path for root in self.roots for path in root.glob(f"nodes/*/*/{iface}")]
 
-    def _write(self, iface: str, settings: dict[str, str]) -> None:
-        """Change the node record by editing its file, which keeps passwords off the command line."""
+    def _edit_node_record(self, iface: str, settings: dict[str, str]) -> None:
+        """Store these settings in the iface's node record. iscsiadm would show passwords in its arguments."""
         records = self._records(iface)
         if not records:
             raise ActionFailed(

@@ -27,6 +27,7 @@ def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
 
     It uses the first two running cluster members, and writes only to a hidden target that exists for this
     test. Failures are reported in the result, not raised.
+    target: the state of the lab's iSCSI target, as Driver.show() returns it.
     """
     if target.trouble:
         return DataTestFacts(
@@ -46,20 +47,20 @@ def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
     pattern, offset = 1 + secrets.randbelow(255), (writer.index - 1) * BLOCK
     block = f"-P {pattern} {offset} {BLOCK}"  # qemu-io writes this byte pattern, and verifies it on reading
     hidden_target = saveconfig.check_target(lab)
-    writer_image = _image_arguments(lab, hidden_target, saveconfig.check_initiator(writer.initiator))
-    reader_image = _image_arguments(lab, hidden_target, saveconfig.check_initiator(reader.initiator))
-    at_writer, at_reader = engine.node(writer.name), engine.node(reader.name)
-    write_error = _run_qemu_io(at_writer, writer_image, [f"write {block}", "flush"])
+    writer_arguments = _image_arguments(lab, hidden_target, saveconfig.check_initiator(writer.initiator))
+    reader_arguments = _image_arguments(lab, hidden_target, saveconfig.check_initiator(reader.initiator))
+    writer_node, reader_node = engine.node(writer.name), engine.node(reader.name)
+    write_error = _run_qemu_io(writer_node, writer_arguments, [f"write {block}", "flush"])
     if write_error:
         read_error = "nothing was written"
     else:
-        read_error = _run_qemu_io(at_reader, reader_image, [f"read {block}"])
+        read_error = _run_qemu_io(reader_node, reader_arguments, [f"read {block}"])
 
     # An initiator without an ACL must be rejected, even if it knows the CHAP password.
     stranger = f"{writer.initiator}.stranger"
     password = lab.storage.chap.password if lab.storage.chap else None
-    stranger_image = ["-r", *_image_arguments(lab, lab.storage.target, stranger)]
-    refusal = _run_qemu_io(at_writer, stranger_image, ["read 0 512"], password)
+    stranger_arguments = ["-r", *_image_arguments(lab, lab.storage.target, stranger)]
+    refusal = _run_qemu_io(writer_node, stranger_arguments, ["read 0 512"], password)
     acl_error = ""
     if not refusal:
         acl_error = Text(
@@ -105,7 +106,10 @@ def _image_arguments(lab: LabSpec, target: str, initiator: str) -> list[str]:
 def _run_qemu_io(
     node: NodeAccess, image: Sequence[str], commands: Sequence[str], password: str | None = None
 ) -> str:
-    """Run qemu-io, with the CHAP password as its input. Returns the error; empty on success."""
+    """Run qemu-io commands on an iSCSI disk. Returns the error message; empty on success.
+
+    image: qemu-io's arguments that select the disk. password: for CHAP; it is passed on standard input.
+    """
     argv = ["qemu-io"]
     for command in commands:
         argv += ["-c", command]

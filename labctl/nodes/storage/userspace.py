@@ -109,13 +109,13 @@ def _units(family: Family) -> list[File]:
         # UNIT_NAMES lists the units whose name differs between distributions. Such a unit is installed under
         # this distribution's name, and its other names become aliases.
         key = next((key for key, names in UNIT_NAMES.items() if path.name in names), "")
-        unit = family.units[key] if key else path.name
-        files.append(File(f"{UNITS}/{unit}", path.read_bytes()))
+        installed_name = family.units[key] if key else path.name
+        files.append(File(f"{UNITS}/{installed_name}", path.read_bytes()))
         # The aliases are in the vendor directory, from which `systemctl disable` does not remove them.
         files += [
-            File(f"{VENDOR_UNITS}/{name}", b"", link_to=f"{UNITS}/{unit}")
-            for name in UNIT_NAMES.get(key, ())
-            if name != unit
+            File(f"{VENDOR_UNITS}/{alias}", b"", link_to=f"{UNITS}/{installed_name}")
+            for alias in UNIT_NAMES.get(key, ())
+            if alias != installed_name
         ]
     return files
 

@@ -59,15 +59,15 @@ class VmLio(Driver):
 
         A failed login at boot counts as not configured, so that `up` retries it.
         """
-        units = self.login_units(lab)
+        all_login_units = self.login_units(lab)  # in a mixed lab, this includes the containers' units
         # EL's iscsi.service ignores iscsiadm's exit code (ExecStart=-), so it is active after a failed login.
-        status = f"systemctl show -P ExecMainStatus {_login_units(lab)}"
+        print_exit_codes = f"systemctl show -P ExecMainStatus {_login_units(lab)}"
         # The node needs an iSCSI node record, and a login unit whose iscsiadm has succeeded, found an
         # existing session, or found nothing to log in to.
         conditions = (
             driver.has_record(lab),
-            f"! systemctl -q is-failed {units}",
-            f"{status} | grep -qxE '0|{driver.SESSION_EXISTS}|{driver.NO_OBJECTS}'",
+            f"! systemctl -q is-failed {all_login_units}",
+            f"{print_exit_codes} | grep -qxE '0|{driver.SESSION_EXISTS}|{driver.NO_OBJECTS}'",
         )
         lines = [" && ".join((*conditions, "echo 'storage configured'"))]
         for disk in lab.storage.disks:

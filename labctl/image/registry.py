@@ -51,7 +51,11 @@ def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> 
 
 
 def upload(current: Transaction, source: str, reference: Reference, name: str, say: ProgressCallback) -> None:
-    """Push the stored image `source` as `name`."""
+    """Push the stored image `source` to a registry, under the full image name `name`.
+
+    current: the transaction that holds the store's lock.
+    reference: the parsed repository address, which selects the login.
+    """
     idle = _timeout_seconds(IDLE_SECONDS)
     # The push needs a local tag of that name, which the transaction removes at its end.
     current.begin_changes(name)
@@ -76,7 +80,12 @@ def download(
     idle_seconds: float,
     find_seconds: float,
 ) -> None:
-    """Pull the image `name` into the store. If the user's login is refused, try again without it."""
+    """Pull the image `name` into the store. If the user's login is refused, try again without it.
+
+    current: the transaction that holds the store's lock.
+    reference: the parsed repository address, which selects the login.
+    idle_seconds, find_seconds: the timeouts for a transfer that receives no data, and for finding the image.
+    """
 
     def pull_with(login: dict[str, str]) -> None:
         """Pull the image. login: the environment that selects a credentials file; empty for the default."""
@@ -108,7 +117,7 @@ def pull(family: str, source: str, store: ImageStore, say: ProgressCallback) -> 
     """
     reference, idle = parse(source), _timeout_seconds(IDLE_SECONDS)
     with transaction(store, say) as current:
-        return _pull_first(family, reference, current, say, idle_seconds=idle)
+        return _pull_node_image(family, reference, current, say, idle_seconds=idle)
 
 
 def pull_matching(
@@ -117,10 +126,10 @@ def pull_matching(
     """Pull a prebuilt node image that matches this labctl's sources; return None if it has to be built.
 
     The repository is the one that the user has configured, or else that of the GitHub project from which
-    labctl was installed. In the second case, `note` receives a notice of where the image came from. A failed
-    pull is reported through `say`.
-    The caller must not hold the store's lock. Raises UsageError for an invalid setting, OSError for a full
-    disk.
+    labctl was installed. The caller must not hold the store's lock. Raises UsageError for an invalid
+    setting, OSError for a full disk.
+    say: receives the progress, and the reason why a pull failed.
+    note: receives a notice of where the image came from, unless the user has configured the repository.
     """
     is_configured, reference = REPOSITORY in os.environ, default_repository()
     if reference is None:
@@ -137,7 +146,7 @@ def pull_matching(
                 )
             )
         try:
-            image, _ = _pull_first(family, reference, current, say, idle_seconds=idle, find_seconds=find)
+            image, _ = _pull_node_image(family, reference, current, say, idle_seconds=idle, find_seconds=find)
         except LabError as error:
             say(Text("{failure} Building the image locally instead.", failure=error.message))
             return None
@@ -183,7 +192,7 @@ def _origins_repository() -> Reference | None:
     return parse(repository) if repository else None
 
 
-def _pull_first(
+def _pull_node_image(
     family: str,
     reference: Reference,
     current: Transaction,
@@ -241,8 +250,8 @@ def _registry_errors(reference: Reference, name: str) -> Iterator[None]:
             code="registry.timed_out",
         ) from None
     except CommandFailed as error:
-        last = registry_answer.error_line(error.details)
-        if registry_answer.REFUSED.search(last):
+        error_line = registry_answer.error_line(error.details)
+        if registry_answer.REFUSED.search(error_line):
             raise NotPermitted(
                 Text(
                     "Access to {image} was denied: the image requires a login or does not exist.", image=name
@@ -251,7 +260,7 @@ def _registry_errors(reference: Reference, name: str) -> Iterator[None]:
                 fix=f"podman login {host}",
                 code="registry.access_denied",
             ) from None
-        if registry_answer.MISSING.search(last):
+        if registry_answer.MISSING.search(error_line):
             raise NotPublished(
                 Text("The registry has no image {image}.", image=name), fix="labctl build"
             ) from None

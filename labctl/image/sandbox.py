@@ -57,7 +57,8 @@ class Sandbox:
         It starts in $TMPDIR, which is the only writable directory, and empty for each command.
         Raises HostLacks if the host refuses the sandbox, TimedOut, and CommandFailed.
         """
-        # Without namespaces the jail cannot mount a tmpfs, so it needs a real temporary directory.
+        # For the host, `layers` holds the jail's mode. PLAIN has no namespaces and cannot mount a tmpfs, so
+        # it needs a real temporary directory.
         needs_directory = self.layers == (jail.PLAIN,)
         try:
             with contextlib.ExitStack() as stack:
@@ -68,8 +69,8 @@ class Sandbox:
                 prefix = [sys.executable, "-I", "-S", jail.__file__, *jail_arguments]
                 result = run.run([*prefix, *argv], timeout=timeout, check=False, stdin=stdin)
         except TimedOut:
-            late = Text("{tool} did not finish within {seconds:.0f} s.", tool=argv[0], seconds=timeout)
-            raise TimedOut(late) from None
+            message = Text("{tool} did not finish within {seconds:.0f} s.", tool=argv[0], seconds=timeout)
+            raise TimedOut(message) from None
         if result.rc == jail.SETUP_FAILED and result.stderr.startswith("jail: "):
             if self.family == HOST:
                 message = Text("Cannot run Pacemaker's tools of this host.")
@@ -97,7 +98,8 @@ def host_sandbox() -> Sandbox | None:
     # The host may itself be a cluster node. This keeps the tools from using its live CIB.
     variables["CIB_file"] = "/nonexistent"
     assignments = tuple(f"{name}={value}" for name, value in variables.items())
-    # Try isolation with namespaces first, then with resource limits only.
+    # Try isolation with namespaces first, then with resource limits only. The host has no image layers,
+    # so `layers` holds the jail's mode instead.
     for mode in (jail.HOST, jail.PLAIN):
         sandbox = Sandbox(HOST, HOST_SCRATCH, layers=(mode,), feature_set=(), variables=assignments)
         try:

@@ -129,8 +129,10 @@ class ImageStore:
     ) -> run.RunResult:
         """Build an image from a Containerfile's text (podman-build(1)); layers are kept for the next time.
 
-        context: the directory that COPY takes files from.  suite: the Debian suite, if the image uses apt.
-        mirrors: the user's mirrors have this image's packages.
+        options: further arguments for `podman build`.
+        context: the directory that COPY takes files from.
+        suite: the Debian suite, if the image uses apt.
+        mirrors: whether the package mirrors that the user has configured have this image's packages.
         The caller must hold the store's lock.
         """
         with self.temporary_directory() as directory:
@@ -265,7 +267,11 @@ def require_free_space(folder: Path, needed: int, what: str) -> None:
 
 
 def disk_full_error(folder: Path, needed: int, what: str, details: str) -> HostLacks:
-    """The error for insufficient disk space, naming the directory and the required amount."""
+    """Return the error for insufficient disk space in `folder`.
+
+    needed: the required space in bytes.
+    what: the operation that requires it, as the subject of the message.
+    """
     return HostLacks(
         Text(
             "{what} requires {needed:.0f} GiB of free space in {folder}.",

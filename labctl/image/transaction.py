@@ -75,33 +75,36 @@ class Transaction:
         before: the names of each image, by its id, before the transfer.
         """
         after = _names_by_id(self.store)
-        old, new = _image_named(name, before), _image_named(name, after)
-        if new in ("", old):
+        old_id, new_id = _image_named(name, before), _image_named(name, after)
+        if new_id in ("", old_id):  # no image has the name now, or it has not moved
             return
-        is_temporary_image = new not in before and after[new] == [name]
+        is_temporary_image = new_id not in before and after[new_id] == [name]
         if is_temporary_image:
-            self.store.podman("rmi", "--no-prune", new, timeout=PODMAN_SECONDS)
+            self.store.podman("rmi", "--no-prune", new_id, timeout=PODMAN_SECONDS)
         elif "@" not in name:  # podman cannot remove a name with a digest
-            self.store.podman("untag", new, name, timeout=PODMAN_SECONDS)
-        if old in after:
-            self.store.podman("tag", old, name, timeout=PODMAN_SECONDS)
+            self.store.podman("untag", new_id, name, timeout=PODMAN_SECONDS)
+        if old_id in after:
+            self.store.podman("tag", old_id, name, timeout=PODMAN_SECONDS)
 
     def _remove_orphan_layers(self) -> None:
-        """Remove the complete layers of an incomplete pull.
+        """Free the space of layers that belong to no image, which an interrupted pull leaves behind.
 
-        podman 4 removes layers only with an image, so each chain becomes an image for a moment.
+        podman 4 removes layers only with an image. So for each unused layer and its ancestors (its chain),
+        this creates an image and then removes it.
         """
         store = self.store
         used = {record.get("layer") for record in (*store.records("images"), *store.records("containers"))}
         used |= {layer.get("parent") for layer in store.records("layers")}
-        for top, chain in store.layer_chains().items():
+        for top_layer, chain in store.layer_chains().items():
             is_complete = all("diff-digest" in layer for layer in chain)
-            if top in used or not is_complete:
+            if top_layer in used or not is_complete:
                 continue
             self.scratch.mkdir()
-            sizes = [(layer["diff-digest"].partition(":")[2], layer["diff-size"]) for layer in chain]
+            digests_and_sizes = [
+                (layer["diff-digest"].partition(":")[2], layer["diff-size"]) for layer in chain
+            ]
             # A manifest is enough for the pull, because the store already has the layers.
-            write_manifest(self.scratch, sizes)
+            write_manifest(self.scratch, digests_and_sizes)
             pulled = store.podman("pull", "--quiet", f"dir:{self.scratch}", timeout=PODMAN_SECONDS)
             store.podman("rmi", "--no-prune", pulled.stdout.split()[-1], timeout=PODMAN_SECONDS)
             shutil.rmtree(self.scratch)

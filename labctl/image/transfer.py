@@ -44,11 +44,11 @@ class Output:
         self.messages: list[str] = []
         self.searching_since = math.inf  # finite only while a pull waits for the manifest
         self._blobs: dict[str, tuple[float, float]] = {}
-        self._rest = b""
+        self._partial_line = b""
 
     def feed(self, data: bytes) -> None:
         """Parse more of podman's output into progress, and into messages for an error's details."""
-        *lines, self._rest = (self._rest + data).split(b"\n")
+        *lines, self._partial_line = (self._partial_line + data).split(b"\n")
         for raw in lines:
             line = without_colours(raw.decode(errors="replace")).strip()
             # Time the wait for the manifest, so that transfer() can give up looking for the image.
@@ -108,13 +108,13 @@ def transfer(
             stack.callback(os.close, descriptor)
         termios.tcsetwinsize(terminal, (200, 200))
         # The command that stands in for `podman`: it has a deadline, and writes its stderr to the terminal.
-        prefix = stack.enter_context(_with_environment(variables)) + store.isolated(
+        podman_command = stack.enter_context(_with_environment(variables)) + store.isolated(
             "env", marker,
             # The shell stays as PID 1: recent versions of timeout(1) fail in that role.
             "sh", "-c", '"$@" </dev/null 2>"$0"; exit $?', os.ttyname(terminal),
             "timeout", "--kill-after=10", str(DEADLINE_SECONDS), *store.podman_argv(),
         )  # fmt: skip
-        client = DockerClient(client_call=prefix, client_type="podman")
+        client = DockerClient(client_call=podman_command, client_type="podman")
         copying = stack.enter_context(ThreadPool(1)).submit(call, client.image)
         stack.callback(_stop, copying, marker)
         last_bytes_read, last_active = 0, time.monotonic()
@@ -122,6 +122,7 @@ def transfer(
             if has_output:
                 output.feed(os.read(reader, _READ_BYTES))
             say(output.progress(step))
+            # searching_since is infinite unless a pull is waiting for the image's manifest.
             if time.monotonic() - output.searching_since > find_seconds:
                 raise _no_data(find_seconds)
             if time.monotonic() - last_active < 1:  # an active transfer is measured only once a second

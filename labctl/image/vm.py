@@ -98,40 +98,42 @@ def build_vm_image(
             fix="labctl doctor --fix",
             code="host.program_missing",
         )
-    folder = paths.vm_images() / image.family
-    folder.mkdir(parents=True, exist_ok=True, mode=0o755)
-    require_free_space(folder)
+    family_dir = paths.vm_images() / image.family
+    family_dir.mkdir(parents=True, exist_ok=True, mode=0o755)
+    require_free_space(family_dir)
     with store.locked(on_line):
         # The previous holder of the lock may have built it.
         found = None if force else find_vm_image(image, store=store)
         if found is not None:
             return found
         store.clear_leftovers()
-        clear_partial(folder)
-        source = sources()
-        identity = image_id(image.id, source, image.family)
-        if force and folder / identity in in_use(paths.labs_root()):
+        clear_partial(family_dir)
+        source_root = sources()
+        disk_id = image_id(image.id, source_root, image.family)
+        if force and family_dir / disk_id in in_use(paths.labs_root()):
             raise ActionFailed(
                 Text(
                     "Cannot rebuild the VM base disk in {path}: existing labs use it.",
-                    path=folder / identity,
+                    path=family_dir / disk_id,
                 ),
                 fix="labctl down --all",
                 code="image.in_use",
             )
-        if force:  # its parent may be an untagged node image that a lab uses
+        if force:
+            # Remove the image with the kernel, so that it is rebuilt too. --no-prune keeps its parent, which
+            # may be an untagged node image that a lab uses.
             store.podman("rmi", "--force", "--no-prune", vm_tag(image.family), timeout=120, check=False)
         provide_layer(image, store, on_line)
         on_line(Text("Creating the base disk for virtual machines."))
-        _pack(store, image.family, folder / identity, source)
-        remove_unused(folder, keep=identity, labs=paths.labs_root())
-    made = _image_in(folder / identity, image.family)
-    if made is None:
+        _pack(store, image.family, family_dir / disk_id, source_root)
+        remove_unused(family_dir, keep=disk_id, labs=paths.labs_root())
+    built = _image_in(family_dir / disk_id, image.family)
+    if built is None:
         raise CommandFailed(
-            Text("The VM disk image in {path} is incomplete.", path=folder / identity),
+            Text("The VM disk image in {path} is incomplete.", path=family_dir / disk_id),
             code="image.build_failed",
         )
-    return made
+    return built
 
 
 def require_free_space(folder: Path) -> None:
@@ -174,17 +176,19 @@ def provide_layer(image: BuiltImage, store: ImageStore, on_line: ProgressCallbac
     """
     if has_layer(image, store):
         return
-    tag, log, inputs = vm_tag(image.family), BuildLog(on_line), layer_inputs(image)
+    tag, log, inputs_hash = vm_tag(image.family), BuildLog(on_line), layer_inputs(image)
     on_line(Text("Adding a kernel to the {family} node image.", family=image.family))
-    text = (
+    containerfile = (
         f"FROM {image.id}\nCOPY . /usr/lib/labctl/vm/\nRUN sh /usr/lib/labctl/vm/add-kernel\n"
-        f"LABEL {LAYER_LABEL}={inputs}\n"
+        f"LABEL {LAYER_LABEL}={inputs_hash}\n"
     )
     store.prepare()
     with store.temporary_directory() as folder:
         stage(_layer_files(image.family), folder)
         suite = load_family(image.family).suite
-        result = store.build(tag, text, timeout=BUILD_SECONDS, on_line=log.line, context=folder, suite=suite)
+        result = store.build(
+            tag, containerfile, timeout=BUILD_SECONDS, on_line=log.line, context=folder, suite=suite
+        )
     if result.ok:
         return
     fix = Text("see the output above, and check that this host can reach the distribution's mirror")
@@ -265,15 +269,16 @@ def in_use(labs: Path) -> set[Path]:
     too.
     """
     used = set()
-    for top in ("*", "*/snapshots/*/tree", "*/.restore/tree"):
+    for lab_pattern in ("*", "*/snapshots/*/tree", "*/.restore/tree"):
         # A file that disappears belongs to a lab that is being removed.
-        for path in labs.glob(f"{top}/vms/*/base"):
+        for path in labs.glob(f"{lab_pattern}/vms/*/base"):
             with contextlib.suppress(FileNotFoundError):
                 used.add(Path(path.read_text().strip()).parent)
-        for path in [*labs.glob(f"{top}/lab.json"), *labs.glob(f"{top}/machines.json")]:
+        for path in [*labs.glob(f"{lab_pattern}/lab.json"), *labs.glob(f"{lab_pattern}/machines.json")]:
             with contextlib.suppress(FileNotFoundError, ValueError, KeyError, TypeError):
                 raw = json.loads(path.read_text())
-                used.add(Path(raw.get("machines", raw)["disk"]).parent)
+                machines = raw.get("machines", raw)  # a section of lab.json, or all of machines.json
+                used.add(Path(machines["disk"]).parent)
     return used
 
 

@@ -22,9 +22,10 @@ _DEFAULT_SETUP_SECTS = 4  # applies if the header's field is 0
 
 
 def pvh_kernel(bzimage: bytes) -> bytes | None:
-    """The ELF kernel inside a bzImage, None if it cannot be unpacked or has no PVH entry.
+    """Return the ELF kernel inside a bzImage; None if it cannot be unpacked or has no PVH entry point.
 
-    It supports xz, lzma and gzip. Python 3.11 has no modules for the other formats (zstd, lz4).
+    PVH is Xen's boot protocol, with which QEMU starts an uncompressed kernel directly.
+    This function supports xz, lzma and gzip. Python 3.11 has no modules for the others (zstd, lz4).
     """
     try:
         kernel = _unpacked(_payload(bzimage))
@@ -59,14 +60,19 @@ def _unpacked(payload: bytes) -> bytes | None:
 
 
 def _xen_notes(kernel: bytes) -> Iterator[int]:
-    """Yield the type of each note named "Xen" in a 64-bit ELF file."""
+    """Yield the type of each note named "Xen" in a 64-bit ELF file.
+
+    It looks for note segments in the program header table; see elf(5) for the layouts.
+    """
     if kernel[:5] != b"\x7fELF\x02":
         raise ValueError("not a 64-bit ELF file")
-    (headers,) = struct.unpack_from("<Q", kernel, 0x20)  # e_phoff
-    size, count = struct.unpack_from("<HH", kernel, 0x36)  # e_phentsize, e_phnum
-    for index in range(count):
-        kind, _, offset, _, _, length = struct.unpack_from("<IIQQQQ", kernel, headers + index * size)
-        if kind != _PT_NOTE:
+    (table_offset,) = struct.unpack_from("<Q", kernel, 0x20)  # e_phoff
+    header_size, header_count = struct.unpack_from("<HH", kernel, 0x36)  # e_phentsize, e_phnum
+    for index in range(header_count):
+        segment_type, _, offset, _, _, length = struct.unpack_from(
+            "<IIQQQQ", kernel, table_offset + index * header_size
+        )
+        if segment_type != _PT_NOTE:
             continue
         position, end = offset, offset + length
         while position + _NOTE_HEADER_BYTES <= end:

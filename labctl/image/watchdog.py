@@ -74,7 +74,7 @@ class Watchdog:
         self.fired = False
         self.finished = threading.Event()
         self.tail: list[str] = []
-        self._lines = 0
+        self._line_count = 0
         self._pool = pool
 
     def watch(self, process: run.Process) -> None:
@@ -82,18 +82,18 @@ class Watchdog:
 
     def line(self, text: str) -> None:
         self.tail = [*self.tail, text][-_TAIL_LINES:]
-        self._lines += 1
+        self._line_count += 1
 
     def _watch(self, process: run.Process) -> None:
         """Sample the process until `finished` is set; kill its group after IDLE_SECONDS without progress."""
         # Samples are counted instead of seconds, so that the time in which labctl is stopped does not count.
-        earlier, lines, idle_samples = ProcessUsage(), 0, 0
+        usage_at_progress, lines_at_progress, idle_samples = ProcessUsage(), 0, 0
         while not self.finished.wait(IDLE_SECONDS / SAMPLES):
-            latest = usage(process.pid)
+            usage_now = usage(process.pid)
             idle_samples += 1
-            has_printed = self._lines != lines
-            if has_printed or latest.shows_progress(earlier):
-                earlier, lines, idle_samples = latest, self._lines, 0
+            has_printed = self._line_count != lines_at_progress
+            if has_printed or usage_now.shows_progress(usage_at_progress):
+                usage_at_progress, lines_at_progress, idle_samples = usage_now, self._line_count, 0
             elif idle_samples >= SAMPLES:
                 self.fired = True
                 run.kill_group(process)

@@ -60,9 +60,10 @@ def promised(family: Family, also: Contents | None = None) -> Contents:
     """
     also = also or Contents()
 
-    def required(part: str, named: dict[str, str], more: frozenset[str]) -> frozenset[str]:
-        optional = {value for key, value in named.items() if f"{part}.{key}" in family.optional}
-        return more.union(named.values()) - optional
+    def required(section: str, by_key: dict[str, str], additional: frozenset[str]) -> frozenset[str]:
+        """Return a family.yaml section's values and the additional ones, except those marked optional."""
+        optional = {value for key, value in by_key.items() if f"{section}.{key}" in family.optional}
+        return additional.union(by_key.values()) - optional
 
     return Contents(
         units=required("units", family.units, also.units),

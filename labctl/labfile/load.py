@@ -153,9 +153,11 @@ def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: 
     form, schema_mistakes = validated(ComposeForm, root, refused=REFUSED)
     mistakes += schema_mistakes
     # Check the consistency of the valid part in any case, so that a schema error hides no other error.
+    # plain() converts the tree to plain data; mistakes() adds the file and line to each problem.
     valid_part = completed(_valid_part(root.plain()))
     mistakes += root.mistakes(crosscheck(valid_part, root.plain(), wanted=nodes))
-    return Reading(root, form and completed(form), mistakes)
+    completed_form = form and completed(form)  # form is None after a schema error
+    return Reading(root, completed_form, mistakes)
 
 
 def _is_in_ignored_value(mistake: Mistake) -> bool:

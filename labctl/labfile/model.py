@@ -252,10 +252,10 @@ class LabSpec(LabSections):
         return self._cluster(node.cluster)
 
     def _cluster(self, name: str) -> LabSpec:
-        """Return a copy of the lab that has only one cluster's members as nodes, and that cluster's name.
+        """Return a view of one cluster: a copy of the lab whose nodes are only that cluster's members.
 
-        The copy keeps the cluster's Pacemaker Remote nodes in remotes_of_view. If all nodes are members of
-        this cluster, the lab itself is returned.
+        The view has that cluster's name, and its Pacemaker Remote nodes in remotes_of_view. If all nodes are
+        members of this cluster, the lab itself is returned.
         name: the cluster's name, or "" for the main cluster.
         """
         nodes = tuple(node for node in self.members if node.cluster == name)

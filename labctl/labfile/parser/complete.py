@@ -38,7 +38,7 @@ def completed(form: F) -> F:
     networks = _with_subnets(networks)
     members = [name for name, service in services.items() if service.x_lab.role == "member"]
     # Choose the networks for corosync, fencing and storage, the time server and the cluster name.
-    lab = _with_roles(form.x_lab, form.name or "", members, shared, networks)
+    lab = _with_default_settings(form.x_lab, form.name or "", members, shared, networks)
     addresses = _AddressPool(networks, services, lab)
     lab = _with_vips_and_target(lab, addresses)
     for position, (name, service) in enumerate(list(services.items())):
@@ -107,7 +107,7 @@ def _with_subnets(networks: Mapping[str, NetworkForm]) -> dict[str, NetworkForm]
     return {name: with_subnet(network) for name, network in networks.items()}
 
 
-def _with_roles(
+def _with_default_settings(
     lab: LabSections, project: str, members: list[str], shared: list[str], networks: Mapping[str, NetworkForm]
 ) -> LabSections:
     """Choose the networks for corosync, fencing and storage, the time server and the cluster name.

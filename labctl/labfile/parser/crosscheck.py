@@ -38,12 +38,14 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
     # getattr: a long-running process of labctl 0.4.0 or older (the classroom gateway) may import this module
     # after an upgrade, while it still has the old ClusterSpec without these attributes.
     has_cluster = getattr(form.x_lab.cluster, "enabled", True)
-    least = getattr(form.x_lab.cluster, "min_nodes", MIN_NODES)
-    if "services" in keys_at(data):
-        others = [name for name, service in form.services.items() if service.x_lab.role != "member"]
-        members = [name for name in nodes if name not in others]
+    min_members = getattr(form.x_lab.cluster, "min_nodes", MIN_NODES)
+    if "services" in keys_at(data):  # keys_at(data, *path) lists the keys of the mapping at that path
+        non_members = [name for name, service in form.services.items() if service.x_lab.role != "member"]
+        members = [name for name in nodes if name not in non_members]
         will_be_resized = wanted is not None and bool(nodes)
-        yield from _check_counts(None if will_be_resized else members, len(others), networks, least=least)
+        yield from _check_counts(
+            None if will_be_resized else members, len(non_members), networks, least=min_members
+        )
     if has_cluster:
         yield from _check_clusters(form, nodes)
     else:
@@ -205,21 +207,21 @@ def _check_bridge_names(networks: Collection[str]) -> Iterator[Problem]:
 
 def _check_subnets(form: ComposePart) -> Iterator[Problem]:
     """Report subnets that overlap."""
-    seen: dict[str, IPv4Network] = {}
+    earlier_subnets: dict[str, IPv4Network] = {}
     # Surplus networks are an error of their own, and comparing all their pairs could take long.
     for name, network in list(form.networks.items())[:MAX_NETWORKS]:
         subnet = network.ipam.config[0].subnet
-        for other, taken in seen.items():
-            if subnet.overlaps(taken):
+        for other, other_subnet in earlier_subnets.items():
+            if subnet.overlaps(other_subnet):
                 path: KeyPath = ("networks", name, "ipam", "config", 0, "subnet")
                 message = Text(
                     "subnet {subnet} overlaps subnet {taken} of network {other}",
                     subnet=subnet,
-                    taken=taken,
+                    taken=other_subnet,
                     other=other,
                 )
                 yield path, "subnet-overlap", message
-        seen[name] = subnet
+        earlier_subnets[name] = subnet
 
 
 def _all_addresses(form: ComposePart) -> Iterator[tuple[KeyPath, str, IPv4Address]]:

@@ -66,15 +66,15 @@ def _closing_brace(text: str, start: int) -> int:
 
     If the braces are unbalanced, return that of the last closing brace, or len(text) if there is none.
     """
-    level, last = 1, len(text)
+    open_braces, last_closing = 1, len(text)
     for brace in _BRACE.finditer(text, start):
         if brace[0] == "{":
-            level += 1
+            open_braces += 1
             continue
-        level, last = level - 1, brace.start()
-        if not level:
+        open_braces, last_closing = open_braces - 1, brace.start()
+        if not open_braces:
             break
-    return last
+    return last_closing
 
 
 _INVALID_SYNTAX: Final = Text(

@@ -17,8 +17,8 @@ from labctl.base.yamlfile.mistake import KeyPath, Mistake
 from labctl.base.yamlfile.tree import Data, Item, MappingEntry
 from labctl.labfile.parser.ports import LOCAL, as_long
 
-# The keys with special rules, in the notation of _rule(). REPLACED: never merged. ONE_OR_MORE: a single value
-# is short for a list. PAIRS: a list of NAME=VALUE is short for a mapping.
+# The keys with special rules, in the notation of _generic_path(). REPLACED: never merged. ONE_OR_MORE: a
+# single value is short for a list. PAIRS: a list of NAME=VALUE is short for a mapping.
 REPLACED: Final = ("services.command", "services.entrypoint", "services.healthcheck.test")
 ONE_OR_MORE: Final = tuple(
     f"services.{key}" for key in ("dns", "dns_opt", "dns_search", "env_file", "label_file", "tmpfs")
@@ -43,23 +43,23 @@ def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -
     If their types conflict, add an error to `mistakes` and keep the base.
     path: the keys that lead to both values.
     """
-    rule = _rule(path)  # the path without the service's or network's name, e.g. "services.ports"
+    generic_path = _generic_path(path)  # without the service's or network's name, e.g. "services.ports"
     if over.mark == "override":  # the YAML tag !override
         return without_resets(replace(over, mark=""))
     if over.value is None and _is_collection(base):
         return base
     are_single_values = not _is_collection(base) and not _is_collection(over)
-    if base.value is None or rule in REPLACED or are_single_values:
+    if base.value is None or generic_path in REPLACED or are_single_values:
         return without_resets(over)
-    if rule == "services.build":  # a path is short for its context
+    if generic_path == "services.build":  # a path is short for its context
         base, over = _wrapped_in_mapping(base, "context"), _wrapped_in_mapping(over, "context")
-    if rule in ONE_OR_MORE:  # a single value is short for a list
+    if generic_path in ONE_OR_MORE:  # a single value is short for a list
         base, over = _as_list(base), _as_list(over)
     are_lists = isinstance(base.value, tuple) and isinstance(over.value, tuple)
-    if are_lists and rule == SUBNETS:
+    if are_lists and generic_path == SUBNETS:
         return _merge_subnet(base, over, mistakes, path)
-    if are_lists and rule not in PAIRS:  # lists of NAME=VALUE are merged as mappings, below
-        return _appended(base, over, rule)
+    if are_lists and generic_path not in PAIRS:  # lists of NAME=VALUE are merged as mappings, below
+        return _appended(base, over, generic_path)
     base_entries, over_entries = _as_mapping(base), _as_mapping(over)
     if base_entries is not None and over_entries is not None:
         return replace(base, value=_merge_mappings(base_entries, over_entries, mistakes, path))
@@ -73,7 +73,7 @@ def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -
     return base
 
 
-def _rule(path: KeyPath) -> str:
+def _generic_path(path: KeyPath) -> str:
     """Return the path without the name of the service or network: services.node1.ports is services.ports."""
     return ".".join(str(part) for at, part in enumerate(path) if at != 1 or path[0] == "x-lab")
 
@@ -104,21 +104,21 @@ UNIQUE: Final[Mapping[str, Callable[[Data], object]]] = {
 }
 
 
-def _appended(base: Item, over: Item, rule: str) -> Item:
+def _appended(base: Item, over: Item, generic_path: str) -> Item:
     """Concatenate two sequences; an entry with the same identity replaces the earlier one.
 
-    rule: their key, e.g. "services.volumes". UNIQUE defines the identity for some keys, e.g. a volume's mount
-    target; for the others it is the whole entry.
+    generic_path: their key, e.g. "services.volumes". UNIQUE defines the identity for some keys, e.g. a
+    volume's mount target; for the others it is the whole entry.
     """
-    key_of = UNIQUE.get(rule, lambda entry: entry)
+    identity_of = UNIQUE.get(generic_path, lambda entry: entry)
     entries: dict[str, Item] = {}
-    for part in (base, over):
-        for child in part.value if isinstance(part.value, tuple) else ():
+    for sequence in (base, over):
+        for child in sequence.value if isinstance(sequence.value, tuple) else ():
             try:
-                key = key_of(child.plain())
+                identity = identity_of(child.plain())
             except ValueError:  # not a port at all, which is reported later
-                key = child.plain()
-            entries[repr(key)] = child
+                identity = child.plain()
+            entries[repr(identity)] = child
     return replace(base, value=tuple(entries.values()))
 
 

@@ -31,6 +31,7 @@ class VolumeForm(ComposeSection):
 
     @model_validator(mode="after")
     def _check(self) -> VolumeForm:
+        """Reject a mount target that is relative or reserved, and a bind mount without a source."""
         if not self.target.startswith("/") or self.target.rstrip("/") in ("", *RESERVED_TARGETS):
             reserved = ", ".join(RESERVED_TARGETS)
             raise ValueError(

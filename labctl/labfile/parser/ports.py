@@ -36,6 +36,7 @@ class PortForm(ComposeSection):
 
     @model_validator(mode="after")
     def _check(self) -> PortForm:
+        """Reject an invalid host port or range, and any host address other than 127.0.0.1."""
         if re.fullmatch(r"[0-9]{1,5}(-[0-9]{1,5})?", self.published) is None:
             raise ValueError(Text("the published port must be a port or a range such as 2224-2323"))
         first, last = self.host_ports

@@ -43,13 +43,14 @@ def declare(
         for primitive in configuration.primitives()
         if configuration.agent(primitive).provider == STUB_PROVIDER
     }
-    wanted = _parse_declarations(declarations, stubs)
-    clones = filter(configuration.is_promotable, configuration.section("resources"))
-    promotable = {member for clone in clones for member in configuration.members(clone)}
+    user_pairs = _parse_declarations(declarations, stubs)
+    promotable_clones = filter(configuration.is_promotable, configuration.section("resources"))
+    promotable_ids = {member for clone in promotable_clones for member in configuration.members(clone)}
     for name, primitive in stubs.items():
         behavior = behaviors.get(name, AgentBehavior())
-        pairs = [*wanted.get(name, ()), *_agent_pairs(behavior)]  # the stub takes the first value of a name
-        if not pairs and name not in promotable:
+        # Each pair is a state and NAME=VALUE. The user's come first: the stub takes a name's first value.
+        pairs = [*user_pairs.get(name, ()), *_agent_pairs(behavior)]
+        if not pairs and name not in promotable_ids:
             continue
         # The primitive already has such parameters if its CIB is the result of an earlier import.
         existing = configuration.declared(primitive, PARAMETERS)
@@ -59,8 +60,8 @@ def declare(
                 parameters[PREFIX + state] = assignments
                 report.add("attribute", f"{name}: {state}", "", assignments)
         promotion = behavior.promotion
-        if name in promotable:
-            parameters[PROMOTION] = existing.get(PROMOTION) or _scores(promotion)
+        if name in promotable_ids:
+            parameters[PROMOTION] = existing.get(PROMOTION) or _format_promotion_scores(promotion)
             report.add("attribute", f"{name}: promotion score", "", parameters[PROMOTION])
         parameter_set = configuration.add_set(primitive, PARAMETERS, f"{name}-attributes", parameters)
         parameter_set.set("score", "INFINITY")  # it takes precedence over the other sets
@@ -126,7 +127,7 @@ def maintained(configuration: CibConfiguration) -> set[str]:
     return names
 
 
-def _scores(promotion: AgentPromotion | None) -> str:
+def _format_promotion_scores(promotion: AgentPromotion | None) -> str:
     """Format an agent's promotion scores for the dummy agent that replaces it, e.g. "started=5 promoted=10".
 
     guest/scripts/stub_agent.sh reads the result. With "none" it sets no score, with rejoins=no a failed
@@ -134,6 +135,7 @@ def _scores(promotion: AgentPromotion | None) -> str:
     """
     if promotion is None:
         return "none"
+    # failed, restarted: a primary's scores after its monitor has failed, and after it has started again.
     values = promotion.scores._asdict() | {
         "failed": promotion.failed,
         "restarted": promotion.restarted,

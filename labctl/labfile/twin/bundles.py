@@ -25,7 +25,7 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
 
     Each replica's operation history becomes that of the instance, on the cluster node that ran the container.
     """
-    configuration, states = CibConfiguration(cib), node_records(cib)
+    configuration, nodes_by_name = CibConfiguration(cib), node_records(cib)
     for bundle in configuration.element.findall("resources/bundle"):
         name = bundle.get("id", "")
         container = next((part for part in bundle if part.tag in ENGINES), ET.Element(ENGINES[0]))
@@ -40,17 +40,18 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
         configuration.add_set(bundle, META, f"{name}-replicas", meta).set("score", "INFINITY")
         report.add("bundle", name, container.tag, f"clone of {primitive.get('id')}")
         is_unique = meta["globally-unique"] == "true"
-        for node in states.values():
+        # In the status section, turn the history of each running replica into that of a clone instance.
+        for node in nodes_by_name.values():
             for history in node.resources:
                 # Pacemaker names the container resource of a replica BUNDLE-ENGINE-NUMBER.
-                number = history.id.removeprefix(f"{name}-{container.tag}-")
-                is_replica = number != history.id and number.isdecimal()
+                replica_number = history.id.removeprefix(f"{name}-{container.tag}-")
+                is_replica = replica_number != history.id and replica_number.isdecimal()
                 if not is_replica or not history.last_result:  # last_result is empty unless it is running
                     continue
-                instance = primitive.get("id", "") + (f":{number}" if is_unique else "")
+                instance = primitive.get("id", "") + (f":{replica_number}" if is_unique else "")
                 if not has_guests:
                     history.element.set("id", instance)
-                elif guest := states.get(f"{name}-{number}".lower()):
+                elif guest := nodes_by_name.get(f"{name}-{replica_number}".lower()):
                     _move_from_guest(guest, node, instance)
 
 
@@ -97,5 +98,6 @@ def _move_from_guest(guest: NodeRecord, node: NodeRecord, instance: str) -> None
         if primitive_of(history.id) == primitive_of(instance) and history.last_result:
             history.element.set("id", instance)
             child(child(node.element, "lrm"), "lrm_resources").append(history.element)
-    block = child(child(node.element, "transient_attributes"), "instance_attributes")
-    block.extend(pair.element for pair in guest.attributes if pair.name.startswith("master-"))
+    # Promotion scores are the node attributes master-RESOURCE.
+    host_attributes = child(child(node.element, "transient_attributes"), "instance_attributes")
+    host_attributes.extend(pair.element for pair in guest.attributes if pair.name.startswith("master-"))

@@ -58,14 +58,14 @@ def checked(cib: ET.Element, pacemaker: schema.CommandRunner, name: str, report:
     pacemaker: runs Pacemaker's validation and upgrade tools.
     name: the CIB's file name, for error messages.
     """
-    configuration, declared = next(cib.iter("configuration")), cib.get("validate-with", "")
+    configuration, declared_schema = next(cib.iter("configuration")), cib.get("validate-with", "")
     nodes.refuse_unsupported(CibConfiguration(configuration))
-    accepted = schema.accepted(pacemaker, configuration, declared, name)
-    if schema.version(accepted) < OLDEST_KEPT_SCHEMA:
-        configuration, accepted = schema.upgraded(pacemaker, configuration, accepted, name)
-    if accepted != declared:
-        report.add("schema", "validate-with", declared or "none", accepted)
-    document = schema.document(configuration, accepted)
+    accepted_schema = schema.accepted(pacemaker, configuration, declared_schema, name)
+    if schema.version(accepted_schema) < OLDEST_KEPT_SCHEMA:
+        configuration, accepted_schema = schema.upgraded(pacemaker, configuration, accepted_schema, name)
+    if accepted_schema != declared_schema:
+        report.add("schema", "validate-with", declared_schema or "none", accepted_schema)
+    document = schema.document(configuration, accepted_schema)
     status = document[-1]
     status.extend(cib.iterfind("status/*"))
     return document
@@ -113,16 +113,17 @@ def convert(
     agents.replace(configuration, new_agents, report)
     attributes.declare(configuration, behaviors, stub_attributes, report)
     agents.silence_alerts(configuration, report)
-    twin = schema.document(configuration.element, cib.get("validate-with", ""))
-    twin.attrib.update({"have-quorum": "1", "crm_feature_set": FEATURE_SET})
-    old_status, measured = next(cib.iterfind("status")), _measured_attributes(behaviors)
-    twin[-1] = state.carry_over(configuration, old_status, machines, report, measured)  # the status section
+    twin_cib = schema.document(configuration.element, cib.get("validate-with", ""))
+    twin_cib.attrib.update({"have-quorum": "1", "crm_feature_set": FEATURE_SET})
+    old_status, measured_attributes = next(cib.iterfind("status")), _measured_attributes(behaviors)
+    # The last element of the new CIB is its status section.
+    twin_cib[-1] = state.carry_over(configuration, old_status, machines, report, measured_attributes)
     passwords.remove(configuration, report)
     _warn_of_kept(new_agents, report)
     report.warnings += limits.limits(configuration)
     has_fencing = is_fencing_on(configuration.properties())
-    text = lab_file(machines, settings, fencing=has_fencing, family=family)
-    return Twin(twin, text, machines, new_agents, len(configuration.primitives()), report)
+    lab_file_text = lab_file(machines, settings, fencing=has_fencing, family=family)
+    return Twin(twin_cib, lab_file_text, machines, new_agents, len(configuration.primitives()), report)
 
 
 def _agent_behaviors(

@@ -70,7 +70,7 @@ def read(text: str, report: TwinReport) -> CorosyncSettings:
         if path == "nodelist.node":  # already in `nodes`
             continue
         for key, value in values.items():
-            is_kept = _keep(settings, path, key, value)
+            is_kept = _store_setting(settings, path, key, value)
             if is_kept or (f"{path}.{key}", value) in LAB_DEFAULTS:
                 continue
             # The values stay out of the report: they include secret keys, and the commands of heuristics.
@@ -81,7 +81,7 @@ def read(text: str, report: TwinReport) -> CorosyncSettings:
     return settings
 
 
-def _keep(settings: CorosyncSettings, path: str, key: str, value: str) -> bool:
+def _store_setting(settings: CorosyncSettings, path: str, key: str, value: str) -> bool:
     """Store one value of corosync.conf in the settings. Returns False if a lab file cannot express it.
 
     path: the section that holds the key, e.g. "quorum.device.net".

@@ -44,29 +44,30 @@ def connect(
     """
     with_watchdog_level = _nodes_with_watchdog_level(configuration, nodes)
     devices = configuration.fence_devices()
-    parameters, watchdog_device = {}, ""
-    covered: set[str] = set()
+    new_parameters = {}  # by device
+    watchdog_device_id = ""  # the device that takes the watchdog's place, if there is one
+    covered_nodes: set[str] = set()
     for device in devices:
         agent, name = configuration.agent(device), device.get("id", "")
         old_parameters = configuration.declared(device, PARAMETERS)
         targets = fence_targets(old_parameters, nodes)
-        covered.update(map(str.lower, targets))
-        if name == WATCHDOG:  # the fencer refuses this id for another agent
-            watchdog_device = configuration.rename(device, ADDED_DEVICE)
-            report.add("fence-device", name, name, watchdog_device)
+        covered_nodes.update(map(str.lower, targets))
+        if name == WATCHDOG:  # Pacemaker reserves this id for the watchdog's agent, which is being replaced
+            watchdog_device_id = configuration.rename(device, ADDED_DEVICE)
+            report.add("fence-device", name, name, watchdog_device_id)
         behavior = _behavior_parameters(agent.type, old_parameters, watchdog or 0)
-        parameters[device] = _target_parameters(device, targets) | behavior
+        new_parameters[device] = _target_parameters(device, targets) | behavior
         report.add("fence-device", name, str(agent), f"{FENCE_AGENT} ({' '.join(targets)})")
-        for key in sorted(old_parameters.keys() - parameters[device].keys()):
+        for key in sorted(old_parameters.keys() - new_parameters[device].keys()):
             report.add("password" if SECRET_NAME.search(key) else "parameter", f"{name}: {key}")
-    configuration.replace_parameters(parameters)
+    configuration.replace_parameters(new_parameters)
     if not is_fencing_on(configuration.properties()):
         return
-    uncovered = [node for node in nodes if node.lower() not in covered]
+    uncovered = [node for node in nodes if node.lower() not in covered_nodes]
     # The watchdog fences the nodes that no device covers, and those with a fencing level that names it.
     watchdog_targets = [node for node in nodes if node in uncovered or node in with_watchdog_level]
-    if watchdog is not None and watchdog_targets and not watchdog_device:
-        watchdog_device = _add_device(configuration, watchdog_targets, watchdog, report)
+    if watchdog is not None and watchdog_targets and not watchdog_device_id:
+        watchdog_device_id = _add_device(configuration, watchdog_targets, watchdog, report)
     elif not devices:
         report.warn(
             "import.no_fence_device",
@@ -77,8 +78,8 @@ def connect(
             "import.unfenced_nodes",
             Text("No fence device can fence these nodes: {nodes}", nodes=", ".join(uncovered)),
         )
-    if watchdog_device:
-        _replace_watchdog_in_levels(configuration, watchdog_device)
+    if watchdog_device_id:
+        _replace_watchdog_in_levels(configuration, watchdog_device_id)
 
 
 def _replace_watchdog_in_levels(configuration: CibConfiguration, device: str) -> None:

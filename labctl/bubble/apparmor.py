@@ -60,12 +60,11 @@ def create_namespace(paths: LabPaths) -> str:
 
 
 def start_in(namespace: str, start: Callable[[], T]) -> T:
-    """Call start; the program that it starts runs in the policy namespace, if one is named.
+    """Start a program in an AppArmor policy namespace ("" for none), by calling start(). Return its result.
 
-    With kernel.apparmor_restrict_unprivileged_unconfined=1, only a process with CAP_MAC_OVERRIDE can leave
-    its namespace; any other stays in both (Linux, security/apparmor/domain.c, aa_change_profile). The
-    lab's PID 1 has that capability, but no program that it starts. So it makes the request itself, in a
-    thread that starts nothing else.
+    The program cannot switch namespaces itself: with kernel.apparmor_restrict_unprivileged_unconfined=1,
+    that needs CAP_MAC_OVERRIDE (Linux, aa_change_profile), which the lab's PID 1 has but does not pass on.
+    So PID 1 requests the switch, in a temporary thread, because the request applies to the whole thread.
     """
     if not namespace:
         return start()

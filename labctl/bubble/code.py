@@ -32,7 +32,7 @@ cp -RL --preserve=mode,timestamps "$@" "$top/labctl/"
 (cd "$data" && cp -RL --preserve=mode --parents $patterns "$top/labctl/data/")
 """
 # Arguments: VENV PYTHON, then those of _COPY. Without a virtual environment, VENV is empty.
-_INSTALL = f"""
+_INSTALL_SCRIPT = f"""
 venv=$1 python=$2; shift 2
 {_COPY}
 ! grep -q " $top/venv " /proc/1/mountinfo || umount --no-mtab --lazy "$top/venv"
@@ -52,12 +52,12 @@ def install(enter: Sequence[str] = ()) -> None:
     The lab's services run from this copy, so that updating or moving the original cannot break them.
     enter: the command prefix that enters the lab's namespaces; empty if the caller is inside them.
     """
-    # Only the services import most of this package. Without bytecode in the original, each new copy would
-    # compile it again.
+    # Compile labctl.bubble before it is copied. Most of it is imported only from the copy, so the original
+    # would never get bytecode, and each lab would compile it again.
     compileall.compile_dir(PACKAGE / "bubble", quiet=2)
     venv = sys.prefix if sys.prefix != sys.base_prefix else ""
     arguments = _copy_arguments(DIRECTORY, ["Containerfile.node", "images/*/*.yaml"], PARTS)
-    run([*enter, "sh", "-c", _INSTALL, "sh", venv, sys.executable, *arguments], timeout=COPY_SECONDS)
+    run([*enter, "sh", "-c", _INSTALL_SCRIPT, "sh", venv, sys.executable, *arguments], timeout=COPY_SECONDS)
 
 
 def copy_all(top: Path) -> None:

@@ -61,8 +61,8 @@ class Freezer:
         self._cgroup = found
         paths.logs.mkdir(mode=0o700, exist_ok=True)
         # Two pipes to the guard. The local variables are its ends, which are closed here once it has them.
-        commands, self._commands = os.pipe()
-        self._answers, answers = os.pipe()
+        commands, self._to_guard = os.pipe()
+        self._from_guard, answers = os.pipe()
         try:
             self._guard = spawn(
                 python_module(GUARD, str(found), str(longest), str(commands), str(answers)),
@@ -71,8 +71,8 @@ class Freezer:
                 pass_fds=(commands, answers),
             )
         except BaseException:
-            os.close(self._commands)
-            os.close(self._answers)
+            os.close(self._to_guard)
+            os.close(self._from_guard)
             raise
         finally:
             os.close(commands)
@@ -86,8 +86,8 @@ class Freezer:
 
         Raises ActionFailed, with the lab running, when one does not stop.
         """
-        # Start the timer of the guard process, which thaws the lab if labctl does not.
-        self._command(b"f")
+        # The guard is a helper process that thaws the lab if labctl does not.
+        self._start_guard_timer(b"f")
         _set_freeze(self._cgroup, "1")
         # After this time, a thread that is blocked in the kernel counts as stopped: it may never freeze.
         grace = Deadline.fixed(GRACE_SECONDS)
@@ -123,8 +123,8 @@ class Freezer:
         """Thaw the lab, and end the guard (the process that thaws it if labctl dies) by closing its pipes."""
         with contextlib.suppress(OSError):
             self.thaw()
-        os.close(self._commands)
-        os.close(self._answers)
+        os.close(self._to_guard)
+        os.close(self._from_guard)
         # The guard thaws the lab once more when it exits. Wait for that, or it could undo a later freeze.
         try:
             self._guard.wait(timeout=START_SECONDS)
@@ -132,15 +132,15 @@ class Freezer:
             kill_group(self._guard)
             raise
 
-    def _command(self, command: bytes) -> None:
-        """Send a byte to the guard process and wait for its echo. Raises ActionFailed.
+    def _start_guard_timer(self, command: bytes) -> None:
+        """Start the timer after which the guard process thaws the lab by itself. Raises ActionFailed.
 
-        The byte starts the timer after which the guard thaws the lab by itself.
+        command: any single byte. The guard echoes it as confirmation.
         """
         try:
-            os.write(self._commands, command)
-            ready, _, _ = select.select([self._answers], [], [], START_SECONDS)
-            acknowledged = bool(ready) and os.read(self._answers, 1) == command
+            os.write(self._to_guard, command)
+            ready, _, _ = select.select([self._from_guard], [], [], START_SECONDS)
+            acknowledged = bool(ready) and os.read(self._from_guard, 1) == command
         except BrokenPipeError:
             acknowledged = False
         if not acknowledged:
@@ -164,7 +164,7 @@ def thaw_if_frozen(paths: LabPaths) -> bool:
 
 
 def has_stopped(top: Path, *, patient: bool = False) -> bool:
-    """Whether all processes of the cgroup have stopped.
+    """Whether all processes in the cgroup directory `top` and below it have stopped after a freeze.
 
     patient: wait for the kernel to report the cgroup as frozen. Otherwise, a thread that is blocked in the
     kernel also counts as stopped.

@@ -24,13 +24,13 @@ def guard(cgroup: str, longest: float, commands: int, answers: int) -> None:
     while True:
         timeout = None if deadline is None else max(0.0, deadline - time.monotonic())
         ready, _, _ = select.select([commands], [], [], timeout)
-        word = os.read(commands, 1) if ready else b""
+        byte = os.read(commands, 1) if ready else b""
         # The timer has expired, or the freezing process has closed the pipe or died.
-        if not word:
+        if not byte:
             break
         deadline = time.monotonic() + longest
         with contextlib.suppress(BrokenPipeError):
-            os.write(answers, word)
+            os.write(answers, byte)
     # No such file: the lab has ended, and its cgroup with it.
     with contextlib.suppress(OSError):
         file = os.open(f"{cgroup}/cgroup.freeze", os.O_WRONLY)

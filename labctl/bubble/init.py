@@ -158,11 +158,12 @@ def unmount_hugepages() -> None:
 def private_run(settings: BubbleSettings) -> None:
     """Mount an empty /run for podman, crun and netavark, and install the lab's resolver configuration.
 
-    Their runtime state must end with the bubble, because the processes that it describes do.
+    These programs keep state about the lab's processes in /run, so it must disappear when the lab stops.
     """
     resolv_conf = Path(os.path.realpath("/etc/resolv.conf"))
     content = f"nameserver {RESOLVER}\n" if settings.outside else "# this lab has no outside\n"
     # settings.seen is the socket directory of a libvirtd outside the lab, if the VMs run in one.
+    # Otherwise "/" is a placeholder: it is not below /run, so nothing is mounted for it.
     libvirt_sockets = Path(os.path.realpath(settings.seen)) if settings.seen else Path("/")
     sockets_fd = os.open(libvirt_sockets, os.O_PATH)  # keeps it reachable after the mount hides it
     run(["mount", "-t", "tmpfs", "-o", "mode=0755,size=256m", "labctl", "/run"], timeout=10)
@@ -216,15 +217,15 @@ def private_dev(devices: Sequence[str]) -> None:
 
 
 def private_libvirt(folder: Path) -> None:
-    """Mount the lab's directories over libvirt's standard ones, so that it never touches the host's VMs."""
+    """Mount subdirectories of `folder` over libvirt's standard ones, so it never touches the host's VMs."""
     for name in LIBVIRT_FOLDERS:
         lab_directory, mount_point = folder / name.replace("/", "-"), Path("/", name)
         lab_directory.mkdir(mode=0o755, parents=True, exist_ok=True)
         if not mount_point.is_dir():
-            # This directory is created on the host, so it is recorded for removal.
+            # This directory is created on the host, so record it for labctl.lab.down to remove.
             mount_point.mkdir(mode=0o755)
-            with libvirt_mount_points_file(folder.parents[1]).open("a") as made:  # labctl.lab.down removes it
-                made.write(f"{mount_point}\n")
+            with libvirt_mount_points_file(folder.parents[1]).open("a") as record:
+                record.write(f"{mount_point}\n")
         run(["mount", "--bind", str(lab_directory), str(mount_point)], timeout=10)
 
 
@@ -278,8 +279,8 @@ class Services:
         commands: dict[str, list[str]] = {
             "podman": [*settings.podman, "system", "service", "--time", "0", f"unix://{settings.socket}"],
             "labd": code.command("labctl.bubble.labd", str(settings_file), *map(str, labd_fds)),
-            # It forwards DNS queries to the server in /etc/resolv.conf (libslirp, get_dns_addr), so it
-            # needs the host's current file. The bubble's file names this service itself.
+            # "outside" needs the host's mounts, because it forwards DNS queries to the server in
+            # /etc/resolv.conf (libslirp, get_dns_addr). The lab's own file points back at this service.
             "outside": ["nsenter", *host_namespaces, "--", *settings.outside] if settings.outside else [],
             "wires": code.command("labctl.bubble.wires", settings.wires) if settings.wires else [],
             "exports": settings.exports,
@@ -290,8 +291,8 @@ class Services:
         self._policy_namespaces = {"podman": policy_namespace}  # AppArmor's
         self._paths = LabPaths(settings.lab, Path(settings.root))
         self._environment = settings.environment
-        self._running: dict[int, str] = {}
-        self._started: dict[str, list[float]] = {}
+        self._service_by_pid: dict[int, str] = {}
+        self._start_times: dict[str, list[float]] = {}
 
     def start_all(self) -> None:
         for name in self._commands:
@@ -309,8 +310,8 @@ class Services:
         process = apparmor.start_in(self._policy_namespaces.get(name, ""), start)
         # PID 1 reaps everything itself; Popen must not wait for this child a second time.
         process.returncode = 0
-        self._running[process.pid] = name
-        self._started.setdefault(name, []).append(time.monotonic())
+        self._service_by_pid[process.pid] = name
+        self._start_times.setdefault(name, []).append(time.monotonic())
         log.info("started %s (%d)", name, process.pid)
 
     def _record_exit(self, name: str, status: int, *, lasting: bool) -> None:
@@ -329,11 +330,13 @@ class Services:
                 pid, status = os.wait()
             except ChildProcessError:
                 return 1
-            name = self._running.pop(pid, "")
+            name = self._service_by_pid.pop(pid, "")
             if not name:  # an orphan, not a service
                 continue
             log.info("%s ended with status %d", name, status)
-            recent_starts = [started for started in self._started[name] if started > time.monotonic() - 60]
+            recent_starts = [
+                started for started in self._start_times[name] if started > time.monotonic() - 60
+            ]
             gives_up = len(recent_starts) >= RESTARTS_PER_MINUTE
             if name in ESSENTIAL:
                 self._record_exit(name, os.waitstatus_to_exitcode(status), lasting=gives_up)

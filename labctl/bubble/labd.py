@@ -64,28 +64,30 @@ def main() -> int:
     timeout_factor = 1.0 if has_vms else settings.pace  # in a lab with VMs, the factor applies only to them
     containers = PodmanEngine(settings.lab, Path(settings.socket), timeout_factor=timeout_factor)
     engine = _all_machines(settings, containers)
-    # With the lio driver, the host logs in to the iSCSI target for the containers; the keeper does that.
-    keeper = None
+    # With the lio driver, the host logs in to the iSCSI target for the containers; LioKeeper does that.
+    iscsi_sessions = None
     if settings.storage == LIO and not has_vms:
-        # It imports the lab file's model, which would be a third of the daemon's memory.
+        # Imported only if needed: it loads the lab file's model, which is a third of the daemon's memory.
         from labctl.nodes.storage.lio_daemon import LioKeeper
 
-        keeper = LioKeeper(Path(settings.root) / "conf", engine, host_network_fd)
-        threading.Thread(target=keeper.watch, args=(stop,), daemon=True).start()
+        iscsi_sessions = LioKeeper(Path(settings.root) / "conf", engine, host_network_fd)
+        threading.Thread(target=iscsi_sessions.watch, args=(stop,), daemon=True).start()
 
     abort_disk_io = partial(_cut_everywhere, engine) if has_vms else cut
-    # The BMCs and the reboot watcher share one supply, so that a BMC's power-off cancels a pending reboot.
-    supply = PowerSupply(settings, engine, keeper, abort_disk_io)
-    faults = FaultServer(paths, DaemonAccess(engine, supply, keeper))
-    supply.around_boot = faults.booting
-    tracer = ResetTracer(containers, supply, settings.addresses)
-    on_start = partial(_on_container_start, containers, tracer, settings.memory_limits or {})
-    threading.Thread(target=watch_resets, args=(containers, supply, on_start, stop), daemon=True).start()
+    # The BMCs and the reboot watcher share one PowerSupply, so a BMC's power-off cancels a pending reboot.
+    power_supply = PowerSupply(settings, engine, iscsi_sessions, abort_disk_io)
+    fault_server = FaultServer(paths, DaemonAccess(engine, power_supply, iscsi_sessions))
+    power_supply.around_boot = fault_server.booting
+    reset_tracer = ResetTracer(containers, power_supply, settings.addresses)
+    on_start = partial(_on_container_start, containers, reset_tracer, settings.memory_limits or {})
+    threading.Thread(
+        target=watch_resets, args=(containers, power_supply, on_start, stop), daemon=True
+    ).start()
     if settings.bmcs:
-        threading.Thread(target=serve_bmcs, args=(paths, settings, supply, stop), daemon=True).start()
-    threading.Thread(target=switch.serve, args=(paths.power, supply), daemon=True).start()
-    threading.Thread(target=faults.serve, daemon=True).start()
-    threading.Thread(target=faults.watch, args=(stop,), daemon=True).start()
+        threading.Thread(target=serve_bmcs, args=(paths, settings, power_supply, stop), daemon=True).start()
+    threading.Thread(target=switch.serve, args=(paths.power, power_supply), daemon=True).start()
+    threading.Thread(target=fault_server.serve, daemon=True).start()
+    threading.Thread(target=fault_server.watch, args=(stop,), daemon=True).start()
 
     peer_filter = PeerUidFilter(connections_fd, frozenset(settings.callers))
     forwards = list(zip(settings.listeners, listeners, strict=True))

@@ -62,23 +62,25 @@ def fitting(
         candidate for candidate in inherited if candidate.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN)
     ]
     reused: dict[int, socket.socket] = {}
-    # Single ports first: a range takes what is left, as it did when the lab started.
+    # Match forwards with a fixed port first, so that one with a port range cannot take their socket.
     narrowest_first = sorted(enumerate(forwards), key=lambda pair: pair[1].last - pair[1].first)
-    for position, wanted in narrowest_first:
+    for position, forward in narrowest_first:
         for listener in unused:
             port = listener.getsockname()[1]
-            if wanted.first <= port <= wanted.last:
+            if forward.first <= port <= forward.last:
                 reused[position] = listener
                 unused.remove(listener)
                 break
     for listener in unused:
         listener.shutdown(socket.SHUT_RDWR)
         listener.detach()  # keep the descriptor open: the daemon's next start gets the same arguments
-    return [reused.get(position) or _listen_on_host(host, wanted) for position, wanted in enumerate(forwards)]
+    return [
+        reused.get(position) or _listen_on_host(host, forward) for position, forward in enumerate(forwards)
+    ]
 
 
 def _listen_on_host(host: int, wanted: BubbleForward) -> socket.socket:
-    """Open a new listener in a thread that enters the host's network namespace."""
+    """Listen on a forward's port in the host's network namespace, whose file descriptor is `host`."""
 
     def enter_and_listen() -> socket.socket:
         kernel.setns(f"/proc/self/fd/{host}", kernel.CLONE_NEWNET)

@@ -67,16 +67,16 @@ def isolate_internal_networks(bridges: Sequence[Bridge], addresses: Mapping[str,
     still reach the network through its default route.
     addresses: the IP addresses of each node. A network is internal unless its bridge has `outside` set.
     """
-    routed = [bridge.name for bridge in bridges if bridge.outside]
+    external_bridges = [bridge.name for bridge in bridges if bridge.outside]
     rules = []
     for internal in (bridge for bridge in bridges if not bridge.outside):
         subnet = ip_interface(internal.address).network
-        for of_node in addresses.values():
-            is_attached = any(ip_address(address) in subnet for address in of_node)
+        for node_addresses in addresses.values():
+            is_attached = any(ip_address(address) in subnet for address in node_addresses)
             if not is_attached:
-                rules.append(f'oifname "{internal.name}" ip saddr {{ {", ".join(of_node)} }} accept')
-        rules += [f'iifname "{name}" oifname "{internal.name}" drop' for name in routed]
-    if routed and rules:
+                rules.append(f'oifname "{internal.name}" ip saddr {{ {", ".join(node_addresses)} }} accept')
+        rules += [f'iifname "{name}" oifname "{internal.name}" drop' for name in external_bridges]
+    if external_bridges and rules:
         chain = "\n".join(["type filter hook forward priority 0;", *rules])
         run(["nft", "-f", "-"], stdin=f"table ip labctl {{\nchain routed {{\n{chain}\n}}\n}}\n", timeout=10)
 

@@ -47,21 +47,21 @@ class PowerSupply:
         keeper: attaches and detaches the disks of nodes that do not log in to the iSCSI target themselves.
         cut: aborts the pending disk I/O from these addresses; raises if that cannot be confirmed.
         """
-        self._keeper = keeper
+        self._host_iscsi_sessions = keeper
         self._abort_disk_io = cut
         self._addresses = settings.addresses
         self._vms = frozenset(settings.machines)
         self._timeout_factor = settings.pace
         self._engine = engine
         # Nodes that are waiting to boot, each with the event that cancels its start.
-        self._starting: dict[str, threading.Event] = {}
+        self._pending_starts: dict[str, threading.Event] = {}
         # Nodes that were powered on although their container or VM has been removed. They are reported as on:
         # if the BMC refused the request, the cluster would never consider such a node fenced.
-        self._without_machine: set[str] = set()
+        self._on_but_removed: set[str] = set()
         # Nodes that have lost power, but may still have writes in flight to a shared disk. They are reported
         # as on until the target confirms that none is left.
         self._io_pending: set[str] = set()
-        self._held: set[str] = set()  # nodes that a fault keeps from booting
+        self._boot_blocked: set[str] = set()  # nodes that a fault keeps from booting
         # Nodes that their BMC has powered off. A fence agent polls until it sees "off", so a start that
         # something else requests is not reported before it happens.
         self._off_by_bmc: set[str] = set()
@@ -70,11 +70,11 @@ class PowerSupply:
 
     def is_on(self, name: str) -> bool:
         """Return the power state that the BMC reports, which may be "on" while the machine is not running."""
-        if name in self._without_machine and name in self._engine.observe():
-            self._without_machine.discard(name)  # `labctl up` has recreated it
+        if name in self._on_but_removed and name in self._engine.observe():
+            self._on_but_removed.discard(name)  # `labctl up` has recreated it
         # A node counts as on while it waits to boot, or if it was powered on although its machine was
         # removed. The exception is a power-off by the BMC, whose fence agent must get to see "off".
-        is_starting = name in self._starting or name in self._without_machine
+        is_starting = name in self._pending_starts or name in self._on_but_removed
         if is_starting and name not in self._off_by_bmc:
             return True
         # It is off only once none of its writes can still reach a shared disk.
@@ -83,66 +83,68 @@ class PowerSupply:
     def power_off(self, name: str, *, by_bmc: bool = False) -> None:
         """Cancel a pending start, stop the machine, and return once its pending disk I/O is aborted.
 
-        by_bmc: the BMC requests this, so it reports "off" even while a start from elsewhere is pending.
+        by_bmc: the node's BMC is the caller. is_on() then ignores pending starts until the node boots or the
+        BMC powers it on, so that a fence agent sees "off".
         """
         with self._lock:
             if by_bmc:
                 self._off_by_bmc.add(name)
-            cancel_start = self._starting.pop(name, None)
-            self._without_machine.discard(name)
+            cancel_start = self._pending_starts.pop(name, None)
+            self._on_but_removed.discard(name)
             self._io_pending.add(name)
         if cancel_start is not None:
             cancel_start.set()
         # With the lio driver, the host holds the node's iSCSI session, which is disconnected first.
-        if self._keeper is not None:
-            self._keeper.cut(name)
+        if self._host_iscsi_sessions is not None:
+            self._host_iscsi_sessions.cut(name)
         self._engine.power_off(name)
         self._abort_disk_io(self._addresses.get(name, ()))
         self._io_pending.discard(name)
 
     @contextlib.contextmanager
     def losing_power(self, name: str) -> Iterator[None]:
-        """Enclose a block in which a node goes down by itself.
+        """Abort the pending disk I/O of a node that resets itself, after the `with` block has stopped it.
 
         As in power_off(), the node is reported as on until its pending disk I/O has been aborted.
         """
         with self._lock:
-            is_switched_off = name in self._io_pending  # power_off() is in progress, and aborts the I/O
+            is_powering_off = name in self._io_pending  # power_off() is in progress, and aborts the I/O
             self._io_pending.add(name)
         yield
-        if not is_switched_off:
+        if not is_powering_off:
             self._abort_disk_io(self._addresses.get(name, ()))
             self._io_pending.discard(name)
 
     def power_on(self, name: str, *, by_bmc: bool = False) -> None:
         """Start a node in the background, unless it is already running or starting.
 
-        by_bmc: the BMC requests this, which ends the "off" that it reports after its own power-off.
+        by_bmc: the node's BMC is the caller. is_on() then reports the pending start as "on", even if the BMC
+        had powered the node off.
         """
         with self._lock:
             if by_bmc:
                 self._off_by_bmc.discard(name)
-            if name in self._starting or self._engine.is_on(name):
+            if name in self._pending_starts or self._engine.is_on(name):
                 return
             if name not in self._engine.observe():
                 # Its container or VM has been removed. Report it as on, so that a fencing reboot succeeds.
-                self._without_machine.add(name)
+                self._on_but_removed.add(name)
                 return
-            cancelled = self._starting[name] = threading.Event()
+            cancelled = self._pending_starts[name] = threading.Event()
         threading.Thread(target=self._start, args=(name, cancelled), daemon=True).start()
 
     def hold(self, name: str) -> None:
         """Keep a node from booting: power-on changes only its reported power state."""
-        self._held.add(name)
+        self._boot_blocked.add(name)
 
     def release(self, name: str) -> None:
         """Allow a held node to boot."""
-        self._held.discard(name)
+        self._boot_blocked.discard(name)
 
     def _start(self, name: str, cancelled: threading.Event) -> None:
         """Wait until the node may boot, then start it and attach its disks. Runs in its own thread."""
         try:
-            while name in self._held:  # a fault keeps it from booting
+            while name in self._boot_blocked:  # a fault keeps it from booting
                 if cancelled.wait(HOLD_POLL_SECONDS):
                     return
             addresses = self._addresses.get(name, ())
@@ -160,13 +162,13 @@ class PowerSupply:
             # This hook applies the active faults to the booting node.
             with self.around_boot(name):
                 is_running = self._boot(name, cancelled)
-            # The keeper exists if the host, instead of the node, logs in to the iSCSI target.
-            if is_running and self._keeper is not None:
-                self._keeper.attach(name)
+            # With the lio driver, the host logs in to the iSCSI target for the node.
+            if is_running and self._host_iscsi_sessions is not None:
+                self._host_iscsi_sessions.attach(name)
         finally:
             with self._lock:
-                if self._starting.get(name) is cancelled:  # a later start may have replaced this one
-                    del self._starting[name]
+                if self._pending_starts.get(name) is cancelled:  # a later start may have replaced this one
+                    del self._pending_starts[name]
 
     def _boot(self, name: str, cancelled: threading.Event) -> bool:
         """Start the node's container or VM, and return whether it runs.
@@ -180,7 +182,7 @@ class PowerSupply:
                     if cancelled.is_set():
                         return False
                     if name not in self._engine.observe():  # removed during the delay
-                        self._without_machine.add(name)
+                        self._on_but_removed.add(name)
                         return False
                     self._engine.power_on(name)
                     # From now on, is_on() reports the machine's actual state.

@@ -39,10 +39,13 @@ class ResetTracer:
     def follow(self, name: str) -> None:
         """Trace a container in the background until it exits, if it is a running node and not yet traced."""
         if name in self._nodes:
-            threading.Thread(target=self._follow, args=(name,), daemon=True).start()
+            threading.Thread(target=self._trace, args=(name,), daemon=True).start()
 
-    def _follow(self, name: str) -> None:
-        """Wait until the container's init exits, and cut its power if it was killed. Runs in a thread."""
+    def _trace(self, name: str) -> None:
+        """Wait until a node exits, and cut its power if it resets itself. Runs in a thread.
+
+        Otherwise the kernel would close the node's connections, which a real reset does not do.
+        """
         try:
             container = self._engine.running_container(name)
         except LabError as error:

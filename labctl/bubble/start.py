@@ -63,7 +63,7 @@ def find(paths: LabPaths) -> Bubble | None:
     child, the bubble's PID 1.
     """
     settings_file = str(_settings_file(paths))
-    outer = None
+    starter_pid = None
     for pid, argv in processes.owned():
         runs_this_lab = len(argv) >= 3 and argv[-1] == settings_file and argv[-2] == MODULE
         if not runs_this_lab:
@@ -71,12 +71,12 @@ def find(paths: LabPaths) -> Bubble | None:
         is_starter = "--" in argv  # the starter's own options end there (labctl.host.namespaces)
         if is_starter:
             if not processes.is_nested(pid):  # a labctl in a container has the same paths
-                outer = pid
+                starter_pid = pid
         elif parent := processes.parent_of_init(pid):
             return Bubble(paths.lab, parent, pid)
     # The child has no argv of its own while it starts or exits.
-    if outer is not None and (child := processes.first_owned_child(outer)):
-        return Bubble(paths.lab, outer, child)
+    if starter_pid is not None and (child := processes.first_owned_child(starter_pid)):
+        return Bubble(paths.lab, starter_pid, child)
     return None
 
 

@@ -42,7 +42,7 @@ PREFIX_BYTES = 4  # the length that precedes each frame
 def frames(buffer: bytearray) -> Iterator[bytes]:
     """Yield the complete frames at the start of the data from QEMU, and remove them from the buffer.
 
-    Raises ValueError for a length above FRAME_MAX.
+    Each Ethernet frame is preceded by its length. Raises ValueError for a length above FRAME_MAX.
     """
     consumed = 0
     try:
@@ -187,7 +187,10 @@ class Relay:
                     self._selector.register(wire.tap, selectors.EVENT_READ, wire)
 
     def _handle_event(self, wire: Wire, ready: object, events: int) -> None:
-        """Forward frames for a wire whose TAP device or socket is ready, and remove it if QEMU is gone."""
+        """Forward frames between a VM and its bridge, and remove their wire if QEMU has disconnected.
+
+        ready: wire.tap (the bridge's TAP device) or wire.link (QEMU's socket). events: its selector events.
+        """
         if self._wires.get(wire.path) is not wire:
             return  # an earlier event of this round has closed it
         # A wire "waits" while it has buffered frames that QEMU's socket has not accepted yet.

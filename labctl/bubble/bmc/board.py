@@ -80,16 +80,16 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         self.uuid = uuid.uuid5(uuid.NAMESPACE_DNS, spec.node)
         self.deviceid = self.revision = self.firmwareminor = self.additionaldevices = 0
         self.firmwaremajor, self.ipmiversion, self.mfgid, self.prodid = 1, 2, 0, 0
-        # Table 22-15: channel 1, IPMI 2.0 only, user names are needed.
+        # Authentication capabilities (IPMI table 22-15): channel 1, IPMI 2.0 only, user names are needed.
         self.authcap = bytes([0, 1, 0x80, 0x04, 0x02, 0, 0, 0, 0])
         self.sessions: dict[bytes, IpmiSession] = {}
-        # pyghmi removes a session from this table when it has logged in. _open() limits the sessions.
+        # pyghmi requires this table, and removes a session from it when the session has logged in.
         self.pending_sessions: dict[Address, IpmiSession] = {}
         self._node, self._power, self._post, self._on_event = spec.node, power, post, on_event
         self._boot_options: dict[int, bytes] = {BOOT_FLAGS: bytes(5)}
-        self._actions: deque[_Action] = deque()  # the first one runs
+        self._power_actions: deque[_Action] = deque()  # a queue; the first one is running
         self._completed_actions = 0
-        self._state_requests: list[Reply] = []
+        self._state_requests: list[Reply] = []  # chassis status requests that await the power state
         self._is_querying = False
 
     def say(self, text: str) -> None:
@@ -117,6 +117,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         """Open a session, and drop the sessions that are idle or exceed SESSION_LIMIT."""
         session = IpmiSession(self, sender, data[16:])
         self.sessions[session.key] = session
+        # `used` is the time of a session's last datagram, so the new session's is the current time.
         oldest_first = sorted(self.sessions.values(), key=lambda other: other.used)
         for index, other in enumerate(oldest_first):
             is_idle = session.used - other.used > SESSION_IDLE
@@ -160,7 +161,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
 
     def _is_powering_off(self) -> bool:
         """Whether a power-off is in progress. The node is reported as on until the engine confirms it."""
-        return bool(self._actions) and self._actions[0].name != "on"
+        return bool(self._power_actions) and self._power_actions[0].name != "on"
 
     def _start_query(self) -> None:
         self._is_querying = True
@@ -205,27 +206,30 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
                 reply(data=bytes([on, 0, 0]))  # table 28-3
 
     def _control(self, directive: int, reply: Reply) -> None:
-        """Queue a chassis control command, or add the request to an equal command in the queue."""
+        """Queue a power action (IPMI chassis control), and call reply when it has finished.
+
+        directive: IPMI's number for the action, e.g. 0 for "off".
+        """
         name = DIRECTIVES.get(directive)
         if name is None:
             reply(BAD_FIELD)
             return
-        last = self._actions[-1] if self._actions else None
+        last = self._power_actions[-1] if self._power_actions else None
         # A request joins the same action if that is still queued. It may also join a running "off", because
         # the node is off when that ends. It must not join a running reset, which may have cut the power
         # before this request arrived.
-        last_is_queued = len(self._actions) > 1
+        last_is_queued = len(self._power_actions) > 1
         if last is not None and last.name == name and (last_is_queued or name == "off"):
             last.replies.append(reply)
         else:
-            self._actions.append(_Action(name, [reply]))
-            if len(self._actions) == 1:
+            self._power_actions.append(_Action(name, [reply]))
+            if len(self._power_actions) == 1:
                 self._start_action()
 
     def _start_action(self) -> None:
         if self._is_powering_off():
             self._report_power_state(True)
-        _in_thread(self._run_action, self._actions[0].name)
+        _in_thread(self._run_action, self._power_actions[0].name)
 
     def _run_action(self, name: str) -> None:
         """Change the power state. Runs in a worker thread. Cycle and reset also start a node that was off."""
@@ -242,18 +246,18 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
 
     def _on_action_done(self, failure: Exception | None) -> None:
         """Answer the requests that waited for the finished action, and start the next one."""
-        action = self._actions.popleft()
+        action = self._power_actions.popleft()
         self._completed_actions += 1
         self.say(f"power {action.name} " + (f"failed: {_single_line(failure)}" if failure else "done"))
         for reply in action.replies:
             reply(UNSPECIFIED if failure else OK)
-        if self._actions:
+        if self._power_actions:
             self._start_action()
         _raise_if_unexpected(failure)
 
     def tick(self) -> None:
         """Acknowledge slow commands before the client times out. Called periodically."""
-        for action in self._actions:
+        for action in self._power_actions:
             if time.monotonic() - action.asked > ANSWER_AFTER:
                 for reply in action.replies:
                     reply()

@@ -71,8 +71,8 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
         return object.__new__(cls)  # pyghmi's takes seven arguments here
 
     def __init__(self, bmc: Controller, sender: Address, request: bytes) -> None:
-        self._last: Reply | None = None
-        self._handshake: dict[bytes, bytes] = {}
+        self._last_reply: Reply | None = None
+        self._handshake_answers: dict[bytes, bytes] = {}
         super().__init__(bmc.authdata, None, sender, bmc.serversocket, request, bmc.uuid, bmc)
         GlobalSessions.bmc_handlers.pop(sender, None)
         self.key = bytes(self.managedsessionid)
@@ -85,15 +85,15 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
         contradict the one that the client already has.
         """
         self.used = time.monotonic()
-        if data in self._handshake:
+        if data in self._handshake_answers:
             with contextlib.suppress(OSError):  # a fault may block the answer
-                self.socket.sendto(self._handshake[data], self.sockaddr)
+                self.socket.sendto(self._handshake_answers[data], self.sockaddr)
             return
         previous_packet = self.netpacket  # pyghmi keeps the last packet that it has sent here
         self._handle_ipmi2_packet(bytearray(data))
         is_answered_handshake = data[5] in (RAKP1, RAKP3) and self.netpacket is not previous_packet
-        if is_answered_handshake and len(self._handshake) < MAX_HANDSHAKE_ANSWERS:
-            self._handshake[data] = bytes(self.netpacket)
+        if is_answered_handshake and len(self._handshake_answers) < MAX_HANDSHAKE_ANSWERS:
+            self._handshake_answers[data] = bytes(self.netpacket)
 
     def _got_rakp1(self, data: bytearray) -> None:
         """Handle the handshake message with the user name, and refuse an unknown user."""
@@ -124,14 +124,15 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
     def handle_client_request(self, request: dict[str, Any]) -> None:
         """Pass a request to the BMC, or repeat the last response if the request is a retransmission."""
         reply = Reply(self, bytes(request["data"]))
-        if self._last is not None and self._last.key == reply.key:
-            self._last.resend()  # a retransmitted request must not be executed twice
+        # A reply's key consists of its request's command, sequence number and data.
+        if self._last_reply is not None and self._last_reply.key == reply.key:
+            self._last_reply.resend()  # a retransmitted request must not be executed twice
             return
-        self._last = reply
+        self._last_reply = reply
         try:
             if request["netfn"] == APPLICATION and request["command"] in (SET_PRIVILEGE, CLOSE_SESSION):
                 # pyghmi answers these itself, so `reply` will hold no response to repeat.
-                self._last = None
+                self._last_reply = None
                 super().handle_client_request(request)
             else:
                 self.bmc.handle(request["netfn"], request["command"], bytes(request["data"]), reply)

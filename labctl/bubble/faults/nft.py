@@ -85,10 +85,11 @@ def closed_ports(name: str, ports: Sequence[int]) -> str:
 
 
 def links(name: str, flows: Sequence[PortFlow], action: str, devices: Sequence[str] | None = None) -> str:
-    """Build the ruleset of a network fault.
+    """Return the nftables table, named after the fault `name`, that applies a network fault to these flows.
 
-    action: the nft(8) statements to apply to each flow.
-    devices: the bridge ports for the netdev family; None for the bridge family.
+    action: the nft(8) statements to apply to each flow, e.g. "drop".
+    devices: None to use nftables' bridge family. If the kernel lacks it, the bridge ports to which the
+    netdev family attaches the same rules.
     """
     family = "bridge" if devices is None else "netdev"
     # Each flow (the traffic from some senders to some receivers) has a chain that the hooks jump to.
@@ -110,20 +111,21 @@ def _rules_by_hook(flows: Sequence[PortFlow]) -> dict[str, list[str]]:
     # netdev's egress hook does not know the incoming port (nf_hook_egress() in netfilter_netdev.h), so each
     # frame is marked with that port when it arrives.
     sender_ports = sorted({port for flow in flows for port in flow.senders.ports})
-    incoming = [f"iif {port} meta mark set {port}" for port in sender_ports]
-    outgoing: list[str] = []
+    prerouting = [f"iif {port} meta mark set {port}" for port in sender_ports]
+    postrouting: list[str] = []
     for number, flow in enumerate(flows):
         for sender in _matches(flow.senders, "meta mark", "ether saddr"):
             for receiver in _matches(flow.receivers, "oif", "ether daddr"):
                 rule = f"{sender} {receiver} jump flow{number}".strip()
                 needs_outgoing_port = receiver.startswith("oif")
                 if not needs_outgoing_port:
-                    incoming.append(rule)
-                # A new port has no netdev hooks yet, so its address is also matched on the other ports.
+                    prerouting.append(rule)
+                # A rule that names a receiver goes into postrouting. So does one with the sender's address:
+                # a new port has no netdev hooks yet, so its frames are matched as they leave the other ports.
                 matches_sender_address = sender.startswith("ether")
                 if receiver or matches_sender_address:
-                    outgoing.append(rule)
-    return {"prerouting": incoming, "postrouting": outgoing}
+                    postrouting.append(rule)
+    return {"prerouting": prerouting, "postrouting": postrouting}
 
 
 def _matches(group: PortGroup, port_key: str, address_key: str) -> list[str]:

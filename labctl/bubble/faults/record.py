@@ -123,7 +123,7 @@ def _path(paths: LabPaths, name: str) -> Path:
 
 
 def _read(path: Path) -> ActiveFault | None:
-    """Return None if the record has just been removed, or has another format."""
+    """Read an active fault from its JSON file. Returns None if the file is gone or has another format."""
     try:
         raw = json.loads(path.read_text())
         if raw.pop("format") != FORMAT:

@@ -75,25 +75,27 @@ class FaultServer:
                         self._try_heal(record)
                     else:
                         # Reapply it if necessary, e.g. to the new bridge ports of a restarted node.
-                        self._maintain(record, KINDS[record.fault.kind].maintain)
+                        self._call_fault_hook(record, KINDS[record.fault.kind].maintain)
 
     @contextlib.contextmanager
     def booting(self, node: str) -> Iterator[None]:
-        """Enclose the power-on of a node, so that the active faults apply to it from the start."""
+        """Apply the active faults to a node from the start of its boot. The `with` block powers it on."""
         with self._lock:
             for record in self._in_effect():
-                self._maintain(record, partial(KINDS[record.fault.kind].before_boot, node=node))
+                self._call_fault_hook(record, partial(KINDS[record.fault.kind].before_boot, node=node))
         yield
         with self._lock:
             for record in self._in_effect():
-                # Reapply the fault to the started node. _maintain() calls the hook and logs its errors.
-                self._maintain(record, KINDS[record.fault.kind].maintain)
+                # Reapply the fault to the started node.
+                self._call_fault_hook(record, KINDS[record.fault.kind].maintain)
 
     def _in_effect(self) -> list[ActiveFault]:
         records = active(self._paths)
         return [record for record in records if record.stage == "active" and record.boot == self._boot]
 
-    def _maintain(self, record: ActiveFault, action: Callable[[ActiveFault, DaemonAccess], None]) -> None:
+    def _call_fault_hook(
+        self, record: ActiveFault, action: Callable[[ActiveFault, DaemonAccess], None]
+    ) -> None:
         try:
             action(record, self._access)
         except (LabError, OSError) as error:
@@ -107,19 +109,19 @@ class FaultServer:
         if kind is None or not (is_from_this_run or kind.survives_lab_restart(record)):
             remove_record(self._paths, record)
         elif is_from_this_run and record.stage == "active":
-            self._maintain(record, kind.resume)
+            self._call_fault_hook(record, kind.resume)
         else:
             # It was partly injected or partly healed, or its effect has outlived the lab's last run.
             self._try_heal(record)
 
     def _poll_interval(self) -> float:
         """Return the seconds until the next fault expires, at most POLL_SECONDS."""
-        ending = [
+        seconds_left = [
             record.left
             for record in active(self._paths)
             if record.stage == "active" and record.left is not None
         ]
-        return max(MIN_POLL_SECONDS, min([POLL_SECONDS, *ending]))
+        return max(MIN_POLL_SECONDS, min([POLL_SECONDS, *seconds_left]))
 
     def _is_cleared(self, record: ActiveFault) -> bool:
         """Whether a reboot of all affected nodes has ended the fault."""

@@ -113,16 +113,16 @@ def _members(
     nodelist: Sequence[NodelistEntry],
     report: TwinReport,
 ) -> dict[ET.Element, NodelistEntry | None]:
-    """Return the CIB's element of each member with its nodelist entry, and add or remove elements to match.
+    """Make the CIB's <node> elements match corosync's nodelist, and return each with its nodelist entry.
 
-    corosync's nodelist decides who is a member, because a CIB may still list removed nodes, or none yet.
-    Without a nodelist, all of these nodes are members.
+    The nodelist decides who is a member, because a CIB may still list removed nodes, or none yet.
+    nodes: the CIB's elements for cluster nodes. Without a nodelist, all of them are members.
     """
     if not nodelist:
         return dict.fromkeys(nodes)
     by_id = {node.get("id"): node for node in nodes}
     by_name = {node.get("uname", "").lower(): node for node in nodes}
-    found: dict[ET.Element, NodelistEntry | None] = {}
+    entry_by_node: dict[ET.Element, NodelistEntry | None] = {}
     for entry in nodelist:
         name = entry.node_name
         node = by_name.get(name.lower())
@@ -130,18 +130,18 @@ def _members(
             node = by_id.get(str(entry.id))
         if node is None:
             node = ET.SubElement(configuration.section("nodes"), "node", id=str(entry.id), uname=name)
-        found[node] = entry
-    if nodes and found.keys().isdisjoint(nodes):
+        entry_by_node[node] = entry
+    if nodes and entry_by_node.keys().isdisjoint(nodes):
         raise BadFile(
             Text("The corosync.conf and the CIB have no node in common."),
             fix=Text("Copy /etc/corosync/corosync.conf from a cluster node."),
             code="import.other_cluster",
         )
-    removed = [node for node in nodes if node not in found]
+    removed = [node for node in nodes if node not in entry_by_node]
     for node in removed:
         report.add("node", node.get("uname", ""))  # without a new value, it is reported as dropped
     configuration.remove(set(removed))
-    return found
+    return entry_by_node
 
 
 def _check_count_and_names(members: Sequence[str], remotes: Sequence[str], others: int) -> None:

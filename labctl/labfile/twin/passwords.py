@@ -36,26 +36,26 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
     """Remove the CIB's attributes that hold a password, and mask passwords inside of other text."""
     tested_by_rules = {expression.get("attribute") for expression in configuration.element.iter("expression")}
     unwanted = set()
-    for owner in configuration.element.iter():
-        subject = owner.get("uname") or owner.get("id") or owner.tag
-        if (text := owner.get("description", "")) != (cleaned := without_passwords(text)):
-            owner.set("description", cleaned)
-            report.add("password", f"{subject}: description", "", REMOVED)
-        for pair in owner.iterfind("*/nvpair"):
-            target = configuration.resolved(pair)  # follows an id-ref
-            name, value = pair.get("name") or target.get("name", ""), target.get("value", "")
+    for element in configuration.element.iter():
+        element_name = element.get("uname") or element.get("id") or element.tag
+        if (text := element.get("description", "")) != (cleaned := without_passwords(text)):
+            element.set("description", cleaned)
+            report.add("password", f"{element_name}: description", "", REMOVED)
+        for pair in element.iterfind("*/nvpair"):
+            resolved_pair = configuration.resolved(pair)  # follows an id-ref
+            name, value = pair.get("name") or resolved_pair.get("name", ""), resolved_pair.get("value", "")
             # Keep the node attributes that decide placement. Their names may look like a secret only because
             # they contain a resource id, as in the promotion score master-token-db.
-            decides_placement = owner.tag == "node" and (
+            decides_placement = element.tag == "node" and (
                 name in tested_by_rules or name.startswith("master-")
             )
             # CIBSECRET is cibsecret(8)'s placeholder for a value in a file on the production node.
             if value == CIBSECRET or (SECRET_NAME.search(name) and not decides_placement):
-                unwanted |= {pair, target}
-                report.add("password", f"{subject}: {name}")
+                unwanted |= {pair, resolved_pair}
+                report.add("password", f"{element_name}: {name}")
             elif value != (cleaned := without_passwords(value)) and not decides_placement:
-                target.set("value", cleaned)
-                report.add("password", f"{subject}: {name}", "", REMOVED)
+                resolved_pair.set("value", cleaned)
+                report.add("password", f"{element_name}: {name}", "", REMOVED)
     configuration.remove(unwanted)
 
 
@@ -80,10 +80,10 @@ def masker(configuration: CibConfiguration) -> Callable[[str], str]:
 
 
 def without_passwords(text: str) -> str:
-    """Replace the passwords that the patterns recognize in the text with REMOVED."""
+    """Replace the passwords in a text with REMOVED: those in URLs, in NAME=VALUE and in command options."""
     lower = text.casefold()
     if not any(stem in lower for stem in _STEMS):  # a fast test: every match contains one of these strings
         return text
     for pattern in (*EMBEDDED, MYSQL_OPTION):
-        text = pattern.sub(rf"\g<1>{REMOVED}", text)
+        text = pattern.sub(rf"\g<1>{REMOVED}", text)  # group 1 is the text before the password
     return text

@@ -19,13 +19,13 @@ def adapt(configuration: CibConfiguration, report: TwinReport) -> float | None:
     values = configuration.declared(configuration.section("crm_config"), PROPERTIES)
     has_devices = bool(configuration.fence_devices())
     # The scheduler counts have-watchdog as a fence device (lib/pengine/unpack.c, unpack_config).
-    has_watchdog = is_true(values.get("have-watchdog")) and not has_devices
-    seconds = _watchdog_seconds(values.get(WATCHDOG_TIMEOUT, ""))
+    fences_by_watchdog_only = is_true(values.get("have-watchdog")) and not has_devices
+    watchdog_timeout = _watchdog_seconds(values.get(WATCHDOG_TIMEOUT, ""))
     # Pacemaker exits if it has a watchdog timeout and SBD is not running, as in the lab.
     _drop(configuration, {WATCHDOG_TIMEOUT}, report)
     if is_true(values.get("have-watchdog")):
         _drop(configuration, {"have-watchdog"}, report)
-    return seconds if seconds or has_watchdog else None
+    return watchdog_timeout if watchdog_timeout or fences_by_watchdog_only else None
 
 
 def _watchdog_seconds(timeout: str) -> float:

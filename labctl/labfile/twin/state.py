@@ -37,32 +37,36 @@ def carry_over(
     new_status = ET.Element("status")
     old_states = node_records(status)
     resources = configuration.resources()
-    unique = _globally_unique(configuration)
+    globally_unique = _globally_unique(configuration)
     # The attributes that the stubs set themselves stay transient, as do promotion scores.
-    maintained = attributes.maintained(configuration) - measured
+    set_by_stubs = attributes.maintained(configuration) - measured
     offline = set()
     for machine in machines:
         if machine.role == "qnetd":  # not a Pacemaker node
             continue
-        state = _add_online_state(new_status, machine)
+        new_state = _add_online_state(new_status, machine)
         old_state = old_states.get(machine.name.lower(), NodeRecord(ET.Element("node_state")))
         was_offline = bool(old_states) and not old_state.is_online  # a CIB may have no status at all
         if machine.role == "member" and was_offline:
             report.add("status", machine.name, "offline", "online")
             offline.add(machine.name)
             continue
-        values = _transient_attributes(old_state, unique)
-        kept = {name: value for name, value in values.items() if stays_transient(name, maintained)}
-        others = {name: value for name, value in values.items() if name not in kept}
-        if kept:
-            transient = ET.SubElement(state, "transient_attributes", id=state.get("id", ""))
-            configuration.add_set(transient, PARAMETERS, f"status-{state.get('id')}", kept)
-        _make_permanent(configuration, others, state, machine, report)
-        history = ET.SubElement(ET.SubElement(state, "lrm", id=state.get("id", "")), "lrm_resources")
+        old_attributes = _transient_attributes(old_state, globally_unique)
+        still_transient = {
+            name: value for name, value in old_attributes.items() if stays_transient(name, set_by_stubs)
+        }
+        to_make_permanent = {
+            name: value for name, value in old_attributes.items() if name not in still_transient
+        }
+        if still_transient:
+            transient = ET.SubElement(new_state, "transient_attributes", id=new_state.get("id", ""))
+            configuration.add_set(transient, PARAMETERS, f"status-{new_state.get('id')}", still_transient)
+        _make_permanent(configuration, to_make_permanent, new_state, machine, report)
+        history = ET.SubElement(ET.SubElement(new_state, "lrm", id=new_state.get("id", "")), "lrm_resources")
         for resource in old_state.resources:
             name = re.sub(r":[0-9]+$", "", resource.id)  # without a clone's instance number
             if name in resources and (result := resource.last_result):  # empty unless it is running
-                instance = resource.id if name in unique else name
+                instance = resource.id if name in globally_unique else name
                 configuration.agent(resources[name]).assign(_add_probe(history, instance, result))
     _warn_of_missing_attributes(configuration, offline, report)
     if granted := granted_tickets(status):
@@ -80,7 +84,7 @@ def stays_transient(attribute: str, maintained: Collection[str]) -> bool:
 
 
 def _globally_unique(configuration: CibConfiguration) -> set[str]:
-    """The primitives whose instances are told apart by a number."""
+    """Return the primitives of globally unique clones, whose instances differ by number, e.g. ip:0, ip:1."""
     return {
         member
         for clone in configuration.section("resources")
@@ -126,18 +130,18 @@ def _make_permanent(
     for name, value in values.items():
         if FAILURE.match(name) and value != "0":
             report.add("status", f"{machine.name}: {name}", value)
-    others = {name: value for name, value in values.items() if not INTERNAL.match(name)}
-    if not others:
+    permanent = {name: value for name, value in values.items() if not INTERNAL.match(name)}
+    if not permanent:
         return
     # Only a remote node can lack an entry in the nodes section.
     if (node := configuration.nodes().get(machine.name)) is None:
         nodes = configuration.section("nodes")
         node = ET.SubElement(nodes, "node", id=machine.name, uname=machine.name, type="remote")
-    for block in node.iterfind("instance_attributes"):
-        block[:] = [pair for pair in block if pair.get("name") not in others]
+    for attribute_set in node.iterfind("instance_attributes"):
+        attribute_set[:] = [pair for pair in attribute_set if pair.get("name") not in permanent]
     # limits.py recognizes the set by this id, and warns if a constraint tests one of its attributes.
-    configuration.add_set(node, PARAMETERS, f"{limits.FROZEN}-{state.get('id')}", others)
-    for name in others:
+    configuration.add_set(node, PARAMETERS, f"{limits.FROZEN}-{state.get('id')}", permanent)
+    for name in permanent:
         report.add("attribute", f"{machine.name}: {name}", "transient", "permanent")
 
 

@@ -26,7 +26,8 @@ def step_limits_crash() -> str:
     labctl("power", "cycle", NODE, "--lab", LAB)
 
     def has_rebooted() -> bool:
-        return node(NODE, BOOT_ID, check=False).stdout not in ("", boot)
+        has_booted = f"systemctl is-active --quiet multi-user.target && {BOOT_ID}"
+        return node(NODE, has_booted, check=False).stdout not in ("", boot)
 
     wait_until(f"{NODE} to boot again", has_rebooted, timeout=UP_SECONDS, every=2)
     found = node(NODE, "cat /root/synced /root/waiting", check=False).stdout

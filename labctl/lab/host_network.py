@@ -145,15 +145,16 @@ class HostNetwork:
         needs_relay = self._proxy or (self._paths.logs / "proxy.log").exists()
         if not needs_relay:
             return
-        running = bubble.find(self._paths)
-        if running is None:  # the lab is off
+        namespaces = bubble.find(self._paths)
+        if namespaces is None:  # the lab is off
             return
         from labctl.bubble import proxy  # imports asyncio, which most hosts do not need
 
+        # The relay serves only the networks that may have outbound traffic.
         subnets = [str(network.subnet) for network in self._lab.networks]
         clients = [str(network.subnet) for network in self._lab.networks if not network.internal]
         settings = proxy.RelaySettings(self._proxy or HostProxy(), subnets, clients)
-        proxy.configure(self._paths, running, settings, PROXY_PORT)
+        proxy.configure(self._paths, namespaces, settings, PROXY_PORT)
 
     def _contents(self, node: NodeSpec) -> dict[str, str]:
         """Return the node's proxy, search domain, CA and package mirror files: their contents by path.

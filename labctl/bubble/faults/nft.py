@@ -107,6 +107,8 @@ def _rules_by_hook(flows: Sequence[PortFlow]) -> dict[str, list[str]]:
 
     A flow is the traffic from a group of senders to a group of receivers. A group is matched by bridge port
     or by MAC address; an empty one gives the expression "", which matches every frame.
+    Without the bridge family, prerouting and postrouting become the netdev family's ingress and egress, which
+    exist only on the ports that were there when the rules were loaded.
     """
     # netdev's egress hook does not know the incoming port (nf_hook_egress() in netfilter_netdev.h), so each
     # frame is marked with that port when it arrives.

@@ -61,7 +61,7 @@ def asked_for(
     hypervisor: Hypervisor,
     note: ProgressCallback = lambda _: None,
 ) -> ResolvedLab:
-    """Return the requested lab: its file with the options of all calls, and the choices made at its creation.
+    """Return the lab that `up` is to produce, from its lab file and options.
 
     For a new lab, "auto" values are still unresolved.
     before: the lab until now; None for a new one.
@@ -72,8 +72,10 @@ def asked_for(
         return before.model_copy(update={"until": request.until})
     if before:
         _require_same_creation_options(request.options, before, hypervisor)
-    options = request.options.over(before.options if before else defaults.load(request.lab))
-    options, described = options.described(request.lab, note)
+    # An option that this call omits keeps the value that an earlier `up` has stored.
+    stored_options = before.options if before else defaults.load(request.lab)
+    merged_options = request.options.over(stored_options)
+    options, described = merged_options.described(request.lab, note)  # reads the lab file
     _require_vms_for_vm_options(described, request.options)
     if request.options.until == "cluster" and not described.cluster.enabled:
         raise no_cluster(request.lab, fix=f"labctl up{lab_flag(request.lab)}{options.words()} --until nodes")

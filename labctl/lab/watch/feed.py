@@ -98,12 +98,11 @@ class Feed:
         cancel = current().cancel
         try:
             code = self._stream(cancel)
-            if code == SSH_FAILED and self.report is None:
+            could_not_log_in = code == SSH_FAILED and self.report is None
+            code_and_stderr = f"{code}\n{self._stderr_tail.decode(errors='replace').strip()}"
+            if could_not_log_in:
                 self._poll_guest_agent(cancel)
-            # The pattern recognizes a crash of the node's Python by its exit code and error output.
-            elif PYTHON_FAILED.search(
-                code_and_stderr := f"{code}\n{self._stderr_tail.decode(errors='replace').strip()}"
-            ):
+            elif PYTHON_FAILED.search(code_and_stderr):
                 self._note_crash(code_and_stderr)
         except (Interrupted, LabError, OSError) as error:  # a node may lose power at any time
             log.info("the reports of %s ended: %r", self._node.name, error)

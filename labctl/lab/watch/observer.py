@@ -232,7 +232,7 @@ class _LiveWatch:
         return tuple(sorted(events, key=lambda event: event.at))
 
     def _with_machines(self, state: WatchedLab) -> WatchedLab:
-        """Return `state` with the current power states, and connect to or disconnect from nodes accordingly.
+        """Return `state` with the power states of the nodes and the iSCSI target, and reconnect to nodes.
 
         If the engine (podman or libvirt) does not answer, keep the last known states.
         """

@@ -12,6 +12,7 @@ from labctl.api.course.teaching import course_timetable
 from labctl.api.exam.results import Sitting, for_teacher
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks
+from labctl.base.paths import class_flag
 from labctl.base.text import Text
 from labctl.base.times import epoch
 from labctl.classroom import exercises, process
@@ -39,6 +40,9 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
     """Reads one small file per student. labs: a recent result of survey()."""
     store = Store(name)
     record, gateway = store.load(), process.find(store)
+    if gateway and not gateway.runs_from_copy:
+        advice = Text("The gateway is from before the update, so its pages may fail. Restart it: {command}")
+        context.warn(advice.with_values(command=f"labctl class up{class_flag(name)}"))
     place = place_of(store, record)
     observed, problem = labs or survey(context, store, place)
     return ClassStatus(

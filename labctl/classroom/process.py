@@ -33,6 +33,7 @@ class Running(Model):
     settings: GatewaySettings
     incus: IncusSettings | None = None
     version: str = "0.1.0"  # which did not write this key; 0.2.0 wrote no commit
+    runs_from_copy: bool = False  # up to 0.5.0, the gateway imports from the clone, which an update changes
 
 
 def require_valid(settings: GatewaySettings) -> None:
@@ -110,6 +111,7 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
             settings=record.gateway,
             incus=record.incus,
             version=version_line(),
+            runs_from_copy=True,
         )
         os.ftruncate(file, 0)
         os.write(file, me.model_dump_json().encode())

@@ -222,12 +222,14 @@ def the_class_goes_on(left):
     assert answer("class", "links", "--class", CLASS) == left.links
     [student] = answer("class", "status", "--class", CLASS)["students"]
     assert (student["state"], student["exercise"], student["passed"]) == ("running", EXERCISE, True)
-    assert_pages_open(left)
+    # The old gateway imports from the clone, whose modules have moved.
+    assert f"class up --class {CLASS}" in labctl("class", "status", "--class", CLASS).stderr
     old_gateway = gateway.find(Store(CLASS)).pid
     started = answer("class", "up", str(left.directory / "class.yaml"), "--class", CLASS)
     assert [(student["id"], student["step"]) for student in started["students"]] == [("01", "none")]
     assert urls(started["links"]) == urls(left.links)
     assert gateway.find(Store(CLASS)).pid != old_gateway
+    assert "class up" not in labctl("class", "status", "--class", CLASS).stderr
     assert_pages_open(left)
 
 

@@ -82,6 +82,7 @@ def test_status_of_a_healthy_lab_holds_to_the_contract(lab: LabSpec) -> None:
         "hostname": "node2.example.com",
         "member_name": "node2.example.com",
         "member_kind": "member",
+        "system": "",
         "state": "on",
         "addresses": {
             "default": "192.168.122.120",

@@ -136,7 +136,10 @@ def test_a_node_that_is_off_is_reported_and_waited_for(pair):
     lab.wait_for_node("node2", state="offline")
     with raises_code("node.not_running"):
         node.run("true", check=False)
-    assert [log.source for log in lab.logs().logs[-2:]] == ["journal", "console"]
+    running, off = lab.logs().logs[-2:]
+    assert (running.source, running.error) == ("journal", None)
+    assert off.source == "journal"
+    assert off.error
     node.power("on")
     lab.wait_for_node("node2")
     node.run("pcs", "status", "pcsd")

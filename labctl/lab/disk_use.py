@@ -17,7 +17,6 @@ from labctl.nodes.engine import node_disk
 
 MAX_LISTED = 6
 SMALLEST = 8 * 1024**2  # bytes; deleting less does not help
-BLOCK_BYTES = 512  # the unit of st_blocks
 
 
 class Consumer(NamedTuple):
@@ -60,7 +59,7 @@ def _node_files(paths: LabPaths) -> Iterator[Consumer]:
     for container in storage_records(paths.storage, "containers"):
         node, layer = container["names"][0], paths.storage / "overlay" / container["layer"]
         for path, info in copying.walk(layer, ["diff"]):
-            if (size := info.st_blocks * BLOCK_BYTES) >= SMALLEST:
+            if (size := info.st_blocks * copying.BLOCK_BYTES) >= SMALLEST:
                 advice = Text(
                     "{file} on {node}; delete it in `{command}`",
                     file=printable(path.removeprefix("diff")),
@@ -74,7 +73,7 @@ def _node_disks(paths: LabPaths) -> Iterator[Consumer]:
     for image in node_disk.images(paths.root):
         command = f"labctl ssh {image.stem}{lab_flag(paths.lab)}"
         advice = Text("the disk of {node}; delete files in `{command}`", node=image.stem, command=command)
-        yield Consumer(image.stat().st_blocks * BLOCK_BYTES, advice)
+        yield Consumer(image.stat().st_blocks * copying.BLOCK_BYTES, advice)
 
 
 def _other_labs(paths: LabPaths) -> Iterator[Consumer]:

@@ -19,7 +19,7 @@ _LABEL: Final = r"[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?"
 _HOST_LABEL: Final = _LABEL.replace("a-z", "A-Za-z")
 # RFC 3720, section 3.2.6.3.1: iqn.YYYY-MM.reversed-domain[:string], at most 223 bytes.
 _IQN: Final = re.compile(rf"iqn\.[0-9]{{4}}-(?:0[1-9]|1[0-2])\.{_LABEL}(?:\.{_LABEL})*(?::[a-z0-9.:_-]+)?")
-MAX_IQN_BYTES: Final = 223
+MAX_IQN_BYTES: Final = 223  # RFC 3720, section 3.2.6.1
 ON_HOST = "host"  # the disk size of a container whose files are on the host's file system
 # Also accepts Compose's byte values, such as 512m and 2gb (compose-spec, 11-extension.md).
 _SIZE: Final = re.compile(r"([0-9]{1,9}) ?([MGT])(?:I?B)?", re.IGNORECASE)

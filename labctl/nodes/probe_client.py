@@ -55,7 +55,7 @@ def probe_node(
 
     Returns a ProbeFailure if the node does not answer or the probe crashes.
     request: the keys that differ from BASIC_REQUEST. "pace" multiplies the probe's timeouts.
-    fresh: run every tool anew, instead of asking the monitor, a process in the node that caches results.
+    fresh: run every tool again, instead of asking the monitor, a process in the node that caches results.
     """
     request = {**BASIC_REQUEST, "pace": node.timeout_factor, **request}
     try:

@@ -251,7 +251,7 @@ class _LiveWatch:
     def _clusters(self, reports: Mapping[str, NodeFacts]) -> tuple[tuple[Roster, tuple[Partition, ...]], ...]:
         """Return each cluster (roster) with its partitions, according to the nodes' reports.
 
-        One node of each partition, preferably its DC, is told to lead: to report changes of Pacemaker's
+        One node of each partition, preferably its DC, is the leader, which reports changes of Pacemaker's
         status without delay. The others report them only every few seconds.
         """
         memberships = {name: report.membership for name, report in reports.items()}

@@ -13,17 +13,16 @@ from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Problem
 from labctl.base.yamlfile.tree import Data, keys_at
 from labctl.labfile.family import AUTO
+from labctl.labfile.model import MAX_PORT
 from labctl.labfile.parser.form import ComposePart
 from labctl.labfile.parser.lab_file_cib import identity_problems
 from labctl.labfile.parser.ports import PortForm
 from labctl.labfile.parser.properties import wrong_properties
 from labctl.labfile.sections import MAX_NODES, MIN_NODES
-from labctl.labfile.values import UNSET_ADDRESS
+from labctl.labfile.values import MAX_IQN_BYTES, UNSET_ADDRESS
 
 MAX_NETWORKS = 16
 BRIDGE_LETTERS = 12  # the characters of a network's name that fit into the name of its bridge
-MAX_PORT = 65535
-MAX_IQN_BYTES = 223  # RFC 3720, section 3.2.6.1
 
 
 def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> Iterator[Problem]:

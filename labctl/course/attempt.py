@@ -123,6 +123,7 @@ def reset_for(
     intact.record_start(env, exercise)
     shell_history.start_recording(env)
     journal.mark_start(env, exercise)
+    env.flush_system_disks()  # the first task may be to fence a node
     paths.boot.unlink(missing_ok=True)  # the preparation came after that boot
     return saved
 

@@ -16,9 +16,10 @@ from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.node_disk import DiskSettings
 from labctl.nodes.engine.podman import PodmanEngine
 
-# With a protected cache, a power loss discards no writes, so work in a class is graded as on a laptop.
+# The disks of new containers whose lab file names none (docs/adr/0090-node-disks.md).
+DEFAULT_DISK = DiskSettings(size_mib=16384)  # the size of a VM's disk
+# With a protected cache, a power loss that the teacher causes does not discard a student's last edit.
 DISK_IN_CLASS = DiskSettings(size_mib=2048, protected_cache=True)
-DISK_WITHOUT_CLUSTER = DiskSettings(size_mib=16384)  # the size of a VM's disk
 
 
 def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
@@ -39,6 +40,7 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
         return Path(f"/proc/{bubble.init}/root/proc") if bubble else None
 
     timeout_factor = known.container_pace if known else 1.0
+    is_in_class = defaults.exist(paths.lab)  # only the labs of a class have default options
     containers = PodmanEngine(
         paths.lab,
         paths.socket,
@@ -46,7 +48,7 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
         blame=diagnose_start_failure,
         timeout_factor=timeout_factor,
         proc=bubble_proc_directory,
-        default_disk=_default_disk(paths, known),
+        default_disk=DISK_IN_CLASS if is_in_class else DEFAULT_DISK,
     )
     if known is None or known.machines is None:  # the lab has no VMs
         return containers
@@ -57,10 +59,3 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     if not known.lab.has_containers:
         return libvirt
     return MixedEngine(containers, libvirt, vms.names(known.lab))
-
-
-def _default_disk(paths: LabPaths, known: ResolvedLab | None) -> DiskSettings | None:
-    """Return the disk of a new container whose lab file names none (docs/adr/0090-node-disks.md)."""
-    if defaults.exist(paths.lab):  # only the labs of a class have default options
-        return DISK_IN_CLASS
-    return DISK_WITHOUT_CLUSTER if known and not known.lab.cluster.enabled else None

@@ -40,10 +40,7 @@ class LocalDiskFault(FaultType):
             return None
         return Unsupported(
             Text("the files of {nodes} are on the host's file system", nodes=", ".join(lacking)),
-            Text(
-                "create a lab whose nodes have disks, with this line in its lab file or an override: {line}",
-                line="x-lab: {disk: 4GiB}",
-            ),
+            Text("create the lab again, without `{line}` in its lab file", line="disk: host"),
         )
 
 

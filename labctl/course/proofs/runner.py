@@ -35,7 +35,6 @@ from labctl.diagnose.checks.cluster import views
 from labctl.nodes.facts import NodeFacts
 
 BOOT_SECONDS = 180.0
-FLUSH_SECONDS = 60.0
 MAX_SHOWN_COMMAND = 80
 
 
@@ -73,7 +72,7 @@ class Prover:
     def prove(self, check: Proof) -> PointResult:
         is_stable = True
         if not self._number:
-            _flush_system_disks(self._env)
+            self._env.flush_system_disks()  # a proof may cut the power right after an edit
             self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
             self._cleanup.callback(self._end_service)
         elif not self._continues_service(check):
@@ -159,19 +158,6 @@ class Prover:
             return False
         answers = in_parallel(lambda check: ask(self._env, self._before, check), commands)
         return not any(outcome.failed for results in answers for outcome in results)
-
-
-def _flush_system_disks(env: ExerciseEnv) -> None:
-    """Save the student's latest edits, which a node with its own disk would lose if a proof cut its power.
-
-    Other file systems are left alone, because a proof must find the writes that a service loses there.
-    """
-
-    def flush(name: str) -> None:
-        with contextlib.suppress(LabError):  # the exercise may leave a node off
-            env.node(name).run(["sync", "--file-system", "/etc"], timeout=FLUSH_SECONDS)
-
-    in_parallel(flush, [node.name for node in env.lab.nodes if env.engine.has_disk(node.name)])
 
 
 def _prove(

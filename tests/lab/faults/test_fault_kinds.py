@@ -25,11 +25,6 @@ def test_a_clock_of_its_own_has_only_a_machine(lab: Driver) -> None:
     refused(fault(lab, "inject", "clock", "node1", check=False), HOST_LACKS, "clock", fix="--mode vm")
 
 
-@pytest.mark.parametrize("kind", ["full-disk", "stall-disk"])
-def test_a_node_without_its_own_disk_refuses_the_faults_of_a_disk(lab: Driver, kind: str) -> None:
-    refused(fault(lab, "inject", kind, "node1", check=False), HOST_LACKS, kind, fix="disk: ")
-
-
 @pytest.mark.parametrize("moment", [0.0, 0.02, 0.1, 0.3])
 def test_whatever_kills_labctl_a_fault_is_healed(lab: Driver, moment: float) -> None:
     argv = [*LABCTL, "fault", "inject", "cut", "node3", "--network", "storage", "--lab", lab.name]

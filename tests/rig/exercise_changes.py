@@ -73,6 +73,6 @@ def _without_wording(value: Any) -> Any:
         return [_without_wording(item) for item in value]
     if not isinstance(value, dict):
         return value
-    if value.keys() == {"en", "ko"}:
+    if value.keys() - {"builds_on"} == {"en", "ko"}:
         return None
     return {key: _without_wording(item) for key, item in value.items() if key not in DESCRIPTIVE}

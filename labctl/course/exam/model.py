@@ -12,7 +12,16 @@ from pydantic import BeforeValidator, Field, model_validator
 from labctl.base.text import Text
 from labctl.course.files.bilingual import Bilingual, NonEmpty
 from labctl.course.files.check_types import ON_ONE_LINE, Check, CheckId, Nodes
-from labctl.course.files.exercise import ALL, EXERCISE_ID, Exercise, ExerciseStep, Need, PrepareStep, Start
+from labctl.course.files.exercise import (
+    ALL,
+    EXERCISE_ID,
+    Exercise,
+    ExerciseTask,
+    ExerciseStep,
+    Need,
+    PrepareStep,
+    Start,
+)
 from labctl.course.files.variables import fill
 from labctl.course.records.exam_record import MAX_MINUTES, MAX_TASKS
 from labctl.labfile.sections import Frozen
@@ -207,7 +216,7 @@ class Exam(Frozen):
             id=f"exam/{self.id}",
             title=self.title,
             aim=self.intro,
-            tasks=tuple(task.text for task in self.tasks),
+            tasks=tuple(ExerciseTask(en=task.text.en, ko=task.text.ko) for task in self.tasks),
             needs=self.needs,
             nodes=(*self.nodes, *self.servers),
             start=self.start,

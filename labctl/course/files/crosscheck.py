@@ -141,6 +141,9 @@ def _references(exercise: Exercise, ids: list[str]) -> Iterator[Problem]:
         if max(hint.tasks, default=0) > len(exercise.tasks):
             text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
             yield ("hints", number, "tasks"), "reference", text
+    for number, task in enumerate(exercise.tasks):
+        if max(task.builds_on, default=0) > number:
+            yield ("tasks", number, "builds_on"), "reference", Text("a task can only build on earlier tasks")
     for number, name in enumerate(exercise.at_start):
         yield from _unknown(("at_start", number), "reference", name, ids, no_check)
     for number, miss in enumerate(exercise.near_miss):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from operator import not_
 from pathlib import Path
 from typing import Annotated, Final, Literal, Self
 
@@ -105,6 +106,12 @@ class AlsoRight(Frozen):
     proofs: bool = False
 
 
+class ExerciseTask(Bilingual):
+    """builds_on: the numbers of the earlier tasks without which this one cannot succeed."""
+
+    builds_on: tuple[Rank, ...] = Field(default=(), exclude_if=not_)
+
+
 class Hint(Bilingual):
     """checks: those whose failure it helps with, the closest first.
 
@@ -163,7 +170,7 @@ class Exercise(Frozen):
     title: Bilingual
     aim: Bilingual
     worked_example: Annotated[str, Field(pattern=rf"^{ID}$", max_length=80, examples=["group"])] | None = None
-    tasks: Annotated[tuple[Bilingual, ...], Field(min_length=1)]
+    tasks: Annotated[tuple[ExerciseTask, ...], Field(min_length=1)]
     hints: Annotated[tuple[Hint, ...], Field(min_length=1)]
     notes: tuple[ExerciseNote, ...] = ()
     needs: tuple[Need, ...] = ()
@@ -255,7 +262,7 @@ class LessonExercise(Exercise):
     """An exercise with the key `experiment`. Its one task is the question, and any answer passes it."""
 
     experiment: Experiment
-    tasks: Annotated[tuple[Bilingual, ...], Field(min_length=1, max_length=1)]
+    tasks: Annotated[tuple[ExerciseTask, ...], Field(min_length=1, max_length=1)]
     stage: Stage = "lessons"
     needs: tuple[Need, ...] = ("block",)
     nodes: Nodes = ("node1", "node2", "node3", "node4")

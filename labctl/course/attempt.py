@@ -12,6 +12,7 @@ from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.course import attempt_notes, preparation, shell_history, shop
+from labctl.course.causes import work
 from labctl.course.checks import intact, journal
 from labctl.course.checks.fingerprint import digest
 from labctl.course.checks.observe import gather_facts
@@ -122,6 +123,7 @@ def reset_for(
     intent.save(paths, Intent(frozenset(exercise.standby), frozenset(exercise.maintenance)))
     intact.record_start(env, exercise)
     shell_history.start_recording(env)
+    work.record_start(env, exercise)
     journal.mark_start(env, exercise)
     env.flush_system_disks()  # the first task may be to fence a node
     paths.boot.unlink(missing_ok=True)  # the preparation came after that boot

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Sequence
+import time
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 
 from labctl.base import internal_failures
 from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
-from labctl.course.checks.diagnosis import CauseFinder
+from labctl.course.causes.explain import explain
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, judge, skipped
 from labctl.course.checks.observe import observe
 from labctl.course.checks.query_checks import ask
@@ -20,6 +21,7 @@ from labctl.course.files.check_types import Check, ClusterCheck, Proof, QueryChe
 from labctl.course.files.exercise import Exercise
 from labctl.course.proofs.runner import Prover
 from labctl.course.reminders import reminding
+from labctl.diagnose.checks.network import stray_addresses
 from labctl.diagnose.checks.result import CheckStatus
 
 STABLE_SECONDS = 150.0
@@ -36,20 +38,28 @@ def grade(
     proofs: bool = True,
     wait: bool = True,
     say: ProgressCallback = lambda _: None,
+    warn: Callable[[str], object] = lambda _: None,
 ) -> list[PointResult]:
     """The results of all checks, in the exercise's order.
 
     proofs: also run the checks that disturb the lab. One is skipped if a check that it requires fails.
     With them, no result of the nodes' monitors is reused.
     wait: while checks fail and the lab is still changing, evaluate them again.
+    warn: receives what is doubtful, although no check need fail for it.
     Raises ActionFailed if labctl itself fails, because the results would blame the student.
     """
     with internal_failures.raising(lab_paths(env.lab.name)), reminding(say) as report:
-        return _grade(env, exercise, report, proofs=proofs, wait=wait)
+        return _grade(env, exercise, report, warn, proofs=proofs, wait=wait)
 
 
 def _grade(
-    env: ExerciseEnv, exercise: Exercise, say: ProgressCallback, *, proofs: bool, wait: bool
+    env: ExerciseEnv,
+    exercise: Exercise,
+    say: ProgressCallback,
+    warn: Callable[[str], object],
+    *,
+    proofs: bool,
+    wait: bool,
 ) -> list[PointResult]:
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
@@ -57,11 +67,13 @@ def _grade(
         observed, found = _until_stable(env, exercise, plain, say, fresh=proofs)
     else:
         observed, found = _once(env, exercise, plain, fresh=proofs)
-    found = _explained(env, observed, plain, found, fresh=proofs)
+    found = explain(env, exercise, observed, found, since=observed.began if wait else None, fresh=proofs)
+    for warning in stray_addresses(env.lab, observed.facts):
+        warn(warning)
 
     def again(wanted: Sequence[Check]) -> list[PointResult]:
         after, outcomes = _until_stable(env, exercise, wanted, say, fresh=True)
-        return _explained(env, after, wanted, outcomes, fresh=True)
+        return explain(env, exercise, after, outcomes, since=after.began, fresh=True)
 
     results: list[PointResult] = []
     with contextlib.closing(Prover(env, exercise, observed, again, say)) as prover:
@@ -76,20 +88,16 @@ def _grade(
                 results.append(skipped(check, Text("Skipped in a quick check because it changes the lab.")))
             else:
                 internal_failures.check()
-                results.append(prover.prove(check))
+                results += _proven(env, exercise, prover, check)
     return [_filled(env, result) for result in results]
 
 
-def _explained(
-    env: ExerciseEnv,
-    observed: ExerciseFacts,
-    checks: Sequence[Check],
-    results: Sequence[PointResult],
-    *,
-    fresh: bool,
-) -> list[PointResult]:
-    finder, by_id = CauseFinder(env, observed, fresh=fresh), {check.id: check for check in checks}
-    return [finder.explain(by_id[result.id], result) for result in results]
+def _proven(env: ExerciseEnv, exercise: Exercise, prover: Prover, proof: Proof) -> list[PointResult]:
+    began = time.time()
+    outcome = prover.prove(proof)
+    if not outcome.failed or outcome.not_judged:
+        return [outcome]
+    return explain(env, exercise, observe(env, exercise), [outcome], since=began, fresh=True)
 
 
 def _blocked(check: Check, missing: list[str]) -> PointResult:

@@ -162,6 +162,15 @@ class Diagnostician:
             _save(path, state, {key: _placement_as_json(diagnosis) for key, diagnosis in diagnoses.items()})
         return diagnoses
 
+    def absence(self, primitive: str, node: str) -> str:
+        """Ask the scheduler why a running resource is not on a node; "" if it has no answer."""
+        from labctl.diagnose.why.unplaced import diagnose_absence  # slow to import
+
+        runner, view = self._runner(self._machine), self._answer.cluster
+        with contextlib.suppress(LabError):
+            return diagnose_absence(live_cib(runner), view, primitive, node, runner) if view else ""
+        return ""
+
     def _ask_scheduler(
         self, view: ClusterView, gaps: Sequence[PlacementGap], standby: frozenset[str]
     ) -> Diagnoses:

@@ -80,7 +80,7 @@ def mutations(exercise: Exercise) -> list[Mutation]:
         line for _, step in graded if step.on != (HOST,) for line in effective_lines(step.run)
     )
     examples = {value for step in solution for value in step.examples}
-    for value, pattern, other in dict.fromkeys(_stated_values(exercise)):
+    for value, pattern, other in dict.fromkeys(stated_values(exercise)):
         if value not in examples and re.search(pattern, effective):
             # A learner who misreads a value uses the wrong one throughout.
             steps = tuple(_replaced(step, pattern, other) for step in solution)
@@ -92,7 +92,7 @@ def _replaced(step: ExplainedStep, pattern: str, other: str) -> ExerciseStep:
     return step.model_copy(update={"run": re.sub(pattern, lambda _: other, step.run)})
 
 
-def _stated_values(exercise: Exercise) -> Iterator[tuple[str, str, str]]:
+def stated_values(exercise: Exercise) -> Iterator[tuple[str, str, str]]:
     """Each value in the tasks, the pattern of its use in a command, and a wrong value."""
     text = " ".join(task.en for task in exercise.tasks).replace("`", "")
     for number in re.findall(r"(?<![\w.{/:-])\d+(?![\w}]|\.\d)", text):

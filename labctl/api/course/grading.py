@@ -28,15 +28,17 @@ def preview(lab: LabHandle, exercise: Exercise) -> Grade:
     """Grade once, without proofs or waiting. It records only which checks fail, or that none does."""
     if refusal := _without_preparation(lab, exercise):
         return refusal
+    notes: list[str] = []
     with connected(lab) as env:
-        checks = grade(env, exercise, proofs=False, wait=False)
+        checks = grade(env, exercise, proofs=False, wait=False, warn=notes.append)
     known = load_record(lab)
     require_active(lab, known, exercise)
     _record_solved(lab, exercise, checks)
     history = known.of(exercise.id)
     if _open_work(history, checks) != {"failing": history.failing, "ready": history.ready}:
         _record(lab, exercise, lambda now: _open_work(now, checks))
-    return convert.grade(lab.name, exercise.id, checks, marks=marks.of_checks(env, exercise, checks))
+    tasks = marks.of_checks(env, exercise, checks)
+    return convert.grade(lab.name, exercise.id, checks, marks=tasks, notes=notes)
 
 
 def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
@@ -44,15 +46,16 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     resuming.after_boot(lab, exercise)  # the command that started the lab may have been interrupted
     if refusal := _without_preparation(lab, exercise):
         return refusal
+    notes: list[str] = []
     with internal_failures.watching(lab.paths) as watch, connected(lab) as env:
-        checks = grade(env, exercise, proofs=proofs, say=lab.context.say)
+        checks = grade(env, exercise, proofs=proofs, say=lab.context.say, warn=notes.append)
         failed = [point.message for point in checks if point.failed]
         constraints = ineffective_constraints_on(env.node(exercise.workplace)) if failed else []
     if failure := watch.failure():
         return convert.grade(lab.name, exercise.id, after_internal_failure((), failure))
     if any(point.not_judged for point in checks):
         return convert.grade(lab.name, exercise.id, checks)
-    notes = [note for note in constraints if not any(note in message for message in failed)]
+    notes += [note for note in constraints if not any(note in message for message in failed)]
     tasks = marks.of_checks(env, exercise, checks)
     result = convert.grade(lab.name, exercise.id, checks, marks=tasks, notes=notes)
 
@@ -84,7 +87,7 @@ def _record_solved(lab: LabHandle, exercise: Exercise, checks: Sequence[PointRes
 
 def _open_work(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, object]:
     """The fields that tell a teacher what is left to do."""
-    failed = {point.id: point.task for point in checks if point.failed}
+    failed = {point.id: point.task for point in checks if point.failed and not point.cause}
     skipped = {point.id for point in checks if point.status is CheckStatus.SKIPPED}
     is_judged = not any(point.not_judged for point in checks)
     return {

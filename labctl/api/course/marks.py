@@ -32,7 +32,8 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
         )
         state: results.TaskState = "done"
         if status == "failed":
-            state = "failed"
+            is_wrong = any(result.failed and not result.cause for result in task_checks)
+            state = "failed" if is_wrong else "blocked"
         elif status == "skipped":
             skipped = {result.id for result in task_checks if result.status is CheckStatus.SKIPPED}
             state = "ready" if skipped <= deferred else "blocked"
@@ -64,13 +65,13 @@ def _deferred_proofs(exercise: Exercise, checks: Sequence[PointResult]) -> set[s
 
 
 def _problems(checks: Sequence[PointResult], named_causes: set[str]) -> list[results.Problem]:
-    """One for each failed check, with its nodes merged.
+    """One for each failed check that is no consequence of another, with its nodes merged.
 
     named_causes: those of earlier problems. They are not repeated, and the new ones are added.
     """
     by_id: dict[str, list[PointResult]] = {}
     for check in checks:
-        if check.failed:
+        if check.failed and not check.cause:
             by_id.setdefault(check.id, []).append(check)
     problems = []
     for name, failed in by_id.items():

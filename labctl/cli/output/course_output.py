@@ -168,14 +168,15 @@ def grade(result: results.Grade) -> None:
         _problems(marks.problems)
     for note in result.notes:
         console.prose(Text("Another problem: {problem}", problem=note))
+    waiting = sum(check.caused_by is not None for check in result.checks)
     console.heading(
         Text(
             "{done} of {count} tasks done (checks: {passed} passed, {failed} failed, {skipped} skipped)",
             done=marks.done,
             count=len(marks.tasks),
             passed=result.passed,
-            failed=result.failed,
-            skipped=result.skipped,
+            failed=result.failed - waiting,
+            skipped=result.skipped + waiting,
         )
     )
 

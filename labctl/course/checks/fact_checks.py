@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
@@ -51,6 +52,7 @@ class ExerciseFacts:
     """The facts of a lab at one moment.
 
     nodes: those of the exercise.  units: the family's systemd units by logical name.
+    began: when the checks began to run on them, by the host's clock.
     late: nodes that answered the probe, but not a check's command in time.
     cibs, journals, guarantees: what several checks read.
     """
@@ -60,6 +62,7 @@ class ExerciseFacts:
     facts: Facts
     units: Mapping[str, str]
     timeout_factor: float = 1.0
+    began: float = field(default_factory=time.time)
     late: set[str] = field(default_factory=set)
     cibs: SharedResults[ET.Element] = field(default_factory=SharedResults)
     guarantees: SharedResults[dict[Guarantee, str]] = field(default_factory=SharedResults)
@@ -82,7 +85,7 @@ class ExerciseFacts:
 class PointResult(CheckResult):
     """The result of an exercise's check.
 
-    task: the number of its task.  causes: how many of the first findings are about the cluster, not the node.
+    task: the number of its task.  causes: how many of the first findings explain the others.
     is_symptom: a resource that is down may explain the failure (labctl.course.checks.diagnosis).
     """
 

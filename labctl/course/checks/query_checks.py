@@ -35,6 +35,7 @@ from labctl.guest import scripts
 from labctl.nodes.probe_client import run_script
 from labctl.pacemaker.cib import xpaths
 from labctl.pacemaker.cib.effective import effective_cib
+from labctl.pacemaker.logs.severity import is_warning, weight
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
@@ -47,13 +48,12 @@ SSH = (
     "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR",
     "-o", "ControlPath=none",
 )  # fmt: skip
-# Prints the existing identity files that ssh would offer to $0.
-ANY_KEY = """
-set -o pipefail
-ssh -G "$0" | sed -n 's/^identityfile //p' | while read -r file; do
-  case $file in '~/'*) file=~/${file#'~/'} ;; esac
-  [ ! -s "$file" ] || echo "$file"
+# Fails if ssh has a key to offer to $0. Otherwise it prints the private keys in ~/.ssh, which ssh ignores.
+UNUSED_KEYS = """
+for file in $(ssh -G "$0" | sed -n 's/^identityfile //p'); do
+  [ ! -s "${file/#'~'/$HOME}" ] || exit 1
 done
+grep -ls 'PRIVATE KEY' ~/.ssh/* || true
 """
 # What `pcs cluster status` and `pcs pcsd status` print for a node whose token they lack.
 UNTRUSTED = re.compile(r"^\s*(\S+): Unable to authenticate", re.MULTILINE)
@@ -167,7 +167,9 @@ def _found(check: CommandCheck, what: str, right: str, output: str, rc: int | No
             "pcs cannot authenticate to {names}; run `pcs host auth -u hacluster {names}` on a cluster node",
             names=" ".join(dict.fromkeys(names)),
         )
-    text = _shortened(output)
+    text = _shortened(output if rc is None else _error_line(output))
+    if rc is not None and text and check.rc == 0:
+        return Text("{what} failed: {found}", what=what, found=text)
     if rc is not None:
         found = Joined("", [f"{rc} (", text, ")"]) if text else rc
         return Text("{what} exited with {found} instead of {right}", what=what, right=check.rc, found=found)
@@ -175,6 +177,12 @@ def _found(check: CommandCheck, what: str, right: str, output: str, rc: int | No
         words = {"right": right, "found": text or Text("nothing")}
         return Text("instead of {right}, {what} printed: {found}", what=what, **words)
     return Text("{what} printed: {found}", what=what, found=text or Text("nothing"))
+
+
+def _error_line(output: str) -> str:
+    """The line of a failed command's output that tells most about the error; else the whole output."""
+    errors = [line for line in output.splitlines() if is_warning(line) and weight(line)]
+    return max(errors, key=weight, default=output)
 
 
 def _shortened(output: str) -> str:
@@ -211,8 +219,8 @@ def _login(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck, name: s
         except LabError as error:
             return [unanswered(check.source, error)]
         if not answer.ok:
-            if _keyless(env, check, word):
-                return [Text("root on {source} has no ssh key", source=check.source)]
+            if problem := _without_key(env, check, word):
+                return [problem]
             output = answer.stderr.strip().splitlines()[-1:] or [str(answer.rc)]
             problems.append(
                 Text(
@@ -226,14 +234,23 @@ def _login(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck, name: s
     return problems
 
 
-def _keyless(env: ExerciseEnv, check: LoginCheck, word: str) -> bool:
-    """Whether ssh has no key to offer."""
-    argv = ["bash", "-c", ANY_KEY, f"{check.user}@{word}"]
+def _without_key(env: ExerciseEnv, check: LoginCheck, word: str) -> str:
+    """The finding if ssh has no key to offer; otherwise ""."""
+    argv = ["bash", "-c", UNUSED_KEYS, f"{check.user}@{word}"]
     try:
         answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
     except LabError:
-        return False
-    return answer.ok and not answer.stdout.strip()
+        return ""
+    if not answer.ok:
+        return ""
+    if not (unused := answer.stdout.split()):
+        return Text("root on {source} has no ssh key", source=check.source)
+    return Text(
+        "ssh on {source} does not use {keys}: it only tries names such as id_ed25519, and those of the option"
+        " IdentityFile",
+        source=check.source,
+        keys=", ".join(unused),
+    )
 
 
 def _port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str) -> list[str]:

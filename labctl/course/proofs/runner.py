@@ -180,7 +180,7 @@ def _prove(
         else:
             if failure := _disturb_all(env, check, nodes, say):
                 symptom = result(observed, check, None, [failure], is_symptom=True)
-                return CauseFinder.now(env).explain(check, symptom)
+                return CauseFinder.now(env).explain(symptom)
             say(Text("test: repeating the checks"))
             after = _after(env, check)
             problems = [Joined(": ", [after, problem]) for problem in _distinct_failures(again(wanted))]
@@ -204,7 +204,7 @@ def _distinct_failures(results: Iterable[PointResult]) -> list[str]:
     """The distinct failures, each prefixed with its nodes."""
     nodes: dict[str, list[str]] = {}
     for outcome in results:
-        if outcome.failed:
+        if outcome.failed and not outcome.cause:
             found = Joined("; ", outcome.found)
             message = Text("{found} (expected: {expected})", found=found, expected=outcome.expected)
             nodes.setdefault(message, []).extend([outcome.node] if outcome.node else [])

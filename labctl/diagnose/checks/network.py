@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from ipaddress import ip_interface
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_link, of_machine, of_machines
@@ -19,6 +20,7 @@ from labctl.diagnose.checks.result import (
 )
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts
+from labctl.pacemaker.cib.configuration import read_configuration
 
 
 def address_problems(
@@ -149,3 +151,36 @@ def outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) -> Che
     message = Text("The host can reach a DNS server, but the node cannot.")
     problem = CheckProblem(message, after=of_machine(node.name, "reach"))
     return failed(check, node.name, problem, f"labctl exec {node.name} -- cat /etc/resolv.conf")
+
+
+def stray_addresses(lab: LabSpec, facts: Facts) -> Iterator[str]:
+    """Warn about each address of a resource that is outside the subnets of its interface.
+
+    It may still answer, because Linux replies to ARP on any interface (arp_ignore in ip-sysctl).
+    """
+    for node in lab.nodes:
+        answer = facts.get(node.name)
+        if not isinstance(answer, NodeFacts) or not answer.configuration_xml:
+            continue
+        for interface in node.interfaces:
+            nic, subnet = answer.nics.get(interface.name), lab.network(interface.network).subnet
+            for address in map(ip_interface, nic.addresses if nic else ()):
+                if address.ip not in subnet and (resource := _resource_with(answer, str(address.ip))):
+                    yield Text(
+                        "{resource} has put {address} on {interface} of {node}, whose subnet is {subnet};"
+                        " see the resource's options ip and nic",
+                        resource=resource,
+                        address=address.ip,
+                        interface=interface.name,
+                        node=node.name,
+                        subnet=subnet,
+                    )
+
+
+def _resource_with(answer: NodeFacts, address: str) -> str:
+    """The id of the resource that has an address; "" if there is none."""
+    cib = read_configuration(answer.configuration_xml)
+    for primitive in cib.primitives() if cib else ():
+        if cib and cib.parameters(primitive).get("ip") == address:
+            return primitive.get("id", "")
+    return ""

@@ -51,6 +51,17 @@ def diagnose(
     return diagnoses
 
 
+def diagnose_absence(
+    cib: ET.Element, view: ClusterView, primitive: str, node: str, runner: CommandRunner
+) -> str:
+    """The causes that keep a resource off a node; "" if none is found. Raises LabError."""
+    inquiry, goal = Inquiry.of(decide(runner, cib), runner, view), Goal((primitive,), node=node)
+    if goal.is_reached(inquiry.cluster.after):
+        return ""
+    diagnosis = _shortened(inquiry.find("moved", goal))
+    return diagnosis.text if diagnosis.reasons else ""
+
+
 def _goal(inquiry: Inquiry, gap: PlacementGap) -> Goal:
     """Return the state without a gap, or without the part of it that the scheduler is not about to close."""
     after = inquiry.cluster.after

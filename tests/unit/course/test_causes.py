@@ -55,7 +55,7 @@ def graded(**keys):
     """The results of a command check on all nodes, and what its task shows."""
     env, exercise = environment(), made(checks=[check("page", "command", task=1, **keys)])
     finder, [page] = CauseFinder(env, observed()), exercise.checks
-    results = [finder.explain(page, result) for result in ask(env, observed(), page)]
+    results = [finder.explain(result) for result in ask(env, observed(), page)]
     [task] = of_checks(env, exercise, results).tasks
     return results, [finding for problem in task.problems for finding in problem.found]
 

@@ -1,0 +1,94 @@
+"""What the sources of causes get, and what they return."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+
+from labctl.course.causes.vocabulary import Vocabulary
+from labctl.course.causes.words import words
+from labctl.course.causes.work import StudentWork
+from labctl.course.checks.fact_checks import PointResult
+from labctl.course.files.check_types import Check
+
+
+@dataclass(frozen=True)
+class FailedCheck:
+    """A check with its failed results, and the nodes on which it has passed."""
+
+    check: Check
+    results: Sequence[PointResult]
+    passed_on: Sequence[str] = ()
+
+    @property
+    def id(self) -> str:
+        return self.check.id
+
+    @property
+    def nodes(self) -> list[str]:
+        return [result.node for result in self.results if result.node]
+
+    @property
+    def is_symptom(self) -> bool:
+        return any(result.is_symptom for result in self.results)
+
+    @cached_property
+    def found_words(self) -> set[str]:
+        return words(*(finding for result in self.results for finding in result.found))
+
+
+@dataclass(frozen=True)
+class Lead:
+    """An observation that explains a failed check.
+
+    is_mistake: the student has done this, so the check fails in its own right.
+    subject: the words that it is about.  lacking: the name that the mistake has left missing.
+    command: shows more on a node.
+    """
+
+    check: str
+    text: str
+    is_mistake: bool = False
+    subject: frozenset[str] = frozenset()
+    lacking: str = ""
+    command: str = ""
+
+
+@dataclass(frozen=True)
+class Evidence:
+    """failures: in the order of their tasks.
+
+    hostnames: by node.  attributes: the names of the cluster's node attributes.
+    """
+
+    vocabulary: Vocabulary
+    failures: Sequence[FailedCheck]
+    work: StudentWork
+    hostnames: Mapping[str, str]
+    attributes: frozenset[str] = frozenset()
+
+    def failure_for(
+        self, subject: Collection[str], name: str = "", tasks: Collection[int] = ()
+    ) -> FailedCheck | None:
+        """The failed check that some words belong to; None if they belong to a task that has not failed.
+
+        name: the most important of them.  tasks: those that state it, which are preferred.
+        """
+        relevance = self.vocabulary.relevance({*subject, name})
+        candidates = tasks or list(relevance)
+        best = max(relevance[task] for task in candidates)
+        related = [task for task in candidates if relevance[task] and relevance[task] >= best / 2]
+
+        def rank(failure: FailedCheck) -> tuple[float, bool, int]:
+            mentioned = self.vocabulary.check_words[failure.id] | failure.found_words
+            return relevance.get(failure.check.task or 0, 0.0), name in mentioned, len(mentioned & {*subject})
+
+        fitting = [failure for failure in self.failures if failure.check.task in related]
+        if not fitting and name not in {*self.hostnames, *self.hostnames.values()}:
+            # A task can pass although a later check trips over its mistake.
+            fitting = [failure for failure in self.failures if self.mentions(failure, name)]
+        return max(fitting, key=rank, default=None)
+
+    def mentions(self, failure: FailedCheck, name: str) -> bool:
+        return name in self.vocabulary.check_words[failure.id] or name in failure.found_words

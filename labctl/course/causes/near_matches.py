@@ -1,0 +1,151 @@
+"""Finds typing errors: words of the student's that almost match a name of the exercise or the cluster."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from pathlib import PurePosixPath
+from typing import NamedTuple
+
+from labctl.base.text import Text
+from labctl.course.causes.evidence import Evidence, Lead
+from labctl.course.causes.words import closest, parts, tokens, words
+from labctl.course.causes.work import Edit, describe_place
+from labctl.pacemaker.cib.settings import RULE_ATTRIBUTE
+
+# Shorter words are often near each other by chance, as `vim` and `vip` are. They need more evidence.
+DISTINCT_LENGTH = 6
+SHORTEST = 3
+DIGITS = re.compile(r"\d")
+NUMBER = re.compile(r"\d+[a-zA-Z]*")
+
+
+class NearMatch(NamedTuple):
+    """word: as the student wrote it, in `shown`.  name: what it almost matches."""
+
+    word: str
+    name: str
+    shown: str
+
+
+def leads(evidence: Evidence) -> Iterator[Lead]:
+    """One lead for each mistyped word, at the first place that has it."""
+    matcher, work = _Matcher(evidence), evidence.work
+    places: dict[str, list[tuple[Edit, NearMatch]]] = {}
+    for edit in work.edits:
+        for match in matcher.matches(edit):
+            places.setdefault(match.word, []).append((edit, match))
+    reported: set[str] = set()
+    for word, found in places.items():
+        edit, match = found[0]
+        subject = frozenset(work.context(edit))
+        stating = [task for task, names in evidence.vocabulary.task_names.items() if match.name in names]
+        failure = evidence.failure_for(subject, match.name, stating)
+        if failure is None or any(word in earlier or earlier in word for earlier in reported):
+            continue
+        reported.add(word)
+        nodes = [other.node for other, _ in found if (other.kind, other.place) == (edit.kind, edit.place)]
+        text = Text(
+            "{place} has `{word}`, which almost matches `{name}`",
+            place=describe_place(edit, list(dict.fromkeys(nodes))),
+            word=match.shown,
+            name=match.shown.replace(word, match.name),
+        )
+        yield Lead(failure.id, text, is_mistake=True, subject=subject, lacking=match.name)
+
+
+class _Matcher:
+    def __init__(self, evidence: Evidence) -> None:
+        self._evidence, self._work, self._vocabulary = evidence, evidence.work, evidence.vocabulary
+        work = evidence.work
+        prepared = words(*(f"{setting.name} {setting.value}" for setting in work.cib_at_start or ()))
+        self._known = self._vocabulary.known | prepared
+        self._ids = {setting.value for setting in work.cib if setting.name == "id"}
+        self._file_names = words(*(edit.text for edit in work.edits if edit.kind == "path"))
+        self._required = self._vocabulary.stated_names | set(evidence.hostnames.values())
+        self._in_place: dict[tuple[str, str], set[str]] = {}
+        self._on_node: dict[str, set[str]] = {}
+        for edit in work.edits:
+            if edit.kind != "command":
+                self._in_place.setdefault((edit.node, edit.place), set()).update(words(edit.text))
+                self._on_node.setdefault(edit.node, set()).update(words(edit.text))
+        self._commands = [edit for edit in work.edits if edit.kind == "command"]
+        self._closest: dict[str, str] = {}
+
+    def matches(self, edit: Edit) -> Iterator[NearMatch]:
+        if edit.kind == "path":
+            yield from self._among_siblings(edit)
+        if edit.kind == "setting" and edit.text.startswith(f"{RULE_ATTRIBUTE}="):
+            yield from self._among_attributes(edit.text.partition("=")[2])
+        previous = ""
+        for token in tokens(edit.text):
+            for word in dict.fromkeys([token, *parts(token)]):
+                name = self._near_name(word)
+                if name and self._is_mistake(edit, word, name, previous):
+                    yield NearMatch(word, name, token)
+                    break
+            previous = token
+
+    def _among_attributes(self, attribute: str) -> Iterator[NearMatch]:
+        """A rule may test any attribute, also one that no node has."""
+        existing = self._evidence.attributes
+        if attribute not in existing and (name := closest(attribute, existing)):
+            yield NearMatch(attribute, name, attribute)
+
+    def _among_siblings(self, edit: Edit) -> Iterator[NearMatch]:
+        """Compare a new file's name with those beside it, and its suffix with the one that they all have."""
+        path, siblings = PurePosixPath(edit.place), self._work.nodes[edit.node].files[edit.place].siblings
+        if path.name in self._known or edit.place.startswith(("/run/", "/var/log/")):
+            return
+        name = closest(path.name, siblings) if len(path.name) >= DISTINCT_LENGTH - 1 else ""
+        suffixes = {PurePosixPath(sibling).suffix for sibling in siblings}
+        if name and not _differ_in_digits(path.name, name):
+            yield NearMatch(path.name, name, edit.place)
+        elif len(suffixes) == 1 and path.suffix and (suffix := closest(path.suffix, suffixes)):
+            yield NearMatch(path.name, f"{path.stem}{suffix}", edit.place)
+
+    def _near_name(self, word: str) -> str:
+        if word in self._known or len(word) < SHORTEST - 1 or NUMBER.fullmatch(word):
+            return ""
+        if word not in self._closest:
+            self._closest[word] = closest(word, self._required) or self._near_solution_name(word)
+        return self._closest[word] if len(self._closest[word]) >= SHORTEST else ""
+
+    def _near_solution_name(self, word: str) -> str:
+        """The solution is only one way. Its ids and file names, their case and their numbers are free."""
+        if word in self._ids or word in self._file_names:
+            return ""
+        name = closest(word, self._vocabulary.solution_names)
+        return "" if _differ_in_digits(word.lower(), name.lower()) else name
+
+    def _is_mistake(self, edit: Edit, word: str, name: str, previous: str) -> bool:
+        """Whether the word stands in place of the name, and not beside it."""
+        if word in self._ids:
+            return name not in self._ids and edit.kind == "setting"
+        if edit.kind == "path":
+            if name.startswith("/"):
+                return name in self._work.nodes[edit.node].missing
+            return name not in self._on_node[edit.node] and len(name) > SHORTEST
+        follows_same_word = any(
+            name in (value, *parts(value)) for value in self._vocabulary.solution_values.get(previous, ())
+        )
+        is_required = name in self._required
+        if len(name) < DISTINCT_LENGTH - is_required and not follows_same_word:
+            return False
+        if edit.kind == "command":
+            return not self._is_corrected(edit, word, name)
+        if is_required:
+            return name not in self._in_place[edit.node, edit.place]
+        return name not in self._on_node[edit.node]
+
+    def _is_corrected(self, command: Edit, word: str, name: str) -> bool:
+        """Whether the student has typed the same command on that node with the right name."""
+        start = command.place.replace(word, name)
+        return any(
+            (other.node, other.place) == (command.node, start) and name in words(other.text)
+            for other in self._commands
+        )
+
+
+def _differ_in_digits(first: str, second: str) -> bool:
+    return DIGITS.sub("", first) == DIGITS.sub("", second)

@@ -1,0 +1,66 @@
+"""Compares the student's files on the nodes where a check fails with those on the other nodes."""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from collections.abc import Iterator, Sequence
+
+from labctl.base.text import Text
+from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
+from labctl.course.causes.words import words
+from labctl.course.causes.work import FileChange
+
+MAX_QUOTED = 60
+LEAST_PEERS = 2  # if the check has passed on no node, so many must agree
+
+
+def leads(evidence: Evidence, failure: FailedCheck) -> Iterator[Lead]:
+    """The most relevant difference of the first node that has one."""
+    nodes = evidence.work.nodes
+    failing = failure.nodes or [name for name in nodes if _is_named(evidence, failure, name)]
+    peers = [name for name in failure.passed_on or nodes if name in nodes and name not in failing]
+    least = len(peers) if failure.passed_on else LEAST_PEERS
+    for node in (name for name in failing if name in nodes):
+        differences: list[tuple[int, str]] = []
+        for path in dict.fromkeys(path for peer in peers for path in nodes[peer].files):
+            having = [peer for peer in peers if path in nodes[peer].files]
+            relevance = _relevance(evidence, failure, path)
+            if len(having) < least or not relevance:
+                continue
+            others = [nodes[peer].files[path] for peer in having]
+            if text := _difference(node, nodes[node].files.get(path), others, ", ".join(having)):
+                differences.append((relevance + bool(others[0].lines), text))
+        if differences:
+            yield Lead(failure.id, max(differences, key=lambda difference: difference[0])[1])
+            return
+
+
+def _is_named(evidence: Evidence, failure: FailedCheck, node: str) -> bool:
+    return node in failure.found_words or evidence.hostnames[node] in failure.found_words
+
+
+def _relevance(evidence: Evidence, failure: FailedCheck, path: str) -> int:
+    """How many components of a path the check or its task is about."""
+    components = {path, *words(path), *re.findall(r"[a-z]{3,}", path)} - {"etc", "var", "lib", "usr", "root"}
+    return sum(evidence.vocabulary.is_about(failure.check, component) for component in components)
+
+
+def _difference(node: str, file: FileChange | None, others: Sequence[FileChange], peers: str) -> str:
+    """How a node's file differs from what the other nodes have in common; "" if it does not."""
+    first = others[0]
+    values = {"path": first.path, "node": node, "peers": peers}
+    if file is None and first.is_new:
+        return Text("{path} exists on {peers}, but not on {node}", **values)
+    common_lines = [line for line in first.lines if all(line in other.lines for other in others)]
+    if missing := [line for line in common_lines if file is None or line not in file.lines]:
+        line = textwrap.shorten(missing[0].replace("`", "'"), MAX_QUOTED, placeholder=" …")
+        return Text("{path} on {node} lacks a line that it has on {peers}: `{line}`", line=line, **values)
+    if file and {other.access for other in others} == {first.access} != {file.access}:
+        return Text(
+            "{path} has the mode and owner `{found}` on {node}, but `{usual}` on {peers}",
+            found=file.access,
+            usual=first.access,
+            **values,
+        )
+    return ""

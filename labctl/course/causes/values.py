@@ -1,0 +1,95 @@
+"""Finds settings to which the student has given another value than the exercise asks for.
+
+The solution only tells which setting takes which of the tasks' values. A lead never shows its values.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from itertools import pairwise
+
+from labctl.base.host_names import short
+from labctl.base.text import Text
+from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
+from labctl.course.causes.words import parts, tokens
+from labctl.course.causes.work import Edit, describe_place
+from labctl.pacemaker.cib.elements import milliseconds
+
+AMOUNT = re.compile(r"(\d+)(?:\.\d+)?[a-zA-Z]*")
+SHAPES = {
+    "amount": AMOUNT,
+    "address": re.compile(r"\d+(?:\.\d+){3}(?:/\d+)?"),
+    "path": re.compile(r"/.*"),
+    "node": re.compile(r"node\d+(?:\..*)?"),
+}
+OPTION_NAME = re.compile(r"\w+[-_.][\w.-]+")
+
+
+def leads(evidence: Evidence) -> Iterator[Lead]:
+    """One lead for each such value, at the first place that has it."""
+    expected_values = evidence.vocabulary.solution_values
+    settings: list[tuple[Edit, str, str]] = []
+    given: dict[tuple[str, str], set[str]] = {}
+    for edit in evidence.work.edits:
+        for name, value in pairwise(tokens(edit.text)):
+            if name in expected_values:
+                settings.append((edit, name, value))
+                given.setdefault((edit.node, name), set()).add(value)
+    reported: set[str] = set()
+    for edit, name, value in settings:
+        if value in reported or any(_is_same(value, expected) for expected in expected_values[name]):
+            continue
+        is_assignment = re.search(rf"{re.escape(name)}\s*=", edit.text) is not None
+        others = given[edit.node, name] | given.get(("", name), set())
+        for expected in sorted(expected_values[name]):
+            is_comparable = _shape(value) == _shape(expected) and bool(is_assignment or _shape(value))
+            if not is_comparable or any(_is_same(other, expected) for other in others):
+                continue
+            if failure := _failure(evidence, edit, name, expected):
+                reported.add(value)
+                nodes = [other.node for other, *setting in settings if _is_alike(other, edit, setting, value)]
+                text = Text(
+                    "{place} has `{setting}`",
+                    place=describe_place(edit, list(dict.fromkeys(nodes))),
+                    setting=f"{name}={value}" if is_assignment else f"{name} {value}",
+                )
+                yield Lead(failure.id, text, is_mistake=True, subject=frozenset(evidence.work.context(edit)))
+                break
+
+
+def _is_alike(other: Edit, edit: Edit, setting: list[str], value: str) -> bool:
+    return (other.kind, other.place) == (edit.kind, edit.place) and setting[-1] == value
+
+
+def _failure(evidence: Evidence, edit: Edit, name: str, expected: str) -> FailedCheck | None:
+    """The failed check of a task that states the expected value, or else one that tests the option."""
+    stating = [task for task, names in evidence.vocabulary.task_names.items() if _is_stated(expected, names)]
+    if stating:
+        failure = evidence.failure_for(evidence.work.context(edit), name, stating)
+        return failure if failure and (failure.check.task in stating or OPTION_NAME.fullmatch(name)) else None
+    if OPTION_NAME.fullmatch(name):
+        return next((failure for failure in evidence.failures if evidence.mentions(failure, name)), None)
+    return None
+
+
+def _is_stated(value: str, names: set[str]) -> bool:
+    if amount := AMOUNT.fullmatch(value):  # a task may give seconds for a setting in milliseconds
+        return not names.isdisjoint({value, amount[1], amount[1].removesuffix("000")})
+    shape = _shape(value)
+    if shape == "node":
+        return short(value) in names or value in names
+    return (parts(value)[0] if shape == "address" else value) in names
+
+
+def _is_same(first: str, second: str) -> bool:
+    """Whether two values are equal, or are spellings of one duration."""
+    if first.lower() == second.lower():
+        return True
+    duration = milliseconds(first) if AMOUNT.fullmatch(first) and AMOUNT.fullmatch(second) else None
+    return duration is not None and duration == milliseconds(second)
+
+
+def _shape(value: str) -> str:
+    """The kind of a value; "" for any other word."""
+    return next((name for name, pattern in SHAPES.items() if pattern.fullmatch(value)), "")

@@ -1,0 +1,195 @@
+"""What the student has done since the start of the exercise: files, CIB settings and typed commands.
+
+The start is recorded in each node, so it follows the nodes through snapshots and saved work.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any, Literal, NamedTuple
+
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.base.threads import in_parallel
+from labctl.course import shell_history
+from labctl.course.causes.vocabulary import Vocabulary
+from labctl.course.causes.words import tokens, words
+from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.environment import ExerciseEnv
+from labctl.course.files.exercise import Exercise
+from labctl.guest import scripts
+from labctl.nodes.probe_client import MonitorRunner
+from labctl.pacemaker.cib.configuration import read_configuration
+from labctl.pacemaker.cib.schema import CommandRunner
+from labctl.pacemaker.cib.settings import CibSetting, settings_of
+
+SECONDS = 15.0
+MAX_FAILED_UNITS = 3
+COMMAND_WORDS = 3  # that identify a command, as in `pcs resource create`
+
+
+class FileChange(NamedTuple):
+    """A new or changed file.
+
+    access: its mode and owner.  lines: the new ones.
+    siblings: if it is new, the names that its directory had at the start.
+    """
+
+    path: str
+    is_new: bool
+    access: str
+    modified: float
+    lines: Sequence[str]
+    siblings: Sequence[str]
+
+
+class OtherDefinition(NamedTuple):
+    """A line that the student has written, and another one that defines the same setting."""
+
+    path: str
+    line: str
+    other_path: str
+    other_line: str
+
+
+@dataclass(frozen=True)
+class NodeWork:
+    """The changes on one node, and what its services have logged.
+
+    missing: the exercise's paths that do not exist.  services: when each running one was started.
+    journal: the lines from the time of the checks.  unit_logs: the last lines of each failed unit.
+    """
+
+    files: Mapping[str, FileChange] = field(default_factory=dict)
+    definitions: Sequence[OtherDefinition] = ()
+    missing: Sequence[str] = ()
+    commands: Sequence[str] = ()
+    services: Mapping[str, float] = field(default_factory=dict)
+    journal: Sequence[str] = ()
+    unit_logs: Mapping[str, Sequence[str]] = field(default_factory=dict)
+
+
+class Edit(NamedTuple):
+    """A piece of text that the student has caused.
+
+    node: empty for the CIB.  place: the file, the owner of the CIB setting, or the start of the command.
+    """
+
+    kind: Literal["setting", "path", "line", "command"]
+    node: str
+    place: str
+    text: str
+
+
+@dataclass(frozen=True)
+class StudentWork:
+    """cib, cib_at_start: all settings; the latter is None if the start was not recorded."""
+
+    nodes: Mapping[str, NodeWork] = field(default_factory=dict)
+    cib: Sequence[CibSetting] = ()
+    cib_at_start: frozenset[CibSetting] | None = None
+
+    @cached_property
+    def new_settings(self) -> list[CibSetting]:
+        if self.cib_at_start is None:
+            return []
+        return [setting for setting in self.cib if setting not in self.cib_at_start]
+
+    @cached_property
+    def edits(self) -> list[Edit]:
+        """The lab's present state first; a command may have been corrected in another way since."""
+        edits = [Edit("setting", "", new.owner, f"{new.name}={new.value}") for new in self.new_settings]
+        for name, node in self.nodes.items():
+            edits += [Edit("path", name, path, path) for path, file in node.files.items() if file.is_new]
+        for name, node in self.nodes.items():
+            for file in node.files.values():
+                edits += [Edit("line", name, file.path, line) for line in file.lines]
+        for name, node in self.nodes.items():
+            for command in _single_commands(node.commands):
+                edits.append(Edit("command", name, " ".join(tokens(command)[:COMMAND_WORDS]), command))
+        return edits
+
+    def context(self, edit: Edit) -> set[str]:
+        """The words that tell what an edit is about."""
+        if edit.kind != "setting":
+            return words(edit.place, edit.text)
+        related = [setting for setting in self.new_settings if setting.owner == edit.place]
+        kinds = (setting.tag.removeprefix("rsc_") for setting in related)
+        return words(edit.place, *kinds, *(f"{setting.name} {setting.value}" for setting in related))
+
+
+def describe_place(edit: Edit, nodes: Sequence[str]) -> str:
+    """Where the student finds an edit, as the subject of a sentence."""
+    names = ", ".join(nodes)
+    if edit.kind == "path":
+        return names
+    if edit.kind == "line":
+        return Text("{path} on {nodes}", path=edit.place, nodes=names)
+    if edit.kind == "command":
+        return Text("your command `{command} …` on {nodes}", command=edit.place, nodes=names)
+    if edit.text == f"id={edit.place}":
+        return Text("the cluster's configuration")
+    return Text("{name} in the cluster's configuration", name=edit.place)
+
+
+def _single_commands(commands: Sequence[str]) -> Iterator[str]:
+    for command in commands:
+        yield from command.replace("\\\n", " ").splitlines()
+
+
+def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
+    """Record the nodes' files. A node that does not answer merely gives no evidence later."""
+    request = {"record": True, "paths": Vocabulary(exercise, env.variables).paths}
+    in_parallel(lambda name: _run(env.node(name), request), exercise.nodes)
+
+
+def read_work(
+    env: ExerciseEnv, observed: ExerciseFacts, vocabulary: Vocabulary, logs_since: float | None
+) -> StudentWork:
+    """Ask the nodes. logs_since: by the host's clock; None reads no logs."""
+    answered = {name: facts for name, facts in observed.answered.items() if name in observed.nodes}
+    member = next((name for name, facts in answered.items() if facts.configuration_xml), "")
+
+    def ask(name: str) -> dict[str, Any]:
+        request: dict[str, Any] = {"paths": vocabulary.paths, "cib": name == member}
+        if logs_since is not None:
+            request["since"] = logs_since + min(answered[name].clock[0], 0.0)
+            request["units"] = answered[name].failed_units[:MAX_FAILED_UNITS]
+        return _run(MonitorRunner(env.node(name)), request)
+
+    answers = dict(zip(answered, in_parallel(ask, list(answered)), strict=True))
+    nodes = {name: _node_work(answer) for name, answer in answers.items()}
+    if not member:
+        return StudentWork(nodes)
+    start = answers[member].get("cib")
+    at_start = None if start is None else frozenset(_settings(start))
+    return StudentWork(nodes, _settings(answered[member].configuration_xml), at_start)
+
+
+def _settings(xml: str) -> list[CibSetting]:
+    configuration = read_configuration(xml)
+    return settings_of(configuration) if configuration else []
+
+
+def _node_work(answer: Mapping[str, Any]) -> NodeWork:
+    return NodeWork(
+        files={file["path"]: FileChange(**file) for file in answer.get("files", ())},
+        definitions=[OtherDefinition(*definition) for definition in answer.get("definitions", ())],
+        missing=answer.get("missing", ()),
+        commands=shell_history.commands(answer.get("history", ""), answer.get("began", 0.0)),
+        services=answer.get("services", {}),
+        journal=answer.get("journal", ()),
+        unit_logs=answer.get("units", {}),
+    )
+
+
+def _run(node: CommandRunner, request: Mapping[str, Any]) -> dict[str, Any]:
+    """The script's answer. It is empty after an error, because a verdict never depends on it."""
+    argv = ["python3", "-I", "-S", "-c", scripts.source("student_work.py")]
+    with contextlib.suppress(LabError, ValueError):
+        return dict(json.loads(node.run(argv, timeout=SECONDS, stdin=json.dumps(request)).stdout))
+    return {}

@@ -70,6 +70,7 @@ def start_in(namespace: str, start: Callable[[], T]) -> T:
         return start()
 
     def request_and_start() -> T:
+        # This is aa_change_onexec(2): the programs that this thread starts run unconfined in the namespace.
         ON_EXEC.write_text(f"exec :{namespace}:unconfined")
         return start()
 
@@ -86,7 +87,8 @@ def confines_nodes(paths: LabPaths) -> bool:
         label = (processes.PROC / f"{_server_pid(paths.socket)}/attr/apparmor/current").read_text()
     except OSError:  # podman is restarting
         return False
-    # A label in two namespaces is "unconfined//&:NAME:unconfined" (aa_stack_profile(2)).
+    # The nodes escape the host's profiles only if the label is in the lab's policy namespace alone. A label
+    # that is in the host's as well is "unconfined//&:NAME:unconfined" (aa_stack_profile(2)).
     is_stacked = "//&" in label
     is_in_lab_namespace = label.startswith(f":{_namespace(paths).name}:")
     return is_stacked or not is_in_lab_namespace
@@ -105,16 +107,16 @@ def _namespace(paths: LabPaths) -> Path:
 def _has_harmful_profiles() -> bool:
     """Whether the host has profiles that would break programs in the nodes, or block signals to them."""
     profiles = files.read(APPARMOR / "profiles").splitlines()  # each is "NAME (MODE)"; a name may be a path
-    if not HARMFUL.isdisjoint(profiles):
+    if not HARMFUL.isdisjoint(profiles):  # these deny file access that programs in the nodes need
         return True
-    modes = {}
+    mode_by_program = {}
     for line in profiles:
         name, _, mode = line.rpartition(" ")
-        modes[Path(name).name] = mode
+        mode_by_program[Path(name).name] = mode
     # A container inherits the profile name of its runtime, such as crun. A confined program accepts signals
     # only from "unconfined", so nothing in the node could stop it.
-    labels_containers = not RUNTIMES.isdisjoint(modes)
-    confines_node_programs = any(modes.get(program) == "(enforce)" for program in SIGNALLED)
+    labels_containers = not RUNTIMES.isdisjoint(mode_by_program)
+    confines_node_programs = any(mode_by_program.get(program) == "(enforce)" for program in SIGNALLED)
     return labels_containers and confines_node_programs
 
 

@@ -32,7 +32,7 @@ def exits(
         file.seek(0, os.SEEK_END)  # before the listing, so that no exit falls between the two
         for machine in [*engine.observe().values(), *engine.appliances().values()]:
             if machine.state is State.OFF:
-                yield machine.name, machine.ended
+                yield machine.name, machine.ended  # `ended` is its exit code
             else:
                 on_start(machine.name)
         unfinished = b""

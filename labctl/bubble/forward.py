@@ -64,11 +64,12 @@ def serve(bubble: Bubble, listener: socket.socket, address: str, port: int, stop
     """
     with contextlib.ExitStack() as stack:
         stack.enter_context(listener)
+        # The host's TCP table shows which user has connected. It is opened before leaving the host's network.
         connections = os.open(CONNECTIONS, os.O_RDONLY | os.O_CLOEXEC)
         stack.callback(os.close, connections)
         init_pidfd = os.pidfd_open(bubble.init)  # becomes readable when the lab stops
         stack.callback(os.close, init_pidfd)
-        permitted = PeerUidFilter(connections, frozenset(callers()))
+        permitted = PeerUidFilter(connections, frozenset(callers()))  # root, and the user who ran labctl
         _enter_network(bubble)
 
         async def until_stopped() -> None:

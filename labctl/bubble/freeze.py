@@ -87,7 +87,7 @@ class Freezer:
         Raises ActionFailed, with the lab running, when one does not stop.
         """
         # The guard is a helper process that thaws the lab if labctl does not.
-        self._start_guard_timer(b"f")
+        self._start_guard_timer(b"f")  # any byte will do
         _set_freeze(self._cgroup, "1")
         # After this time, a thread that is blocked in the kernel counts as stopped: it may never freeze.
         grace = Deadline.fixed(GRACE_SECONDS)
@@ -97,7 +97,7 @@ class Freezer:
                 lambda: has_stopped(self._cgroup, patient=not grace.expired),
                 timeout=Deadline.fixed(STOP_SECONDS),
                 every=0.002,
-                last_seen=lambda: ", ".join(moving(self._cgroup)[:5]),
+                last_seen=lambda: ", ".join(moving(self._cgroup)[:5]),  # threads that are still running
             )
         except TimedOut as error:
             self.thaw()
@@ -175,13 +175,17 @@ def has_stopped(top: Path, *, patient: bool = False) -> bool:
 
 
 def moving(cgroup_path: Path) -> list[str]:
-    """List the cgroup's threads that are neither frozen nor blocked in the kernel, as "name (id)"."""
+    """List the threads in and below a cgroup that still run after it was told to freeze, as "name (id)".
+
+    A thread that is blocked in the kernel does not count as running.
+    """
     threads = []
     for directory, _, names in os.walk(cgroup_path):
         if "cgroup.events" not in names:
             continue
-        with contextlib.suppress(OSError):
-            if "frozen 1" in Path(directory, "cgroup.events").read_text().splitlines():
+        with contextlib.suppress(OSError):  # the cgroup may have been removed meanwhile
+            is_frozen = "frozen 1" in Path(directory, "cgroup.events").read_text().splitlines()
+            if is_frozen:
                 continue
             for pid in Path(directory, "cgroup.procs").read_text().split():
                 threads += _running_threads(pid)
@@ -198,11 +202,13 @@ def _running_threads(pid: str) -> list[str]:
     with contextlib.suppress(OSError):
         for task in Path("/proc", pid, "task").iterdir():
             with contextlib.suppress(OSError):
+                # The file reads "ID (NAME) STATE …", and the flags are the seventh field after the name.
                 name, _, rest = (task / "stat").read_text().partition("(")[2].rpartition(")")
                 fields = rest.split()
                 state, flags = fields[0], int(fields[6])
                 if state in STOPPED_STATES or flags & PF_KTHREAD:
                     continue
+                # wchan names the kernel function in which the thread waits.
                 if (task / "wchan").read_text() not in FREEZER_FUNCTIONS:
                     found.append(f"{name} ({task.name})")
     return found

@@ -64,15 +64,17 @@ def main() -> int:
         enter_cgroup(paths.cgroup, limits_memory=bool(settings.memory_limits))
         policy_namespace = apparmor.create_namespace(paths)
         load_configfs()
-        filesystems.load()
+        filesystems.load()  # the kernel modules of the file systems that the nodes may mount
         private_run_and_dev(settings)
         if settings.libvirtd:
             private_libvirt(Path(settings.root) / "libvirt")
             add_libvirt_accounts(Path(settings.root) / "libvirt")
+        # The forwarded ports listen on the host, so open them before leaving its network namespace.
         listeners = [(forward, listen(forward.first, forward.last)) for forward in settings.listeners]
         host_network = os.open("/proc/self/ns/net", os.O_RDONLY)
         with ThreadPool(1) as pool:
-            installation = pool.submit(code.install)  # while the network is set up
+            # Copy labctl's code for the lab's services while the network is set up.
+            installation = pool.submit(code.install)
             enter_network_namespace(settings.subnets)
             for bridge in settings.bridges:
                 make_bridge(bridge)
@@ -119,9 +121,10 @@ def enter_cgroup(name: Path, *, limits_memory: bool = False) -> None:
     lab_cgroup.mkdir(parents=True, exist_ok=True)
     if limits_memory:
         memory_limits.delegate(CGROUP, name)
-    (lab_cgroup / "cgroup.procs").write_text("0")
+    (lab_cgroup / "cgroup.procs").write_text("0")  # 0 stands for the process that writes it
     kernel.unshare(kernel.CLONE_NEWCGROUP)
-    # Inside a cgroup namespace, a mount leaves the options of the hierarchy alone.
+    # Mount the tree again, so that it starts at the lab's cgroup. Inside a cgroup namespace, a mount does not
+    # change the options of the hierarchy.
     run(["umount", str(CGROUP)], timeout=10)
     run(["mount", "-t", "cgroup2", "cgroup2", str(CGROUP)], timeout=10)
     # cgroup v2 can enable controllers for the children of a cgroup only if it has no processes itself.
@@ -195,11 +198,11 @@ def private_dev(devices: Sequence[str]) -> None:
     """
     device_nodes = {}
     for name in devices:
-        with contextlib.suppress(OSError):
+        with contextlib.suppress(OSError):  # a device that the host lacks is omitted
             status = Path("/dev", name).stat()
             device_nodes[name] = (status.st_mode, status.st_rdev)
     run(["mount", "-t", "tmpfs", "-o", "mode=0755,size=1m", "labctl", "/dev"], timeout=10)
-    old_umask = os.umask(0)
+    old_umask = os.umask(0)  # so that the devices get the same permissions as on the host
     for name, (mode, number) in device_nodes.items():
         path = Path("/dev", name)
         path.parent.mkdir(exist_ok=True)
@@ -224,7 +227,8 @@ def private_libvirt(folder: Path) -> None:
         if not mount_point.is_dir():
             # This directory is created on the host, so record it for labctl.lab.down to remove.
             mount_point.mkdir(mode=0o755)
-            with libvirt_mount_points_file(folder.parents[1]).open("a") as record:
+            labs_directory = folder.parents[1]  # `folder` is LABS/LAB/libvirt
+            with libvirt_mount_points_file(labs_directory).open("a") as record:
                 record.write(f"{mount_point}\n")
         run(["mount", "--bind", str(lab_directory), str(mount_point)], timeout=10)
 
@@ -235,11 +239,13 @@ def add_libvirt_accounts(folder: Path) -> None:
     They exist only in the bubble. Debian creates them in libvirt-daemon-system, but installing that package
     would also start a libvirtd on the host.
     """
+    # What follows an account's name in its line of /etc/passwd and /etc/group; 64055 is its UID and GID.
     entry_suffixes = {"passwd": ":x:64055:64055::/nonexistent:/usr/sbin/nologin", "group": ":x:64055:"}
     for name, suffix in entry_suffixes.items():
         content = Path("/etc", name).read_text()
         missing = [user for user in LIBVIRT_ACCOUNTS if not re.search(rf"(?m)^{user}:", content)]
         if missing:
+            # Mount an extended copy over the file, so that the host's own stays unchanged.
             copy = folder / name
             copy.write_text(content + "".join(f"{user}{suffix}\n" for user in missing))
             copy.chmod(0o644)
@@ -324,19 +330,22 @@ class Services:
         crashes.record(self._paths, name, reason, output, lasting=lasting)
 
     def reap(self) -> int:
-        """Reap children and restart services. Returns an exit code if an essential service keeps failing."""
+        """Wait for child processes forever, as PID 1 must, and restart each service that exits.
+
+        A service that keeps failing stays down. If it is essential, this returns the exit code for PID 1,
+        which ends the lab.
+        """
         while True:
             try:
                 pid, status = os.wait()
-            except ChildProcessError:
+            except ChildProcessError:  # no process of the lab is left
                 return 1
             name = self._service_by_pid.pop(pid, "")
             if not name:  # an orphan, not a service
                 continue
             log.info("%s ended with status %d", name, status)
-            recent_starts = [
-                started for started in self._start_times[name] if started > time.monotonic() - 60
-            ]
+            a_minute_ago = time.monotonic() - 60
+            recent_starts = [started for started in self._start_times[name] if started > a_minute_ago]
             gives_up = len(recent_starts) >= RESTARTS_PER_MINUTE
             if name in ESSENTIAL:
                 self._record_exit(name, os.waitstatus_to_exitcode(status), lasting=gives_up)

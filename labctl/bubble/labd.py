@@ -53,11 +53,12 @@ def main() -> int:
     logging.basicConfig(level=logging.INFO, stream=sys.stderr, format="%(asctime)s %(levelname)s %(message)s")
     settings = BubbleSettings.load(Path(sys.argv[1]))
     host_network_fd, connections_fd, *listener_fds = map(int, sys.argv[2:])
-    has_vms = bool(settings.machines)
+    has_vms = bool(settings.machines)  # this stored key names only the VMs
     paths = LabPaths(settings.lab, Path(settings.root))
     crashes.clear(paths)
     threading.excepthook = lambda hook: report_crash(paths, "labd", hook.exc_value)
     inherited = [socket.socket(fileno=fd) for fd in listener_fds]
+    # The forwarded ports may have changed since these sockets were opened; reuse those that still apply.
     listeners = fitting(settings.listeners, inherited, host_network_fd)
     stop = threading.Event()
 
@@ -78,6 +79,7 @@ def main() -> int:
     power_supply = PowerSupply(settings, engine, iscsi_sessions, abort_disk_io)
     fault_server = FaultServer(paths, DaemonAccess(engine, power_supply, iscsi_sessions))
     power_supply.around_boot = fault_server.booting
+    # The tracer disconnects a container that resets itself, as if it had lost power.
     reset_tracer = ResetTracer(containers, power_supply, settings.addresses)
     on_start = partial(_on_container_start, containers, reset_tracer, settings.memory_limits or {})
     threading.Thread(
@@ -85,6 +87,7 @@ def main() -> int:
     ).start()
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(paths, settings, power_supply, stop), daemon=True).start()
+    # These threads serve `labctl power` and `labctl fault`, and heal the faults that expire.
     threading.Thread(target=switch.serve, args=(paths.power, power_supply), daemon=True).start()
     threading.Thread(target=fault_server.serve, daemon=True).start()
     threading.Thread(target=fault_server.watch, args=(stop,), daemon=True).start()
@@ -123,6 +126,7 @@ def _all_machines(settings: BubbleSettings, containers: PodmanEngine) -> Engine:
     # settings.machines names only the VMs; settings.addresses has every node.
     if not settings.machines:
         return containers
+    # Imported late, because only a lab with VMs needs these modules.
     from labctl.nodes.engine.hypervisors import hypervisor_of
     from labctl.nodes.engine.libvirt import LibvirtEngine
     from labctl.nodes.engine.mixed import MixedEngine
@@ -169,12 +173,12 @@ def serve_bmcs(paths: LabPaths, settings: BubbleSettings, supply: PowerSupply, s
 def _on_container_start(
     engine: PodmanEngine, tracer: ResetTracer, limits_mib: dict[str, int], name: str
 ) -> None:
-    """Trace a container that has started, and set its memory limit."""
+    """Begin to watch a started container for a reset by itself, and set or remove its memory limit."""
     tracer.follow(name)
-    root = "/" / CGROUPS
+    cgroup_root = "/" / CGROUPS
     try:
-        if memory_limits.is_available(root) and (container := engine.running_container(name)):
-            memory_limits.apply(root, container.cgroup_name, limits_mib.get(name))
+        if memory_limits.is_available(cgroup_root) and (container := engine.running_container(name)):
+            memory_limits.apply(cgroup_root, container.cgroup_name, limits_mib.get(name))
     except (LabError, OSError) as error:
         log.warning("cannot set the memory limit of %s: %s", name, error)
 

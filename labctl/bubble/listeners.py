@@ -13,7 +13,7 @@ from labctl.bubble.settings import BubbleForward
 
 
 def listen(first: int, last: int) -> socket.socket:
-    """A listener at the first free port of first..last on 127.0.0.1. Raises HostLacks."""
+    """Return a socket that listens on 127.0.0.1, at the first free port of first..last. Raises HostLacks."""
     reason = ""
     for port in range(first, last + 1):
         listener = socket.socket(socket.AF_INET, socket.SOCK_STREAM)
@@ -74,9 +74,13 @@ def fitting(
     for listener in unused:
         listener.shutdown(socket.SHUT_RDWR)
         listener.detach()  # keep the descriptor open: the daemon's next start gets the same arguments
-    return [
-        reused.get(position) or _listen_on_host(host, forward) for position, forward in enumerate(forwards)
-    ]
+    listeners = []
+    for position, forward in enumerate(forwards):
+        if position in reused:
+            listeners.append(reused[position])
+        else:
+            listeners.append(_listen_on_host(host, forward))
+    return listeners
 
 
 def _listen_on_host(host: int, wanted: BubbleForward) -> socket.socket:

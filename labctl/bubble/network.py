@@ -48,7 +48,8 @@ def make_bridge(bridge: Bridge) -> None:
     if bridge.shared:
         # netavark removes a bridge with its last port, so add a port that stays. It is named after the MAC
         # address, because shortened network names may collide.
-        port = f"keep-{bridge.mac[9:].replace(':', '')}"
+        last_mac_bytes = bridge.mac[9:].replace(":", "")
+        port = f"keep-{last_mac_bytes}"
         run(["ip", "link", "add", port, "type", "veth", "peer", "name", f"{port}-p"], timeout=10)
         run(["ip", "link", "set", port, "master", bridge.name, "up"], timeout=10)
 
@@ -75,6 +76,7 @@ def isolate_internal_networks(bridges: Sequence[Bridge], addresses: Mapping[str,
             is_attached = any(ip_address(address) in subnet for address in node_addresses)
             if not is_attached:
                 rules.append(f'oifname "{internal.name}" ip saddr {{ {", ".join(node_addresses)} }} accept')
+        # Everything else that is routed here from the other, external networks is dropped.
         rules += [f'iifname "{name}" oifname "{internal.name}" drop' for name in external_bridges]
     if external_bridges and rules:
         chain = "\n".join(["type filter hook forward priority 0;", *rules])
@@ -82,7 +84,7 @@ def isolate_internal_networks(bridges: Sequence[Bridge], addresses: Mapping[str,
 
 
 def ruleset(addresses: Iterable[str]) -> str:
-    """The nftables ruleset that masquerades packets leaving these bridges' networks (nft(8)).
+    """Return the nftables ruleset that masquerades packets leaving the networks of these bridge addresses.
 
     It covers all nodes, because netavark is configured to create no rules (labctl.lab.bubble).
     """

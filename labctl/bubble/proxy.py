@@ -54,11 +54,14 @@ class RelaySettings:
         return cls(HostProxy(**raw["proxy"]), raw["subnets"], raw["clients"])
 
     def upstream(self, url: SplitResult) -> SplitResult | None:
-        """The proxy for a URL; None to connect directly, as for the lab's addresses and simple host names."""
-        host, bypass = url.hostname or "", self.proxy.bypass
-        if "." not in host or _is_within(host, [*self.subnets, *bypass.split(",")]):
+        """Return the host's proxy through which this URL is reached, or None for a direct connection."""
+        host = url.hostname or ""
+        no_proxy = self.proxy.bypass  # names and networks, separated by commas
+        is_simple_name = "." not in host
+        direct_networks = [*self.subnets, *no_proxy.split(",")]  # the lab's own, and the exempt ones
+        if is_simple_name or _is_within(host, direct_networks):
             return None
-        if proxy_bypass_environment(url.netloc, {"no": bypass}):
+        if proxy_bypass_environment(url.netloc, {"no": no_proxy}):  # it is exempt by its name
             return None
         chosen = self.proxy.https if url.scheme == "https" else self.proxy.http
         return urlsplit(chosen) if chosen else None
@@ -72,6 +75,7 @@ def configure(paths: LabPaths, bubble: Bubble, settings: RelaySettings, port: in
     """
     file = bubble.root / SETTINGS
     has_proxy = settings.proxy != HostProxy()
+    # If the file exists, a relay has been started, and must learn that the host no longer has a proxy.
     if not has_proxy and not file.exists():
         return
     files.write(file, json.dumps(asdict(settings)), mode=0o600)
@@ -132,20 +136,23 @@ async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack)
         raise RequestRefused("403 Forbidden", "This request is not relayed.")
 
     headers = [line for line in headers if not line.lower().startswith(HOP_HEADERS)]
-    if upstream := settings.upstream(url):
+    if upstream := settings.upstream(url):  # the host's proxy, unless the URL is reached directly
         far_reader, far_writer = await asyncio.wait_for(_connect_to_proxy(upstream), TIMEOUT_SECONDS)
         headers += _authorization(upstream)
     else:
         far_reader, far_writer = await asyncio.wait_for(_connect_directly(bubble, url), TIMEOUT_SECONDS)
+        # A server expects only the path and the query, not the whole URL.
         target = url._replace(scheme="", netloc="").geturl() or "/"
     cleanup.callback(far_writer.close)
     if not is_tunnel:
         headers.append("Connection: close")  # the next request needs its own route and password
     if is_tunnel and not upstream:
+        # No proxy follows that could confirm the tunnel, so the relay does.
         writer.write(b"HTTP/1.1 200 Connection established" + END_OF_HEAD)
     else:
         forwarded_head = "\r\n".join([f"{method} {target} {version}", *headers])
         far_writer.write(forwarded_head.encode("latin-1") + END_OF_HEAD)
+    # From here on, the data is copied in both directions.
     sending = asyncio.create_task(pump(reader, far_writer))
     cleanup.callback(sending.cancel)
     # The proxy's error page may quote the password, so an error response is replaced.
@@ -180,15 +187,16 @@ async def _connect_to_proxy(proxy: SplitResult) -> Streams:
 
 
 async def _connect_directly(bubble: Bubble, url: SplitResult) -> Streams:
-    """Connect from the lab's network, which reaches only what the nodes reach."""
+    """Connect to the URL's server from inside the lab's network, which reaches only what the nodes reach."""
     loop = asyncio.get_running_loop()
     port = url.port or DEFAULT_PORTS[url.scheme]
     addresses = await loop.getaddrinfo(url.hostname, port, family=socket.AF_INET, type=socket.SOCK_STREAM)
+    socket_address = addresses[0][4]  # the IP address and port of the first result
     with contextlib.ExitStack() as on_failure:
         connection = on_failure.enter_context(lab_socket(bubble))
         connection.setblocking(False)
-        await loop.sock_connect(connection, addresses[0][4])
-        on_failure.pop_all()
+        await loop.sock_connect(connection, socket_address)
+        on_failure.pop_all()  # it is connected, so keep it open
     return await asyncio.open_connection(sock=connection)
 
 
@@ -200,12 +208,12 @@ def _authorization(proxy: SplitResult) -> list[str]:
 
 
 def _address(host: str) -> IPv4Address | IPv6Address | None:
-    """The address, in any notation that inet_aton(3) or inet_pton(3) accepts; None for a name."""
+    """Parse an IP address in any notation of inet_aton(3) or inet_pton(3). Returns None for a host name."""
     with contextlib.suppress(OSError):
         return IPv4Address(socket.inet_aton(host))
     with contextlib.suppress(ValueError):
         address = ip_address(host)
-        return getattr(address, "ipv4_mapped", None) or address
+        return getattr(address, "ipv4_mapped", None) or address  # ::ffff:192.0.2.1 is 192.0.2.1
     return None
 
 

@@ -77,7 +77,8 @@ class ResetTracer:
             # The BMC reports the node as on until its pending disk I/O has been aborted.
             with self._supply.losing_power(name):
                 container.cut_power()
-                kernel.ptrace(kernel.PTRACE_DETACH, container.pid)
+                kernel.ptrace(kernel.PTRACE_DETACH, container.pid)  # lets the init finish its exit
+            # A pidfd becomes readable when its process has exited.
             poller = select.poll()
             poller.register(init_pidfd, select.POLLIN)
             poller.poll(EXIT_SECONDS * 1000)
@@ -93,11 +94,13 @@ def await_kill(pid: int) -> bool:
     while True:
         _, status = os.waitpid(pid, kernel.WAIT_ALL)
         if not os.WIFSTOPPED(status):
-            return False
+            return False  # it has exited
+        # A traced process stops at a ptrace event, or, if `event` is 0, before it receives a signal.
         event, signal_number = status >> 16, os.WSTOPSIG(status)
         if event == kernel.PTRACE_EVENT_EXIT and _is_killed(pid):
             return True
-        # The kernel shields an init from the SIGSTOP of its own namespace only while it is not traced.
+        # Let it continue with its signal, except for SIGSTOP. The kernel shields an init from the SIGSTOP of
+        # its own namespace only while it is not traced.
         is_delivered = not event and signal_number != signal.SIGSTOP
         with contextlib.suppress(ProcessLookupError):  # killed while stopped: the next wait reports it
             kernel.ptrace(kernel.PTRACE_CONT, pid, signal_number if is_delivered else 0)

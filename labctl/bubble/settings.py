@@ -88,6 +88,7 @@ class BubbleSettings:
 
         ports: the bound host port of each listener: first those of `forwards`, then those of `ssh`.
         """
+        # Each is [host port, requested port, node address, node port].
         mappings = [
             [port, listener.first, listener.address, listener.port]
             for port, listener in zip(ports, self.listeners, strict=True)
@@ -104,6 +105,7 @@ class BubbleSettings:
 
     @classmethod
     def load(cls, path: Path) -> BubbleSettings:
+        """Read the settings from the JSON file that save() has written."""
         raw: dict[str, Any] = json.loads(path.read_text())
         raw["forwards"] = [BubbleForward(**item) for item in raw["forwards"]]
         raw["bmcs"] = [BmcSpec(**item) for item in raw["bmcs"]]

@@ -72,7 +72,7 @@ def find(paths: LabPaths) -> Bubble | None:
         if is_starter:
             if not processes.is_nested(pid):  # a labctl in a container has the same paths
                 starter_pid = pid
-        elif parent := processes.parent_of_init(pid):
+        elif parent := processes.parent_of_init(pid):  # 0 unless it is PID 1 of a direct child namespace
             return Bubble(paths.lab, parent, pid)
     # The child has no argv of its own while it starts or exits.
     if starter_pid is not None and (child := processes.first_owned_child(starter_pid)):
@@ -144,7 +144,7 @@ def start(
                 return ready
         if process.poll() is not None:
             output = log_file.read_text()[-LOG_TAIL:].strip()
-            if "podman ended" in output:  # labctl.bubble.init, Services.reap
+            if "podman ended" in output:  # PID 1 logs this when podman exits (labctl.bubble.init)
                 return {"podman": podman_log.read_text()[podman_log_start:][-LOG_TAIL:].strip()}
             return {"error": output or Text("the lab's init process exited immediately")}
         return {}
@@ -302,21 +302,23 @@ def remove_cgroups(paths: LabPaths) -> None:
 
     The kernel empties a killed cgroup a moment after its last process is gone. Raises TimedOut.
     """
-    for root in cgroup2_mounts()[:1]:  # every mount shows the whole tree
-        lab_cgroup = root / paths.cgroup
+    mounts = cgroup2_mounts()
+    if not mounts:
+        return
+    lab_cgroup = mounts[0] / paths.cgroup  # every mount shows the whole tree
 
-        def try_remove(top: Path = lab_cgroup) -> bool:
-            for directory, _, _ in os.walk(top, topdown=False):
-                with contextlib.suppress(OSError):
-                    Path(directory).rmdir()
-            return not top.exists()
+    def try_remove() -> bool:
+        for directory, _, _ in os.walk(lab_cgroup, topdown=False):
+            with contextlib.suppress(OSError):  # it is not empty yet
+                Path(directory).rmdir()
+        return not lab_cgroup.exists()
 
-        wait_until(
-            Text("the cgroups of lab {lab} to become empty", lab=paths.lab),
-            try_remove,
-            timeout=Deadline.fixed(10),
-            every=0.02,
-        )
-        with contextlib.suppress(OSError):
-            lab_cgroup.parent.rmdir()
-            lab_cgroup.parent.parent.rmdir()
+    wait_until(
+        Text("the cgroups of lab {lab} to become empty", lab=paths.lab),
+        try_remove,
+        timeout=Deadline.fixed(10),
+        every=0.02,
+    )
+    with contextlib.suppress(OSError):  # this fails while they contain another lab's cgroup
+        lab_cgroup.parent.rmdir()
+        lab_cgroup.parent.parent.rmdir()

@@ -31,9 +31,9 @@ def serve(path: Path, supply: PowerSupply) -> None:
         action, _, name = line.strip().partition(" ")
         log.info("power %s of %s", action, name)
         try:
-            if action != "on":
+            if action != "on":  # "off" or "cycle"
                 supply.power_off(name)
-            if action != "off":
+            if action != "off":  # "on" or "cycle"
                 supply.power_on(name)
         except LabError as error:
             return str(error)

@@ -87,7 +87,10 @@ class Wire:
         return bool(self._to_vm)
 
     def from_machine(self) -> bool:
-        """Forward frames from QEMU to the bridge. False if QEMU has disconnected."""
+        """Forward the VM's Ethernet frames from QEMU's socket to the bridge's TAP device.
+
+        Returns False if the connection must be closed: QEMU has disconnected, or has sent an invalid frame.
+        """
         try:
             data = self.link.recv(CHUNK)
         except BlockingIOError:
@@ -95,7 +98,7 @@ class Wire:
         except OSError:
             return False
         self._from_vm += data
-        if data and not self.heard:
+        if data and not self.heard:  # the first data proves that the VM is running
             self.heard = True
             log.info("%s joined", self.path.name)
         try:
@@ -105,7 +108,7 @@ class Wire:
         except ValueError as error:
             log.error("%s: %s", self.path.name, error)
             return False
-        return bool(data)
+        return bool(data)  # an empty read is the end of the connection
 
     def from_bridge(self) -> bool:
         """Forward frames from the bridge to QEMU. False if QEMU has disconnected."""
@@ -166,13 +169,18 @@ class Relay:
         self._selector.close()
 
     def _join_new(self) -> None:
-        """Scan for new sockets. Each is connected in one scan, and joined to its bridge in the next."""
+        """Scan for the network sockets of newly started VMs, and connect them to the lab's bridges.
+
+        This takes two scans: the first connects to a socket, and the second joins it to its bridge.
+        """
         with contextlib.suppress(FileNotFoundError):
             for path in sorted(self._directory.iterdir()):
-                if path in self._wires or time.monotonic() < self._retry_at.get(path, 0.0):
+                is_joined = path in self._wires
+                is_retry_due = time.monotonic() >= self._retry_at.get(path, 0.0)
+                if is_joined or not is_retry_due:
                     continue
                 if path not in self._pending_links:
-                    if link := reach(path):
+                    if link := reach(path):  # None if nothing listens there
                         self._pending_links[path] = link
                     continue
                 # The delay detects a remote VM that is not running: ssh accepts the connection to its
@@ -196,7 +204,7 @@ class Relay:
         # A wire "waits" while it has buffered frames that QEMU's socket has not accepted yet.
         was_blocked = wire.waits
         if ready == wire.tap:
-            alive = wire.waits or wire.from_bridge()
+            alive = was_blocked or wire.from_bridge()  # a blocked wire takes no further frames
         else:
             alive = True
             if events & selectors.EVENT_WRITE:
@@ -214,6 +222,7 @@ class Relay:
             else:  # ssh accepted the connection, but the remote VM is not running
                 self._retry_at[wire.path] = time.monotonic() + REMOTE_RETRY_SECONDS
         elif wire.waits != was_blocked:
+            # QEMU's socket has just become full, or has accepted the buffered frames.
             self._update_backpressure(wire)
 
     def _update_backpressure(self, wire: Wire) -> None:
@@ -230,8 +239,9 @@ def reach(path: Path) -> socket.socket | None:
     """Connect to a VM's network socket. Returns None if the path is not one, or if nothing listens."""
     link = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
     try:
-        if not NAME.fullmatch(path.name) or not stat.S_ISSOCK(path.lstat().st_mode):
-            raise FileNotFoundError(path)
+        is_vm_socket = NAME.fullmatch(path.name) and stat.S_ISSOCK(path.lstat().st_mode)
+        if not is_vm_socket:
+            raise FileNotFoundError(path)  # handled below, like a failed connection
         link.connect(str(path))
     except OSError:
         link.close()
@@ -257,6 +267,7 @@ def join(path: Path, link: socket.socket) -> Wire | None:
     port, _, bridge = path.name.partition("@")
     tap = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
+        # Create the TAP device. The argument is a struct ifreq with its name and flags (netdevice(7)).
         fcntl.ioctl(tap, TUNSETIFF, struct.pack("16sH22x", port.encode(), IFF_TAP | IFF_NO_PI))
         [bridge_details] = json.loads(run(["ip", "-json", "link", "show", bridge], timeout=10).stdout)
         run(

@@ -28,6 +28,7 @@ from labctl.bubble.bmc.spec import BmcSpec
 UNKNOWN_COMMAND, NO_SUCH_PARAMETER, BAD_FIELD = 0xC1, 0x80, 0xCC
 IPMI_MESSAGE, OPEN_SESSION = 0x00, 0x10  # payload types, table 13-16
 RMCP_VERSION, RMCP_PLUS = 6, 6  # the first byte of a datagram, and the authentication type of IPMI 2.0
+HEADER_BYTES = 16  # the RMCP header and the session header, which precede the payload
 BOOT_FLAGS = 5  # a boot option, table 28-14
 DIRECTIVES = {0: "off", 1: "on", 2: "cycle", 3: "reset", 5: "soft"}  # table 28-4
 
@@ -96,26 +97,31 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         self._on_event(f"BMC of {self._node}: {text}.")
 
     def receive(self, data: bytes, sender: Address) -> None:
-        """Dispatch a datagram: it needs no session, opens one, or belongs to an existing one (table 13-8)."""
-        is_ipmi_over_rmcp = len(data) >= 16 and data[0] == RMCP_VERSION and data[2:4] == b"\xff\x07"
+        """Pass an IPMI datagram to its session, open a new session for it, or answer it without a session.
+
+        Anything else is ignored. The offsets are those of table 13-8 of the IPMI 2.0 specification.
+        """
+        # An RMCP header has the version, a reserved byte, the sequence number 0xFF, and the class 7 for IPMI.
+        is_ipmi_over_rmcp = len(data) >= HEADER_BYTES and data[0] == RMCP_VERSION and data[2:4] == b"\xff\x07"
         if not is_ipmi_over_rmcp:
             return
         is_ipmi_2 = data[4] == RMCP_PLUS
-        kind, session_id = data[5] & 0x3F, data[6:10]
-        is_outside_session = kind == IPMI_MESSAGE and session_id == bytes(4)
+        payload_type = data[5] & 0x3F  # without the flags for encryption and authentication
+        session_id, payload = data[6:10], data[HEADER_BYTES:]
+        is_outside_session = payload_type == IPMI_MESSAGE and session_id == bytes(4)
         if not is_ipmi_2 or is_outside_session:
             self.sessionless_data(data, sender)
-        elif kind == OPEN_SESSION and len(data) >= 24:
-            self._open(data, sender)
-        elif kind in (IPMI_MESSAGE, RAKP1, RAKP3):
-            # During the handshake, the session's id is in the payload instead of the header.
-            session = self.sessions.get(session_id if kind == IPMI_MESSAGE else data[20:24])
+        elif payload_type == OPEN_SESSION and len(payload) >= 8:  # long enough for the client's session id
+            self._open(payload, sender)
+        elif payload_type in (IPMI_MESSAGE, RAKP1, RAKP3):
+            # In the login handshake (RAKP), the session's id is in the payload instead of the header.
+            session = self.sessions.get(session_id if payload_type == IPMI_MESSAGE else payload[4:8])
             if session is not None and session.sockaddr == sender:
                 session.receive(data)
 
-    def _open(self, data: bytes, sender: Address) -> None:
+    def _open(self, request: bytes, sender: Address) -> None:
         """Open a session, and drop the sessions that are idle or exceed SESSION_LIMIT."""
-        session = IpmiSession(self, sender, data[16:])
+        session = IpmiSession(self, sender, request)
         self.sessions[session.key] = session
         # `used` is the time of a session's last datagram, so the new session's is the current time.
         oldest_first = sorted(self.sessions.values(), key=lambda other: other.used)
@@ -126,7 +132,10 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
                 del self.sessions[other.key]
 
     def handle(self, netfn: int, command: int, data: bytes, reply: Reply) -> None:
-        """Handle a request, and call reply now or later. Raises IndexError if the data is too short."""
+        """Execute an IPMI request, and call reply now or later. Raises IndexError if the data is too short.
+
+        netfn: the command's group, e.g. 0x06 for the BMC itself and 0x00 for the chassis.
+        """
         match netfn, command:
             case 0x06, 0x01:  # get device id, table 20-2
                 reply(data=bytes([0, 0, 1, 0, 2, 0, 0, 0, 0, 0, 0]))
@@ -134,12 +143,12 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
                 reply(data=self.uuid.bytes[::-1])
             case 0x00, 0x01:  # get chassis status
                 self._read_power_state(reply)
-            case 0x00, 0x02:  # chassis control
+            case 0x00, 0x02:  # chassis control; the low four bits select the power action
                 self._control(data[0] & 0x0F, reply)
             case 0x00, 0x04:  # identify: there is no light to blink
                 self.say("identify")
                 reply()
-            case 0x00, 0x08:  # set boot options: they are only stored
+            case 0x00, 0x08:  # set boot options: they are only stored, by the number in the low seven bits
                 self._boot_options[data[0] & 0x7F] = data[1:]
                 reply()
             case 0x00, 0x09:  # get boot options
@@ -238,7 +247,8 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
             # The other actions (off, soft, cycle, reset) all begin with a power-off.
             if name != "on":
                 self._power.power_off(self._node)
-            if name in ("cycle", "reset") or (name == "on" and not self._power.is_on(self._node)):
+            is_restart = name in ("cycle", "reset")
+            if is_restart or (name == "on" and not self._power.is_on(self._node)):
                 self._power.power_on(self._node)
         except Exception as error:  # noqa: BLE001 - it goes to on_event and the client
             failure = error

@@ -91,8 +91,9 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
             return
         previous_packet = self.netpacket  # pyghmi keeps the last packet that it has sent here
         self._handle_ipmi2_packet(bytearray(data))
-        is_answered_handshake = data[5] in (RAKP1, RAKP3) and self.netpacket is not previous_packet
-        if is_answered_handshake and len(self._handshake_answers) < MAX_HANDSHAKE_ANSWERS:
+        is_handshake = data[5] in (RAKP1, RAKP3)  # this byte is the payload type
+        was_answered = self.netpacket is not previous_packet
+        if is_handshake and was_answered and len(self._handshake_answers) < MAX_HANDSHAKE_ANSWERS:
             self._handshake_answers[data] = bytes(self.netpacket)
 
     def _got_rakp1(self, data: bytearray) -> None:
@@ -110,7 +111,8 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
     def _got_rakp3(self, data: bytearray) -> None:
         """Handle the handshake message that proves the password, and refuse a wrong one."""
         super()._got_rakp3(data)
-        if self.localsid is None:  # pyghmi drops a wrong proof silently; the client would wait
+        is_logged_in = self.localsid is not None
+        if not is_logged_in:  # pyghmi drops a wrong proof silently; the client would wait
             # Discard the integrity key of the failed handshake.
             self.k1 = None
             client_has_aborted = data[1] != 0  # the message's status code

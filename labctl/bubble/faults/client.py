@@ -68,6 +68,7 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
         # The plan is the JSON data with which the lab's daemon injects and heals the fault.
         plan = dict(kind.plan(connection, fault))
     except UsageError as error:
+        # An error without a fix of its own suggests a valid command for this kind of fault.
         example = kind.example_for(has_cluster=connection.lab.cluster.enabled)
         error.fix = error.fix or connection.command(f"inject {example}")
         raise
@@ -112,20 +113,20 @@ def heal(paths: LabPaths, ids: Iterable[str] = (), *, timeout_factor: float = 1.
     Raises UsageError for an unknown id, and ActionFailed if a fault cannot be healed yet. The daemon then
     keeps retrying.
     """
-    current, wanted = active(paths), tuple(ids)
-    known = [entry.id for entry in current]
-    for name in wanted:
-        if name not in known:
+    active_ids = [entry.id for entry in active(paths)]
+    requested_ids = list(ids)
+    for name in requested_ids:
+        if name not in active_ids:
             raise unknown(
                 Text("active fault"),
                 name,
-                known,
+                active_ids,
                 fix=f"labctl fault list{lab_flag(paths.lab)}",
                 code="fault.not_found",
             )
-    if not current:
+    if not active_ids:
         return ()
-    return _request(paths, {"do": "heal", "ids": list(wanted or known)}, timeout_factor)
+    return _request(paths, {"do": "heal", "ids": requested_ids or active_ids}, timeout_factor)
 
 
 def ensure_healed(
@@ -164,7 +165,10 @@ def ensure_healed(
 
 
 def _validated(connection: LabConnection, kind: FaultType, fault: Fault) -> Fault:
-    """Validate the fault and normalize its node names. Raises UsageError, HostLacks."""
+    """Check that this lab can have the fault, and return it with normalized node names, each listed once.
+
+    Raises UsageError, HostLacks.
+    """
     lab = connection.lab
     _require_valid_options(kind, fault)
     nodes = [lab.node(name) for name in fault.nodes]
@@ -181,7 +185,7 @@ def _validated(connection: LabConnection, kind: FaultType, fault: Fault) -> Faul
         )
     if kind.needs_running:
         affected = list(nodes)
-        for side in sides(connection, fault):
+        for side in sides(connection, fault):  # the two groups of nodes of --between, if it is set
             affected += [lab.node(name) for name in side]
         _require_on(connection, kind, affected)
         if obstacle := kind.unsupported(connection, affected):
@@ -194,8 +198,9 @@ def _validated(connection: LabConnection, kind: FaultType, fault: Fault) -> Faul
 
 def _require_valid_options(kind: FaultType, fault: Fault) -> None:
     """Raise UsageError if the fault has an option that its kind does not accept, or conflicting options."""
-    given = {name for name, value in asdict(fault).items() if value and name not in {"kind", "seconds"}}
-    if unaccepted := sorted(given - kind.options):
+    fields_with_value = {name for name, value in asdict(fault).items() if value}
+    given_options = fields_with_value - {"kind", "seconds"}  # `seconds` is --for, which is checked below
+    if unaccepted := sorted(given_options - kind.options):
         raise UsageError(
             Text("Fault {kind} does not accept {option}.", kind=kind.name, option=OPTIONS[unaccepted[0]]),
             code="fault.option_not_accepted",

@@ -67,10 +67,10 @@ def on_ports(plan: Mapping[str, Any], engine: Engine) -> list[PortFlow]:
     Raises LabError.
     """
     indexes: dict[str, int] = {}
-    for address, cable in plan["ports"].items():
-        if name := engine.port(*cable):
+    for address, (machine, interface, network) in plan["ports"].items():
+        if port_name := engine.port(machine, interface, network):
             with contextlib.suppress(OSError):  # the machine is off
-                indexes[address] = socket.if_nametoindex(name)
+                indexes[address] = socket.if_nametoindex(port_name)
 
     def group(addresses: Sequence[str]) -> PortGroup:
         ports = tuple(indexes[address] for address in addresses if address in indexes)

@@ -195,7 +195,7 @@ class Delay(FaultType):
             if not done.ok and node.runtime.own_kernel:
                 return Unsupported(NO_NETEM, f"{install} kernel-modules-extra")
             if not done.ok:
-                return connection.needs_vm(NO_NETEM)
+                return connection.needs_vm(NO_NETEM)  # its fix suggests a lab of VMs
         return None
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
@@ -266,7 +266,10 @@ def _cables(connection: LabConnection, fault: Fault, nodes: Sequence[str]) -> tu
 
 
 def _interfaces(connection: LabConnection, fault: Fault, node: str) -> list[Interface]:
-    """Return the node's interfaces in the fault's networks. Raises UsageError if one is missing."""
+    """Return the node's interfaces in the fault's networks, or all of them if the fault names no network.
+
+    Raises UsageError if the node is not in one of these networks.
+    """
     spec = connection.lab.node(node)
     for name in fault.networks:
         spec.address(connection.lab.network(name).name)  # raises if it is unknown, or the node is not in it

@@ -103,7 +103,7 @@ def links(name: str, flows: Sequence[PortFlow], action: str, devices: Sequence[s
 
 
 def _rules_by_hook(flows: Sequence[PortFlow]) -> dict[str, list[str]]:
-    """Return, by nftables hook, the rules that send each flow's frames to its chain flowNUMBER.
+    """Return, by nftables hook, the rules that send the frames of a network fault to the chains flowNUMBER.
 
     A flow is the traffic from a group of senders to a group of receivers. A group is matched by bridge port
     or by MAC address; an empty one gives the expression "", which matches every frame.
@@ -119,7 +119,7 @@ def _rules_by_hook(flows: Sequence[PortFlow]) -> dict[str, list[str]]:
         for sender in _matches(flow.senders, "meta mark", "ether saddr"):
             for receiver in _matches(flow.receivers, "oif", "ether daddr"):
                 rule = f"{sender} {receiver} jump flow{number}".strip()
-                needs_outgoing_port = receiver.startswith("oif")
+                needs_outgoing_port = receiver.startswith("oif")  # which is not known yet in prerouting
                 if not needs_outgoing_port:
                     prerouting.append(rule)
                 # A rule that names a receiver goes into postrouting. So does one with the sender's address:

@@ -64,10 +64,10 @@ class FullDisk(LocalDiskFault):
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         """Delete the file that fills each node's disk. Raises ActionFailed for a stopped node."""
-        for name in fault.plan["machines"]:
+        for name in fault.plan["machines"]:  # the nodes whose disks inject() has filled
             if lab.is_running(name):
                 lab.engine.node(name).run(["sh", "-c", FREE, FILE], timeout=SECONDS)
-            elif name in lab.engine.observe():
+            elif name in lab.engine.observe():  # otherwise it was removed, together with its disk
                 raise ActionFailed(
                     Text("The disk of {node} cannot be freed until the node is running.", node=name),
                     code="fault.node_not_running",

@@ -43,7 +43,7 @@ class Fault:
 
     @property
     def words(self) -> str:
-        """The arguments of the equivalent `labctl fault inject`, without --for."""
+        """Return the arguments of the equivalent `labctl fault inject`, without --for."""
         options = {
             "--daemon": self.daemon,
             "--disk": self.disk,

@@ -79,7 +79,10 @@ class FaultServer:
 
     @contextlib.contextmanager
     def booting(self, node: str) -> Iterator[None]:
-        """Apply the active faults to a node from the start of its boot. The `with` block powers it on."""
+        """Apply the active faults to a node before and after the `with` block, which powers the node on.
+
+        This makes a fault, such as a cut link, affect the node from the start of its boot.
+        """
         with self._lock:
             for record in self._in_effect():
                 self._call_fault_hook(record, partial(KINDS[record.fault.kind].before_boot, node=node))
@@ -147,7 +150,8 @@ class FaultServer:
             if request["do"] == "inject":
                 return (self._inject(fault_of(request["fault"]), request["plan"]),)
             to_heal = [record for record in active(self._paths) if record.id in request["ids"]]
-            errors = [trouble for record in to_heal if (trouble := self._try_heal(record))]
+            outcomes = [self._try_heal(record) for record in to_heal]  # an error message, or "" if healed
+            errors = [message for message in outcomes if message]
         if errors:
             raise ActionFailed(errors[0], details="\n".join(errors[1:]), code="fault.heal_pending")
         return tuple(to_heal)

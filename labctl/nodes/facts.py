@@ -247,9 +247,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     cib, whole_cib = output_if_ok.get("cib", ""), ""
     if cib.startswith("<cib"):  # the probe has read the status too
         cib, whole_cib = _configuration_section(cib), cib
-    depends_on_time = "<date_expression" in cib  # the result must not be cached then
-    parse = _configuration.__wrapped__ if depends_on_time else _configuration  # __wrapped__ has no cache
-    fencing, policy, clones = parse(cib)
+    fencing, policy, clones = _current_configuration(cib)
 
     controller = controller_state(output_if_ok.get("controller", ""))
     cluster = _view(output_if_ok.get("crm_mon", ""))
@@ -258,7 +256,8 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     corosync = parse_corosync(
         output_if_ok.get("links", ""), output_if_exited.get("quorum", ""), output_if_ok.get("cmap", "")
     )
-    if "quorum" in commands and commands["quorum"]["rc"] is None:
+    is_quorum_unanswered = "quorum" in commands and commands["quorum"]["rc"] is None  # it has no exit code
+    if is_quorum_unanswered:
         corosync = None  # the other tools' answers alone would read as a cluster without members or votes
     return NodeFacts(
         hostname=str(document["hostname"]),
@@ -317,6 +316,13 @@ def _configuration(cib: str) -> tuple[FenceSetup | None, ClusterPolicy | None, t
     return parse_cib(cib), parse_configuration(cib), parse_clones(cib)
 
 
+def _current_configuration(cib: str) -> tuple[FenceSetup | None, ClusterPolicy | None, tuple[Clone, ...]]:
+    """Parse a CIB's configuration. The result is cached, unless its rules depend on the current time."""
+    if "<date_expression" in cib:
+        return _configuration.__wrapped__(cib)  # this bypasses the cache
+    return _configuration(cib)
+
+
 def _configuration_section(cib: str) -> str:
     content, end_tag, _ = cib[cib.find("<configuration") :].partition("</configuration>")
     return content + end_tag
@@ -367,10 +373,10 @@ def _units(text: str, now: float) -> dict[str, Unit]:
         values = dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
         if values.get("LoadState") not in {"loaded", "masked"}:
             continue
-        since = int(values.get("ActiveEnterTimestampMonotonic") or 0) / 1e6
+        active_since = int(values.get("ActiveEnterTimestampMonotonic") or 0) / 1e6
         name = values["Id"].removesuffix(".service")
         enabled = values.get("UnitFileState", "")
-        age = max(0.0, now - since) if since else 0.0
+        age = max(0.0, now - active_since) if active_since else 0.0
         units[name] = Unit(name, values.get("ActiveState", ""), enabled, age, values.get("SubState", ""))
     return units
 

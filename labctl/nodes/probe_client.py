@@ -40,6 +40,7 @@ MONITOR = ("probe", "changes", "monitor")
 GREETING_SECONDS = 1.0  # the monitor serves one client at a time
 START_SECONDS = 10.0
 MAX_ANSWER_BYTES = 64_000_000
+READ_BYTES = 256 * 1024
 MONITOR_CRASHED = "!"  # as in the monitor, which is slow to import
 # Matches the exit code and output of a crashed Python: 1 with a traceback, 126 or 127 if the interpreter
 # cannot start, and 132, 134 or 139 for SIGILL, SIGABRT or SIGSEGV.
@@ -151,7 +152,8 @@ class MonitorRunner:
         start.
         """
         request = {"pace": self._node.timeout_factor, "argv": list(argv), "stdin": stdin or ""}
-        done = json.loads(_ask_monitor(self._node, request, START_SECONDS) or "null")
+        answer = _ask_monitor(self._node, request, START_SECONDS)
+        done = json.loads(answer) if answer else None
         if done is None:
             return self._node.run(argv, timeout=timeout, check=check, stdin=stdin)
         result = RunResult(tuple(argv), done["rc"], done["out"], done["err"])
@@ -177,7 +179,7 @@ def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -
     monitor is busy or has crashed.
     """
     directory, name = node.run_directory(), _socket_name(node.name)
-    if directory is None:
+    if directory is None:  # the host can reach the /run only of a running container
         return None
     try:
         answer = _exchange(directory / name, request, node.timeout_factor, Deadline(timeout, node))
@@ -187,7 +189,7 @@ def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -
             return run_script(node, argv, timeout, json.dumps(request))
         except _ProbeCrash as crash:
             answer = MONITOR_CRASHED + crash.details.splitlines()[-1]
-    except OSError:
+    except OSError:  # the monitor is busy, or has not answered completely
         return None
     # A crash is reported as this prefix, followed by the reason.
     if not answer.startswith(MONITOR_CRASHED):
@@ -234,7 +236,7 @@ def _exchange(path: Path, request: Mapping[str, Any], timeout_factor: float, dea
         answer = bytearray()
         while len(answer) < MAX_ANSWER_BYTES and not deadline.expired:
             monitor.settimeout(max(0.01, deadline.remaining))
-            if not (data := monitor.recv(1 << 18)):
+            if not (data := monitor.recv(READ_BYTES)):
                 break
             answer += data
     if not answer.endswith(b"\n"):

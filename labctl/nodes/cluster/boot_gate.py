@@ -70,12 +70,15 @@ class BootGate:
         # No other node runs corosync, so there is no cluster to wait for.
         if peer is None:
             return 0
+        # Corosync still lists the stopped node. If it returned now, it would learn of its own fencing.
         if is_member and not is_overdue:
             return SHORT_POLL_SECONDS
+        # The cluster's leader (the DC) is busy while it recovers resources, which a joining node interrupts.
         if self._recovery_deadline is None:
             self._recovery_deadline = Deadline(self._recovery_seconds, self._timeout_factor)
         if not self._recovery_deadline.expired and dc_is_busy(peer):
             return SHORT_POLL_SECONDS
+        # A fence agent fails if the node is on again before the agent has seen it off.
         if not is_overdue and _is_fencing(peer):
             return POLL_SECONDS
         return 0
@@ -101,9 +104,10 @@ def _peer_to_ask(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tupl
             result = peer.run(["corosync-cmapctl", "runtime.members."], timeout=5, check=False)
         except LabError:  # it is booting, or has lost power
             continue
-        known = member_states(result.stdout) if result.ok else {}
-        if addresses & known.keys():
-            return peer, any(known.get(address, False) for address in addresses)
+        # This has the address of each past or present member.
+        is_member_by_address = member_states(result.stdout) if result.ok else {}
+        if known_addresses := addresses & is_member_by_address.keys():
+            return peer, any(is_member_by_address[address] for address in known_addresses)
         if result.ok and fallback is None:
             fallback = peer
     return fallback, False

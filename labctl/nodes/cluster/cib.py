@@ -84,7 +84,7 @@ def fence_monitor(lab: LabSpec, node: NodeSpec) -> str:
 
 
 def fence_options(lab: LabSpec, node: NodeSpec) -> dict[str, str]:
-    """The options of fence_ipmilan(8) for one node."""
+    """Return the options with which fence_ipmilan(8) switches this node's power through its BMC."""
     return {
         "ip": str(lab.bmc_address),
         "ipport": str(node.bmc_port),

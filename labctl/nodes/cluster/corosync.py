@@ -50,6 +50,7 @@ def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str, legacy: bool
         section("logging", logging),
     ]
     if lab.is_large and lab.has_containers:
+        # Containers share the host's CPUs, which many corosyncs at real-time priority would keep busy.
         sections.append(section("system", NOT_REAL_TIME))
     return "\n".join(sections)
 

@@ -101,7 +101,8 @@ def hosts_with(lab: LabSpec, present: str) -> File:
     lab_names = set(lab.hosts_table().lower().split())
     user_lines = []
     for line in filter(str.strip, present.splitlines()):
-        address, *names = line.partition("#")[0].split() or [""]
+        fields = line.partition("#")[0].split()
+        address, *names = fields or [""]  # a comment line has no fields
         user_names = [name for name in names if name.lower() not in lab_names]
         if user_names == names:  # a comment, or an entry without any of the lab's names
             user_lines.append(line)
@@ -134,10 +135,10 @@ def pcs_token_files(
     present: the current content of these two files on the node, by path. Their other entries are kept.
     """
     old_known_hosts = _json(present.get(KNOWN_HOSTS), dict)
-    hosts = (
-        dict(old_known_hosts["known_hosts"]) if isinstance(old_known_hosts.get("known_hosts"), dict) else {}
-    )
-    for name, node in {**_nodes_by_pcs_name(lab, hosts), **names}.items():
+    old_hosts = old_known_hosts.get("known_hosts")
+    hosts = dict(old_hosts) if isinstance(old_hosts, dict) else {}
+    nodes_by_name = {**_nodes_by_pcs_name(lab, hosts), **names}
+    for name, node in nodes_by_name.items():
         hosts[name] = {
             "dest_list": [{"addr": node.hostname, "port": pcs.PCSD_PORT}],
             "token": secrets.pcs_token,
@@ -148,7 +149,9 @@ def pcs_token_files(
         "known_hosts": hosts,
     }
     created = time.strftime("%Y-%m-%d %H:%M:%S +0000", time.gmtime())
-    users = [user for user in _json(present.get(PCS_USERS), list) if secrets.pcs_token not in str(user)]
+    # PCS_USERS lists the tokens that the node accepts. Replace any entry that has the lab's token.
+    old_users = _json(present.get(PCS_USERS), list)
+    users = [user for user in old_users if secrets.pcs_token not in str(user)]
     users.append({"creation_date": created, "token": secrets.pcs_token, "username": "hacluster"})
     return [
         _text(KNOWN_HOSTS, json.dumps(new_known_hosts, indent=2), mode=0o600),
@@ -199,7 +202,7 @@ def other_files(lab: LabSpec, node: NodeSpec, secrets: Secrets) -> list[File]:
     read those that `pcs qdevice setup` creates.
     """
     files = pcs_files(lab, secrets)
-    if node.is_remote:
+    if node.is_remote:  # a Pacemaker Remote node shares a key with the members of its cluster
         files += [*pacemaker_key_files(secrets.of_cluster(node.cluster).pacemaker_key), at_boot(remote.UNIT)]
     if node.role == "qnetd":
         files += [at_boot(QNETD), _text(f"{UNITS}/{QNETD}.d/labctl.conf", QNETD_FIRST_START)]

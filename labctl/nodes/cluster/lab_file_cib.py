@@ -78,6 +78,20 @@ def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
     configuration = CibConfiguration(copy.deepcopy(element))
     # This marker makes the next `up` repeat the load if it is interrupted before the last stage.
     configuration.add(configuration.section("crm_config"), PROPERTIES, AWAITING)
+    has_real_agents = _pin_running_resources(configuration, cib)
+    pinned = configuration.element
+    # Real agents are unmanaged in the first stage, so they need a second one to start while pinned.
+    if has_real_agents:
+        return [_unmanaged(pinned), pinned, element]
+    return [_unmanaged(pinned), element]
+
+
+def _pin_running_resources(configuration: CibConfiguration, cib: ET.Element) -> bool:
+    """Add constraints that keep each resource on the node where the status section of `cib` shows it running.
+
+    Stubs, the placeholder agents of an imported cluster, are skipped. Returns whether any running resource
+    has a real agent: one that is not a stub, a fence device or a remote connection.
+    """
     outermost_by_id = {}  # the outermost group or clone of each resource, or the resource itself, by its id
     for outermost in configuration.section("resources"):
         for member in configuration.members(outermost):
@@ -86,6 +100,7 @@ def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
     for node in node_records(cib).values():
         for resource in node.resources:
             agent, pin_target = ResourceAgent.of(resource.element), outermost_by_id.get(resource.id)
+            # last_result is empty unless the resource is running on this node.
             if pin_target is None or agent.provider == STUB_PROVIDER or not resource.last_result:
                 continue
             if not _is_remote_or_fence_device(agent):
@@ -97,11 +112,7 @@ def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
                 continue  # of a promotable clone, only the promoted instances are pinned
             constraints = configuration.section("constraints")
             configuration.add(constraints, "rsc_location", f"{AWAITING}-{resource.id}", **location)
-    pinned = configuration.element
-    # Real agents are unmanaged in the first stage, so they need a second one to start while pinned.
-    if has_real_agents:
-        return [_unmanaged(pinned), pinned, element]
-    return [_unmanaged(pinned), element]
+    return has_real_agents
 
 
 def _is_remote_or_fence_device(agent: ResourceAgent) -> bool:
@@ -152,7 +163,8 @@ def initial_state(cib: ET.Element) -> dict[str, NodeState]:
         for resource in node.resources:
             is_stub = resource.element.get("provider") == STUB_PROVIDER
             for probe in resource.operations:
-                if is_stub and probe.element.get("crm-debug-origin") == "labctl":
+                is_written_by_import = probe.element.get("crm-debug-origin") == "labctl"
+                if is_stub and is_written_by_import:
                     roles[resource.id] = "promoted" if probe.code == RUNNING_PROMOTED else "started"
         transient = [pair for pair in node.attributes if stays_transient(pair.name, maintained_by_stubs)]
         states[name] = NodeState(roles=roles, attributes={pair.name: pair.value for pair in transient})

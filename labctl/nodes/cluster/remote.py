@@ -80,15 +80,13 @@ def additions(
     configuration: the XML of the cluster's current configuration.
     lengthen: adjusts a number of seconds for the lab's timeout factor.
     """
-    name, addition = node.member_name, ET.Element("configuration")
+    name = node.member_name
+    addition = ET.Element("configuration")
     resources, constraints = ET.SubElement(addition, "resources"), ET.SubElement(addition, "constraints")
-    fence_setup, policy = parse_cib(configuration), parse_configuration(configuration)
-    fenceable_nodes: set[str] = set()
-    if fence_setup:
-        for device in fence_setup.devices:
-            fenceable_nodes.update(target.lower() for target in device.hosts)
+    fenceable_nodes, policy = _fenceable_nodes(configuration), parse_configuration(configuration)
     if lab.fencing.enabled and name.lower() not in fenceable_nodes:
         remote_fence_device(lab, node, addition)
+    # The resource that connects the cluster to the remote node.
     options = {"server": node.hostname, "reconnect_interval": f"{lengthen(RECONNECT_SECONDS)}s"}
     timeout = f"{lengthen(TIMEOUT_SECONDS)}s"
     operations = [
@@ -103,3 +101,12 @@ def additions(
                 rule_location(f"location-{resource_id}-members", resource_id, "#kind eq cluster")
             )
     return addition
+
+
+def _fenceable_nodes(configuration: str) -> set[str]:
+    """Return the lowercase names of the nodes that the fence devices in this configuration's XML list."""
+    names: set[str] = set()
+    if fence_setup := parse_cib(configuration):
+        for device in fence_setup.devices:
+            names.update(target.lower() for target in device.hosts)
+    return names

@@ -77,7 +77,7 @@ def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, C
 
 
 def responsive_node(engine: Engine, names: Iterable[str]) -> str | None:
-    """The node for a cluster-wide command: the first with quorum, else the first that answers."""
+    """Return the node for a cluster-wide command: the first with quorum, else the first that answers."""
     first: str | None = None
     for name, view in cluster_views(engine, names):
         if view.quorate:

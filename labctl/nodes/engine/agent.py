@@ -87,7 +87,8 @@ def execute(
         # output stream and one more byte, and stores the rest in PREFIX.out and PREFIX.err.
         wrapped = ["/bin/bash", "-c", WRAPPER, prefix, *argv]
         code, out, err = _guest_exec(ask, wrapped, stdin, timeout, timeout_factor, program=argv[0])
-        if max(len(out), len(err)) > CHUNK_BYTES:
+        has_output_files = max(len(out), len(err)) > CHUNK_BYTES
+        if has_output_files:
             cleanup.callback(remove_files)
         return (
             code,
@@ -123,7 +124,7 @@ def _complete_output(
     if len(beginning) <= CHUNK_BYTES:
         return beginning
     chunks: list[bytes] = []
-    while not chunks or len(chunks[-1]) == CHUNK_BYTES:
+    while not chunks or len(chunks[-1]) == CHUNK_BYTES:  # a shorter chunk is the end of the file
         position = [f"bs={CHUNK_BYTES}", f"skip={len(chunks)}", "count=1"]
         chunks.append(
             run_file_command(["/bin/dd", f"if={file}", *position, "iflag=fullblock", "status=none"])

@@ -58,7 +58,7 @@ UNUSED_GENERATORS = (
 def appliance_files(appliance: Appliance) -> list[File]:
     """Return the appliance's /etc/hostname, and the units that set its address and run its program.
 
-    An appliance is a machine that runs a single program, such as the iSCSI target.
+    The appliance is a VM that runs a single program, such as the iSCSI target.
     """
     program_unit = PROGRAM_UNIT.format(
         name=appliance.name,

@@ -35,7 +35,7 @@ def pack(files: Sequence[File]) -> bytes:
 
 
 def first_file(archive: bytes) -> bytes | None:
-    """The content of the first regular file of a tar archive; None when there is none.
+    """Return the content of the first regular file of a tar archive, or None if it has none.
 
     Raises ActionFailed for a file that changed its size while podman read it.
     """

@@ -179,7 +179,7 @@ def bridge_name(network: str) -> str:
 
 
 def mac(machine: str, nic: str) -> str:
-    """A stable MAC address for a node's interface, in either mode.
+    """Return a MAC address for an interface of a container or VM, which is the same at each start.
 
     Peers cache it for about half a minute (arp(7)), so a new address at each start would drop their packets.
     It consists of QEMU's prefix and three bytes that need to be unique only within a lab.

@@ -101,7 +101,7 @@ def of_node(lab: LabSpec, node: NodeSpec, image: str, folder: Path) -> DomainSpe
 
 
 def of_appliance(appliance: Appliance, image: str, folder: Path) -> DomainSpec:
-    """Describe the VM of an appliance, a machine that starts one program and no cluster services."""
+    """Describe the VM of an appliance, which starts one program, such as the iSCSI target, and no cluster."""
     nics = (DomainNic(bridge_name(appliance.network), "eth0"),)
     kernel_arguments = f"systemd.unit={APPLIANCE_TARGET}"
     spec_hash = appliance.spec_hash(image)
@@ -128,7 +128,7 @@ def document(vm: DomainSpec, hardware: Hardware) -> ET.Element:
     _add(features, "acpi")
     if hardware.kind == "kvm":
         _add(domain, "cpu", mode="host-passthrough")
-    else:
+    else:  # QEMU's emulator (TCG) gets the size of its cache of translated code, and a CPU model
         _add(_add(features, "tcg"), "tb-cache", str(hardware.translations_mib), unit="MiB")
         cpu = _add(domain, "cpu", mode="custom", match="exact", check="none")
         _add(cpu, "model", hardware.cpu_model, fallback="forbid")
@@ -220,7 +220,7 @@ def relinked(document: str, network: str, state: str) -> list[str]:
         if interface.find(f"source[@bridge='{bridge_name(network)}']") is None:
             continue
         link = interface.find("link")
-        if link is None:
+        if link is None:  # without this element, the link is up
             link = _add(interface, "link", state="up")
         if link.get("state") != state:
             link.set("state", state)
@@ -229,7 +229,7 @@ def relinked(document: str, network: str, state: str) -> list[str]:
 
 
 def port_name(vm: str, nic: DomainNic) -> str:
-    """The name of a VM's interface on the bridge, at most 15 characters.
+    """Return the name of the bridge port for a VM's interface, which has at most 15 characters.
 
     A longer name is shortened and made unique with the end of the MAC address.
     """

@@ -45,7 +45,7 @@ def command(program: Path, paths: LabPaths) -> list[str]:
 
 
 def program() -> Path:
-    """The path of qemu-storage-daemon. Raises HostLacks."""
+    """Return the path of qemu-storage-daemon. Raises HostLacks if it is not installed."""
     found = find_program(PROGRAM)
     if found is None:
         raise HostLacks(
@@ -68,6 +68,7 @@ def serve(paths: LabPaths, vm: str, *, careful: bool) -> None:
     """Export the disk files of a VM that is off over NBD, for a remote host. Raises ActionFailed.
 
     careful: pass the guest's flushes on to the host's disk.
+    SYSTEM is the VM's root disk, and FILES the read-only disk with the files that it unpacks at boot.
     """
     folder = paths.vms / vm
     # Even with no-flush, a flush writes the daemon's own cache, so killing it leaves a consistent file.
@@ -169,10 +170,11 @@ async def _connected(socket: Path) -> AsyncIterator[QMPClient]:
 
 
 async def _close(client: QMPClient, names: list[str]) -> None:
-    """Delete these exports, wait until they are gone, and then close their block nodes."""
+    """Make qemu-storage-daemon delete these NBD exports, and then close their disks (QEMU's block nodes)."""
     served = await _ids(client, "query-block-exports", "id")
     for name in served.intersection(names):
         await client.execute("block-export-del", {"id": name, "mode": "hard"})
+    # An export disappears some time after the command, and its disk is in use until then.
     deadline = asyncio.get_running_loop().time() + GONE_SECONDS
     while (await _ids(client, "query-block-exports", "id")).intersection(names):
         if asyncio.get_running_loop().time() > deadline:

@@ -109,7 +109,7 @@ def network_files(lab: LabSpec, node: NodeSpec) -> list[File]:
 
 
 def identity_files() -> list[File]:
-    """A VM's machine id and ssh host keys. Generating them in the VM would take seconds.
+    """Generate a VM's /etc/machine-id and SSH host keys, because that would take seconds in the VM itself.
 
     machine-id(5); sshd(8), FILES.
     """
@@ -147,7 +147,7 @@ def peer_files(seconds: int = 20) -> list[File]:
 
 
 def timeout_files(timeout_factor: float) -> list[File]:
-    """The files that lengthen the timeouts of a slow node's services and logins; none for a fast node."""
+    """Return the files that lengthen the timeouts of a slow node's services and logins; none if fast."""
     # EMULATED is the factor above which a node counts as slow.
     if timeout_factor <= EMULATED:
         return []
@@ -167,7 +167,7 @@ def timeout_files(timeout_factor: float) -> list[File]:
 
 
 def cluster_timeout_files(timeout_factor: float) -> list[File]:
-    """The files that lengthen the timeouts of Pacemaker, pcs and pcsd on a slow node; none for a fast one.
+    """Return the files that lengthen the timeouts of Pacemaker, pcs and pcsd on a slow node; none if fast.
 
     pcsd is started by a timer instead of at boot, because its start would make Pacemaker's daemons time out.
     A machine that is no node, such as the iSCSI target, must not get these files, because of that timer.

@@ -53,11 +53,12 @@ class EngineNode:
         data = stdin if isinstance(stdin, bytes) else (stdin or "").encode(errors="replace")
         # The host waits a little longer, so that timeout(1) in the node expires first.
         host_limit = WallSeconds(limit + scaled(self.grace_seconds, self.engine))
-        argv_with_timeout = ["timeout", "-k", "2", f"{limit:.1f}", *argv]
+        argv_with_timeout = ["timeout", "-k", "2", f"{limit:.1f}", *argv]  # SIGKILL follows 2 s after SIGTERM
         began = monotonic()
         rc, out, err = self.engine.execute(self.name, argv_with_timeout, data, host_limit)
         stdout, stderr = out.decode(errors="replace"), err.decode(errors="replace")
-        # A power cut, or a timeout(1) in the command itself, causes these exit codes earlier.
+        # timeout(1)'s exit codes count only if the time is up: a power cut, or a timeout(1) in the command
+        # itself, causes the same codes earlier.
         timed_out = rc in TIMEOUT_CODES and monotonic() - began >= round(limit, 1)
         result = RunResult((f"[{self.name}]", *argv), rc, stdout, stderr, timed_out)
         if check and timed_out:

@@ -105,7 +105,7 @@ class Hypervisor:
     # -- VMs ------------------------------------------------------------------------------
 
     def connect(self) -> Any:
-        """A connection to libvirt. Raises ActionFailed, HostLacks, NotPermitted."""
+        """Open a connection to libvirt. Raises ActionFailed, HostLacks, NotPermitted."""
         api = binding()
         api.registerErrorHandler(lambda *_: None, None)  # the default prints errors that are also raised
         try:

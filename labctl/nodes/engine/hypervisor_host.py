@@ -59,8 +59,8 @@ class HostHypervisor(Hypervisor):
 
     def require(self, say: ProgressCallback) -> None:  # noqa: ARG002 (it reports no progress)
         self._require_short_path()
-        with self._visited() as (connection, _):
-            account = self._look(connection)
+        with self._temporary_libvirt() as (connection, _):
+            account = self._inspect_qemu(connection)
         existing_parent = next(folder for folder in self.paths.root.parents if folder.is_dir())
         libvirt_host.require_reachable(existing_parent, account)
 
@@ -80,25 +80,25 @@ class HostHypervisor(Hypervisor):
             )
 
     @contextlib.contextmanager
-    def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
+    def _temporary_libvirt(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
         """Yield a temporary connection to libvirt, and the function that prepares the files of a test VM."""
         with libvirt_host.closing(libvirt_host.connect(self.uri)) as connection:
             yield connection, trial_domain.here
 
-    def _look(self, connection: Any) -> QemuAccount:
+    def _inspect_qemu(self, connection: Any) -> QemuAccount:
         """Return the account that this libvirtd runs QEMU as. Raises HostLacks if its QEMU is too old."""
         return libvirt_host.look(connection, self.uri, socket_folder(self.uri))
 
     def _account(self, connection: Any) -> QemuAccount:
         """The account that the lab's VMs run as."""
-        return self._look(connection)
+        return self._inspect_qemu(connection)
 
     def may_have_kvm(self) -> bool:
         return True  # libvirt's QEMU account may have access that we lack
 
     def detect_acceleration(self, image: Bootable, say: ProgressCallback, factor: float) -> Acceleration:
-        with self._visited() as (connection, prepare_guest):
-            trial = trial_domain.LibvirtRunner(connection, self._look(connection), prepare_guest)
+        with self._temporary_libvirt() as (connection, prepare_guest):
+            trial = trial_domain.LibvirtRunner(connection, self._inspect_qemu(connection), prepare_guest)
             cache = trial_domain.cache_file(self.uri)
             return acceleration.detect(image, cache=cache, say=say, factor=factor, by=trial)
 
@@ -121,13 +121,13 @@ class HostHypervisor(Hypervisor):
         with libvirt_host.closing(self.connect()) as connection:
             # A VM without its XML file is incomplete, and `up` creates it again.
             xml_files = sorted(self.paths.vms.glob(f"*/{DESCRIPTION}"))
-            qemu_account = self._look(connection)
+            qemu_account = self._inspect_qemu(connection)
             # Give that account access to the VMs' files.
             self._hand_over(qemu_account, [file.parent for file in xml_files])
             for file in xml_files:
                 document = file.read_text()
                 # For a remote host, this forwards the VM's network sockets; otherwise it does nothing.
-                self._wire(file.parent.name, document)
+                self._forward_sockets(file.parent.name, document)
                 try:
                     connection.defineXML(document)
                 except binding().libvirtError as error:
@@ -159,7 +159,7 @@ class HostHypervisor(Hypervisor):
                 ),
                 details=Text("The VMs are managed by libvirt at {uri}.", uri=self.uri),
                 # The advice ends with a last resort: without this file, labctl no longer looks for the VMs.
-                fix=self._fix(f"rm {shlex.quote(str(self.paths.libvirt_uri_file))}"),
+                fix=self._advice_if_unreachable(f"rm {shlex.quote(str(self.paths.libvirt_uri_file))}"),
                 code="libvirt.unreachable",
             ) from None
         shutil.rmtree(self.paths.wires, ignore_errors=True)
@@ -171,7 +171,7 @@ class HostHypervisor(Hypervisor):
             ran = [_stop_and_undefine(found) for found in connection.listAllDomains() if self.about(found)]
             return any(ran)
 
-    def _fix(self, forget: str) -> str:
+    def _advice_if_unreachable(self, forget: str) -> str:
         """The advice for an unreachable libvirt. forget: the command that abandons its VMs."""
         return Text(
             "run systemctl start libvirtd (or virtqemud), then retry; if libvirt has been removed"
@@ -225,15 +225,16 @@ class HostHypervisor(Hypervisor):
         file, text = vm.folder / DESCRIPTION, domain.text(self.document(vm, hardware, account))
         file.write_text(text)  # first, so that every defined VM has this file, even after kill -9
         # For a remote host, this forwards the VM's network sockets; otherwise it does nothing.
-        self._wire(vm.name, text)
+        self._forward_sockets(vm.name, text)
         api = binding()
         defined = connection.defineXML(text)
         files.write(file, str(defined.XMLDesc(api.VIR_DOMAIN_XML_INACTIVE | api.VIR_DOMAIN_XML_SECURE)))
 
     def document(self, vm: domain.DomainSpec, hardware: domain.Hardware, account: QemuAccount) -> ET.Element:
-        """The domain XML, with the name, network interfaces and QEMU account adapted to this libvirtd."""
+        """Return a VM's domain XML, with its name, network cards and account adapted to this libvirtd."""
         document = domain.document(vm, hardware)
         domain.part(document, "name").text = self.title(vm.name)
+        # This libvirtd has other VMs too, so the metadata records which lab owns this one.
         metadata = {"name": vm.name, "lab": self.paths.lab, "folder": self.owner}
         domain.part(document, domain.ABOUT).attrib.update(metadata)
         devices = domain.part(document, "devices")
@@ -241,7 +242,7 @@ class HostHypervisor(Hypervisor):
         for bridged in devices.findall("interface"):
             devices.remove(bridged)
         self._add_cards(document, vm)
-        libvirt_host.confine(document, account)
+        libvirt_host.confine(document, account)  # makes QEMU run as this account
         return document
 
     def _add_cards(self, document: ET.Element, vm: domain.DomainSpec) -> None:
@@ -266,7 +267,7 @@ class HostHypervisor(Hypervisor):
                 ET.SubElement(qemu_command_line, f"{{{QEMU}}}arg", value=option)
                 ET.SubElement(qemu_command_line, f"{{{QEMU}}}arg", value=json.dumps(value))
 
-    def _wire(self, vm: str, document: str) -> None:
+    def _forward_sockets(self, vm: str, document: str) -> None:
         """Prepare a VM's network sockets and console log. Only a remote hypervisor has anything to do."""
 
     def _hand_over(self, account: QemuAccount, vms: Sequence[Path]) -> None:
@@ -276,11 +277,11 @@ class HostHypervisor(Hypervisor):
         account owns only the directory of the sockets.
         """
         self.paths.wires.mkdir(mode=0o700, exist_ok=True)
-        if account.uid == 0 or not vms:
+        if account.uid == 0 or not vms:  # root has access anyway
             return
         for folder in (self.paths.root, self.paths.vms, *vms):
             os.chown(folder, 0, account.gid)
-            folder.chmod(0o710)
+            folder.chmod(0o710)  # QEMU's group may pass through it, but neither list nor change it
         for folder in vms:
             (folder / "console.log").touch(mode=0o600)  # the program that writes it may not run as root
             for name in ("disk.qcow2", "files.tar", "console.log"):

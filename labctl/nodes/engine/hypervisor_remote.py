@@ -52,25 +52,25 @@ class RemoteHypervisor(HostHypervisor):
     def require(self, say: ProgressCallback) -> None:
         self._require_short_path()
         exports.program()
-        with self._visited() as (connection, _):
-            self._look(connection)
+        with self._temporary_libvirt() as (connection, _):
+            self._inspect_qemu(connection)
         host = self.ssh.at.host
         say(Text("the VMs will run on {host} and are sized for that host's memory and CPUs", host=host))
 
     @contextlib.contextmanager
-    def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
+    def _temporary_libvirt(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
         with (
             temporary_connection(self.uri) as there,
             libvirt_host.closing(libvirt_host.connect(there.libvirt_address, self.uri)) as connection,
         ):
             yield connection, partial(trial_domain.there, there)
 
-    def _look(self, connection: Any) -> QemuAccount:
+    def _inspect_qemu(self, connection: Any) -> QemuAccount:
         return libvirt_host.look(connection, self.uri, RUN)
 
     def _account(self, connection: Any) -> QemuAccount:
         """The QEMU account with the SSH user's group, so that only these two can access the sockets."""
-        return replace(self._look(connection), gid=int((self.paths.remote / GROUP).read_text()))
+        return replace(self._inspect_qemu(connection), gid=int((self.paths.remote / GROUP).read_text()))
 
     def host(self) -> capacity.HostCapacity:
         with temporary_connection(self.uri) as there:
@@ -97,7 +97,7 @@ class RemoteHypervisor(HostHypervisor):
         self._ensure_ssh()
         folder = str(self.folder)
         with libvirt_host.closing(self.connect()) as connection:
-            qemu_account = self._look(connection)
+            qemu_account = self._inspect_qemu(connection)
             group = self.ssh.make_folder(folder, qemu_account.gid)
         # _account() reads this file, so that new VMs run with the group of the remote directory.
         (self.paths.remote / GROUP).write_text(str(group))
@@ -122,8 +122,9 @@ class RemoteHypervisor(HostHypervisor):
             self._ensure_ssh()
             ran = super()._end_all()
             self.ssh.remove_folder(str(self.folder))
-            if self.ssh.at.kind == "system":
-                # Its libvirt keeps a log of each VM forever, which only root can remove.
+            is_system_daemon = self.ssh.at.kind == "system"  # as opposed to a user's session daemon
+            if is_system_daemon:
+                # That libvirt keeps a log of each VM forever, which only root can remove.
                 titles = [self.title(folder.name) for folder in self.paths.vms.glob("*/")]
                 logs = [f"{libvirt_host.LOGS}/{title}.log" for title in titles]
                 self.ssh.shell('for log; do rm -f -- "$log" "$log".*; done 2>/dev/null || :', *logs)
@@ -136,7 +137,7 @@ class RemoteHypervisor(HostHypervisor):
                 self.ssh.close()
             raise
 
-    def _fix(self, forget: str) -> str:
+    def _advice_if_unreachable(self, forget: str) -> str:
         return Text(
             "check SSH access and libvirtd on {host}, then retry; if the host is permanently gone: {command}",
             host=self.ssh.at.host,
@@ -152,9 +153,12 @@ class RemoteHypervisor(HostHypervisor):
             return True
         with libvirt_host.closing(self.connect()) as connection:
             running = connection.listAllDomains(binding().VIR_CONNECT_LIST_DOMAINS_ACTIVE)
-            names = [about["name"] for found in running if (about := self.about(found))]
-        served = exports.served(self.paths)
-        return not served or any(exports.export_name(name, exports.SYSTEM) not in served for name in names)
+            needed_exports = set()
+            for libvirt_domain in running:
+                if metadata := self.about(libvirt_domain):  # empty unless the VM is this lab's
+                    needed_exports.add(exports.export_name(metadata["name"], exports.SYSTEM))
+        served_exports = exports.served(self.paths)
+        return not served_exports or not needed_exports.issubset(served_exports)
 
     # -- VMs ------------------------------------------------------------------------------
 
@@ -177,7 +181,7 @@ class RemoteHypervisor(HostHypervisor):
             ) from None
 
     def document(self, vm: domain.DomainSpec, hardware: domain.Hardware, account: QemuAccount) -> ET.Element:
-        """The domain XML, with every file that QEMU opens moved to the remote directory."""
+        """Return a VM's domain XML, in which every file that QEMU opens is in the lab's remote directory."""
         document = super().document(vm, hardware, account)
         for tag, file in (("kernel", hardware.kernel), ("initrd", hardware.initramfs)):
             domain.part(document, f"os/{tag}").text = str(self.folder / file.name)
@@ -196,7 +200,7 @@ class RemoteHypervisor(HostHypervisor):
                 driver.set("cache", "writeback")  # the export daemon decides whether to honour flushes
         return document
 
-    def _wire(self, vm: str, document: str) -> None:
+    def _forward_sockets(self, vm: str, document: str) -> None:
         """Forward the VM's network sockets, and create a readable console log."""
         self.ssh.shell('touch "$1" && chmod 660 "$1"', self._log(vm))
         for name in self._socket_names(document):

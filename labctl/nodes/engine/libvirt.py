@@ -59,22 +59,22 @@ class LibvirtEngine(LibvirtConnection):
     # -- VMs ------------------------------------------------------------------------------
 
     def observe(self) -> Mapping[str, ObservedMachine]:
-        return self._machines(domain.NODE)
+        return self._list_vms(domain.NODE)
 
     def appliances(self) -> Mapping[str, ObservedMachine]:
-        return self._machines(domain.APPLIANCE)
+        return self._list_vms(domain.APPLIANCE)
 
-    def _machines(self, role: str) -> Mapping[str, ObservedMachine]:
+    def _list_vms(self, role: str) -> Mapping[str, ObservedMachine]:
         """Return the lab's VMs that have this role (domain.NODE or domain.APPLIANCE), by name."""
-        machines = {}
-        with self._errors(Text("libvirt failed to list the VMs.")):
+        observed_vms = {}
+        with self._translate_errors(Text("libvirt failed to list the VMs.")):
             for vm in self._connection().listAllDomains():
                 # labctl stores this in the domain XML. It is empty if the domain is not the lab's.
                 metadata = self._hypervisor.about(vm)
                 if metadata.get("role") == role:
                     name = metadata.get("name", vm.name())
                     domain_id = vm.ID()  # it changes at each start, and is -1 while the VM is off
-                    machines[name] = ObservedMachine(
+                    observed_vms[name] = ObservedMachine(
                         name=name,
                         state=self._state_of(vm),
                         image=metadata["image"],
@@ -82,7 +82,7 @@ class LibvirtEngine(LibvirtConnection):
                         started=str(domain_id) if domain_id >= 0 else "",
                         labels=metadata,
                     )
-        return machines
+        return observed_vms
 
     def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         """Create a node's VM with these files, plus its identity, network and tuning files. It stays off."""
@@ -92,6 +92,7 @@ class LibvirtEngine(LibvirtConnection):
             # peer_files() makes Pacemaker wait at boot for the other nodes, so that a late one is not fenced.
             tuning += [*cluster_timeout_files(self.timeout_factor), *peer_files()]
         if self._hardware and self._hardware.is_emulated:
+            # An emulated CPU is slow, so it switches processes less often, and keeps pcs loaded.
             tuning.append(long_time_slices())
             if lab.cluster.enabled:
                 tuning += preloaded_pcs.files()
@@ -112,7 +113,7 @@ class LibvirtEngine(LibvirtConnection):
                 Text("Cannot create {node}: the lab has no VM hardware configuration.", node=vm.name),
                 code="vm.not_configured",
             )
-        if self._found(vm.name) is not None:
+        if self._find_domain(vm.name) is not None:
             raise ActionFailed(Text("A VM named {node} already exists.", node=vm.name), code="vm.exists")
         shutil.rmtree(vm.folder, ignore_errors=True)
         vm.folder.mkdir(mode=0o700, parents=True)
@@ -125,7 +126,7 @@ class LibvirtEngine(LibvirtConnection):
         # The VM unpacks these files at its first boot.
         pending.add(vm.files, files)
         connection = self._connection()
-        with self._errors(Text("libvirt failed to create {node}.", node=vm.name)):
+        with self._translate_errors(Text("libvirt failed to create {node}.", node=vm.name)):
             self._hypervisor.define(connection, vm, hardware)
 
     def start(self, name: str) -> None:
@@ -134,7 +135,7 @@ class LibvirtEngine(LibvirtConnection):
         self._require_free_space(name)
         with (
             self._hypervisor.start_lock(name),
-            self._errors(Text("libvirt failed to start {node}.", node=name)),
+            self._translate_errors(Text("libvirt failed to start {node}.", node=name)),
         ):
             state = self._state_of(vm)
             if state is State.FROZEN:
@@ -155,7 +156,7 @@ class LibvirtEngine(LibvirtConnection):
         vm = self._domain(name)
         if self._state_of(vm) is State.ON:
             with contextlib.suppress(TimedOut):
-                with self._errors(Text("libvirt failed to shut down {node}.", node=name)):
+                with self._translate_errors(Text("libvirt failed to shut down {node}.", node=name)):
                     vm.shutdown()
                 wait_until(
                     Text("{node} to shut down", node=name),
@@ -166,10 +167,10 @@ class LibvirtEngine(LibvirtConnection):
 
     def remove(self, name: str) -> None:
         """Power off a VM, undefine it, and delete its files. It is not an error if it does not exist."""
-        vm = self._found(name)
+        vm = self._find_domain(name)
         if vm is not None:
             self.power_off(name)
-            with self._errors(Text("libvirt failed to remove {node}.", node=name)):
+            with self._translate_errors(Text("libvirt failed to remove {node}.", node=name)):
                 undefine(vm)
         self._hypervisor.remove(name)
         shutil.rmtree(self._folder(name), ignore_errors=True)
@@ -177,12 +178,12 @@ class LibvirtEngine(LibvirtConnection):
     # -- power ----------------------------------------------------------------------------
 
     def is_on(self, name: str) -> bool:
-        found = self._found(name)
+        found = self._find_domain(name)
         return found is not None and self._state_of(found) is not State.OFF
 
     def power_off(self, name: str) -> None:
         """Terminate the VM's QEMU process, even if the VM is paused."""
-        vm = self._found(name)
+        vm = self._find_domain(name)
         if vm is None:
             return
         api = binding()
@@ -196,14 +197,14 @@ class LibvirtEngine(LibvirtConnection):
         self.start(name)
 
     def freeze(self, name: str) -> None:
-        with self._errors(Text("libvirt failed to pause {node}.", node=name)):
+        with self._translate_errors(Text("libvirt failed to pause {node}.", node=name)):
             self._domain(name).suspend()
 
     def thaw(self, name: str) -> None:
         """Resume a paused VM. Raises HostLacks if a full disk on the host would pause it again."""
         self._require_free_space(name)
         vm = self._domain(name)
-        with self._errors(Text("libvirt failed to resume {node}.", node=name)):
+        with self._translate_errors(Text("libvirt failed to resume {node}.", node=name)):
             was_full = binding().VIR_DOMAIN_DISK_ERROR_NO_SPACE in vm.diskErrors().values()
             vm.resume()
         # QEMU retries the failed write at once, so check that the VM does not pause again.
@@ -211,10 +212,10 @@ class LibvirtEngine(LibvirtConnection):
             self._require_running(vm, name)
 
     def set_carrier(self, name: str, network: str, *, present: bool) -> None:
-        found = self._found(name)
+        found = self._find_domain(name)
         if found is None or self._state_of(found) is State.OFF:
             return
-        with self._errors(Text("libvirt failed to change a link of {node}.", node=name)):
+        with self._translate_errors(Text("libvirt failed to change a link of {node}.", node=name)):
             for interface in domain.relinked(found.XMLDesc(), network, "up" if present else "down"):
                 found.updateDeviceFlags(interface, binding().VIR_DOMAIN_AFFECT_LIVE)
 
@@ -229,10 +230,10 @@ class LibvirtEngine(LibvirtConnection):
 
     def set_disk_stalled(self, name: str, *, stalled: bool) -> None:
         """Stall the writes to a VM's system disk, or let them continue. Does nothing if the VM is off."""
-        vm = self._found(name)
+        vm = self._find_domain(name)
         if vm is None or self._state_of(vm) is State.OFF:
             return
-        with self._errors(Text("libvirt failed to throttle the disk of {node}.", node=name)):
+        with self._translate_errors(Text("libvirt failed to throttle the disk of {node}.", node=name)):
             # One byte per second is a stall, and 0 is no limit (iotune in libvirt's formatdomain.html).
             limits = {"write_bytes_sec": int(stalled)}
             vm.setBlockIoTune(domain.SYSTEM_DISK, limits, binding().VIR_DOMAIN_AFFECT_LIVE)
@@ -243,13 +244,13 @@ class LibvirtEngine(LibvirtConnection):
         https://libvirt.org/formatsnapshot.html, memory of kind external.
         """
         path, vm = self._hypervisor.memory_file(file), self._domain(name)
-        with self._errors(Text("libvirt failed to save the memory state of {node}.", node=name)):
+        with self._translate_errors(Text("libvirt failed to save the memory state of {node}.", node=name)):
             document = domain.memory_only(vm.XMLDesc(), path)
             vm.snapshotCreateXML(document, binding().VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA)
 
     def held_in_memory(self, name: str) -> int:
         """An upper bound, in bytes, of what save_memory() would write."""
-        with self._errors(Text("libvirt failed to report the memory usage of {node}.", node=name)):
+        with self._translate_errors(Text("libvirt failed to report the memory usage of {node}.", node=name)):
             return int(self._domain(name).memoryStats().get("rss", 0)) * 1024
 
     def wake(self, name: str, file: Path) -> None:
@@ -258,7 +259,7 @@ class LibvirtEngine(LibvirtConnection):
         Its disk must be in the state that it had when the file was saved.
         """
         self._require_free_space(name)
-        with self._errors(Text("libvirt failed to restore the memory state of {node}.", node=name)):
+        with self._translate_errors(Text("libvirt failed to restore the memory state of {node}.", node=name)):
             self._connection().restoreFlags(str(file), None, binding().VIR_DOMAIN_SAVE_PAUSED)
 
     # -- inside ---------------------------------------------------------------------------
@@ -275,14 +276,14 @@ class LibvirtEngine(LibvirtConnection):
         agent_timeout = int(host_seconds(scaled(AGENT_SECONDS, self)))
 
         def ask(command: dict[str, Any]) -> Any:
-            with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
+            with self._translate_errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
                 return json.loads(send(vm, json.dumps(command), agent_timeout, 0))["return"]
 
         return agent.execute(ask, argv, stdin, timeout, timeout_factor=self.timeout_factor)
 
     def put(self, name: str, files: Sequence[File]) -> None:
         """Write files into a VM through its guest agent. If it is off, queue them for its next boot."""
-        if not self._runs(name):
+        if not self._has_power(name):
             pending.add(self._folder(name) / pending.NAME, files)
             return
         argv = ["/usr/bin/tar", "--extract", "--preserve-permissions", "--numeric-owner", "--directory=/"]
@@ -299,7 +300,7 @@ class LibvirtEngine(LibvirtConnection):
 
         While the VM is off, only the files that labctl has queued for a boot can be read.
         """
-        if not self._runs(name):
+        if not self._has_power(name):
             queued_content = pending.find(self._folder(name) / pending.NAME, path)
             if queued_content is None:
                 fix = f"labctl up --lab {self._paths.lab}"

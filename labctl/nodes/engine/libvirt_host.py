@@ -80,6 +80,7 @@ def _refusal(uri: str, error: Any) -> LabError:
     denied = {getattr(api, f"VIR_ERR_{name}", None) for name in (
         "AUTH_FAILED", "AUTH_CANCELLED", "AUTH_UNAVAILABLE", "ACCESS_DENIED", "OPERATION_DENIED",
     )}  # fmt: skip
+    # For a failed system call, such as the connection to the socket, get_int1() is its errno.
     if error.get_error_code() in denied or error.get_int1() in (errno.EACCES, errno.EPERM):
         return NotPermitted(
             Text("libvirt at {uri} denied access.", uri=uri),
@@ -111,6 +112,7 @@ def look(connection: Any, uri: str, folder: Path) -> QemuAccount:
             code="libvirt.qemu_unsupported",
         ) from None
     if version < LEAST_QEMU:
+        # libvirt encodes a version as major * 1,000,000 + minor * 1,000 + release.
         found = f"{version // 1_000_000}.{version // 1000 % 1000}"
         raise HostLacks(
             Text(
@@ -150,10 +152,10 @@ def confine(domain: ET.Element, account: QemuAccount) -> None:
     labs share. Its security profiles would also deny access to the sockets of the VM's network cards.
     """
     for model in account.models:
-        if model == "dac":
+        if model == "dac":  # the security driver for ordinary owners and permissions
             label = ET.SubElement(domain, "seclabel", type="static", model=model, relabel="no")
             ET.SubElement(label, "label").text = f"+{account.uid}:+{account.gid}"
-        else:
+        else:  # any other one, such as AppArmor or SELinux, is turned off for this VM
             ET.SubElement(domain, "seclabel", type="none", model=model)
 
 

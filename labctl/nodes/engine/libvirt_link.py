@@ -50,7 +50,7 @@ class LibvirtConnection:
         except binding().libvirtError:
             return False
 
-    def _found(self, name: str) -> Any | None:
+    def _find_domain(self, name: str) -> Any | None:
         """Return a VM's domain, or None if it does not exist."""
         api, connection = binding(), self._connection()
         try:
@@ -62,7 +62,7 @@ class LibvirtConnection:
 
     def _domain(self, name: str) -> Any:
         """Return a VM's domain. Raises ActionFailed if it does not exist."""
-        found = self._found(name)
+        found = self._find_domain(name)
         if found is None:
             raise ActionFailed(
                 Text("The VM {node} does not exist.", node=name),
@@ -71,14 +71,14 @@ class LibvirtConnection:
             )
         return found
 
-    def _runs(self, name: str) -> bool:
+    def _has_power(self, name: str) -> bool:
         """Whether a VM is on or frozen. Raises ActionFailed if it does not exist."""
         return self._state_of(self._domain(name)) is not State.OFF
 
     def _state_of(self, vm: Any) -> State:
         """Translate the state of a libvirt domain into a power state."""
         api = binding()
-        with self._errors(Text("libvirt failed to report the state of a VM.")):
+        with self._translate_errors(Text("libvirt failed to report the state of a VM.")):
             state, reason = vm.state()
         if state == api.VIR_DOMAIN_PAUSED and reason == api.VIR_DOMAIN_PAUSED_STARTING_UP:
             return State.ON  # libvirt pauses a starting VM, and resumes it by itself
@@ -88,7 +88,7 @@ class LibvirtConnection:
         return State.OFF if state in off else State.ON
 
     @contextlib.contextmanager
-    def _errors(self, what: str) -> Iterator[None]:
+    def _translate_errors(self, what: str) -> Iterator[None]:
         """Raise libvirt's errors as ActionFailed with this message."""
         api = binding()
         try:

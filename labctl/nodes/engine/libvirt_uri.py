@@ -40,7 +40,7 @@ class RemoteUri:
 
     @property
     def options(self) -> list[str]:
-        """The ssh(1) options for this URI."""
+        """Return the ssh(1) options for this URI's port and key files. They also disable all prompts."""
         arguments = ["-o", "BatchMode=yes"]
         if self.port:
             arguments += ["-o", f"Port={self.port}"]
@@ -72,11 +72,13 @@ def require_usable(uri: str) -> None:
         parse(uri)
         return
     socket = _socket(uri)
-    if parts.path not in KINDS or (socket and not socket.startswith("/")):
+    has_relative_socket = bool(socket) and not socket.startswith("/")
+    if parts.path not in KINDS or has_relative_socket:  # KINDS has /system and /session
         raise _invalid_uri(uri)
 
 
 def _invalid_uri(uri: str) -> UsageError:
+    """Return the error for a value of --libvirt-uri that is not a valid URI for QEMU."""
     return UsageError(
         Text("{uri!r} is not a valid libvirt URI for QEMU.", uri=uri),
         details=Text(
@@ -102,7 +104,8 @@ def parse(uri: str) -> RemoteUri:
         parts = urlsplit(uri)
         user, port = parts.username or "", parts.port or 0
         # parts.hostname is lowercased, but host names in ssh_config(5) are case-sensitive.
-        host = parts.netloc.rpartition("@")[2].lstrip("[")[: len(parts.hostname or "")]
+        host_and_port = parts.netloc.rpartition("@")[2].lstrip("[")  # an IPv6 address is in brackets
+        host = host_and_port[: len(parts.hostname or "")]
         parameters = parse_qs(parts.query, strict_parsing=bool(parts.query))
     except ValueError:
         raise _refused(uri, Text("The URI is malformed.")) from None
@@ -150,7 +153,8 @@ def absolute(uri: str) -> str:
     HostLacks if that user's session daemon is not running.
     """
     parts = urlsplit(uri)
-    if parts.path != "/session" or parts.hostname or _socket(uri):
+    is_local_session = parts.path == "/session" and not parts.hostname
+    if not is_local_session or _socket(uri):  # such a URI already means the same for every caller
         return uri
     user = os.environ.get("SUDO_UID") or str(os.geteuid())
     folder = Path("/run/user", user, "libvirt")

@@ -42,6 +42,7 @@ def command(paths: LabPaths) -> list[str]:
         )
     daemon = paths.conf / "libvirtd.conf"
     daemon.write_text(LIBVIRTD_CONF.format(folder=paths.root))
+    # The lab's PID 1 mounts this directory at /etc/libvirt.
     qemu = paths.libvirt / "etc-libvirt" / "qemu.conf"
     qemu.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
     qemu.write_text(QEMU_CONF)

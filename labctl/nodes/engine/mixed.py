@@ -16,7 +16,7 @@ class MixedEngine:
     """An Engine that delegates each node to the container engine or the VM engine."""
 
     def __init__(self, containers: Engine, machines: Engine, names: Collection[str]) -> None:
-        """names: the names of the virtual machines, including the iSCSI target."""
+        """Combine two engines. machines: the one for VMs. names: the VMs, including the iSCSI target."""
         self._containers = containers
         self._vms = machines
         self._vm_names = frozenset(names)

@@ -109,6 +109,7 @@ class NodeDisk:
                 reason = error.details.strip().splitlines()[-1]
             else:
                 reason = str(error)
+            # A full disk is an ordinary error. It must not be mistaken for a host that lacks support.
             is_host_disk_full = reported_full_disk(reason) or (isinstance(error, OSError) and is_full(error))
             if is_host_disk_full:
                 raise
@@ -255,10 +256,12 @@ def end_stalls(lab_directory: Path, root: Path | None) -> None:
     for image in images(lab_directory):
         if root and (root / "run").exists():
             NodeDisk(image, root).set_stalled(stalled=False)
-        elif device := loop_devices.open_attached(image):
+        elif device := loop_devices.open_attached(image):  # the lab is gone, but its loop device remains
             with contextlib.closing(device):
+                # The mount is in a temporary namespace, so any directory will do as its mount point.
                 thaw = 'mount -t ext4 "$0" "$1" && fsfreeze --unfreeze "$1"'
-                with loop_devices.device_node(stat.S_IFBLK, os.fstat(device.fileno()).st_rdev) as device_file:
+                device_number = os.fstat(device.fileno()).st_rdev
+                with loop_devices.device_node(stat.S_IFBLK, device_number) as device_file:
                     succeeds(
                         ["unshare", "--mount", "sh", "-c", thaw, device_file, image.parent], timeout=SECONDS
                     )

@@ -40,7 +40,7 @@ def find(disk: Path, path: str) -> bytes | None:
     disk: the tar file of tar archives that the VM unpacks at boot.
     """
     archives = list(_archives(disk))
-    for _ in range(LINKS):
+    for _ in range(LINKS):  # each round follows one symbolic link; the limit ends a cycle
         entry, content = _newest(archives, path)
         if entry is None or not entry.issym():
             return content

@@ -151,7 +151,7 @@ class PodmanEngine:
             self.remove(f"{node.name}{INCOMPLETE_SUFFIX}")
             left_behind.remove()
         settings = self._default_disk if node.disk_mib is None else DiskSettings(node.disk_mib)
-        if settings is None or not settings.size_mib:
+        if settings is None or not settings.size_mib:  # the size 0 means no disk
             return None
         disk = NodeDisk(node_disk.image_of(self._socket.parent, node.name), self._root())
         try:
@@ -159,6 +159,7 @@ class PodmanEngine:
         except HostLacks as error:
             if error.code != node_disk.UNAVAILABLE:
                 raise
+            # The host does not support such disks, so the node's files stay on the host's file system.
             if not self._has_warned_of_disks:
                 self._has_warned_of_disks = True
                 current().warn(node_disk.fallback_warning(error))
@@ -227,7 +228,7 @@ class PodmanEngine:
             "POST",
             f"/containers/{name}/stop",
             params={"timeout": int(scaled(timeout, self))},
-            timeout=timeout + 20,
+            timeout=timeout + 20,  # the request must outlast the shutdown and the kill
             accept=(NOT_MODIFIED,),
         )
 
@@ -264,11 +265,12 @@ class PodmanEngine:
 
         Returns None if the node has no disk of its own, or if its container is already using it.
         """
-        if not self.has_disk(name) or self._state(name) in (*STATES, INITIALIZED):
+        states_with_disk_in_use = (*STATES, INITIALIZED)  # running, paused, stopping, or about to start
+        if not self.has_disk(name) or self._state(name) in states_with_disk_in_use:
             return None
         disk = self._disk(name)
         if disk:
-            disk.provide()
+            disk.provide()  # mounts it, unless it is mounted and writable
         return disk
 
     def _root(self) -> Path:

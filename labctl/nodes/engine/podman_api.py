@@ -112,7 +112,7 @@ class Api:
 
 
 def timed_out(method: str, path: str, seconds: float, what: Sequence[str]) -> TimedOut:
-    """The error for a request without an answer. what: the command that it runs."""
+    """Return the error for a request that podman has not answered in time. what: the command that it runs."""
     return TimedOut(
         Text(
             "podman did not answer the API request {method} {path} within {seconds:.0f} s.",

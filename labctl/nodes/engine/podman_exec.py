@@ -84,6 +84,7 @@ class ContainerExec:
 def attach(path: Path, session: str, size: tuple[int, int] | None, timeout: float) -> socket.socket:
     """Start an exec session. Returns the non-blocking socket of its input and output. Raises OSError.
 
+    The request is sent without an HTTP client, because its connection then carries that input and output.
     path: the socket of podman's API.
     size: the columns and rows of the session's terminal; None for no terminal.
     """
@@ -105,11 +106,11 @@ def attach(path: Path, session: str, size: tuple[int, int] | None, timeout: floa
         connection.connect(str(path))
         connection.sendall("\r\n".join(lines).encode())
         header = _read_header(connection)
-        status = header.split()[1:2]
+        status = header.split()[1:2]  # the code in "HTTP/1.1 101 …"; an empty list if there is none
         if status not in ([b"101"], [b"200"]):  # Switching Protocols, OK
             raise ConnectionError(header.partition(b"\r")[0].decode(errors="replace") or "no response")
         connection.setblocking(False)
-        on_error.pop_all()
+        on_error.pop_all()  # keep the connection open
     return connection
 
 
@@ -166,7 +167,7 @@ def communicate(connection: socket.socket, stdin: bytes, timeout: float) -> byte
                 except ConnectionError:  # podman accepts no more input, so the rest is discarded
                     sent_bytes = len(unsent)
                 unsent = unsent[sent_bytes:]
-                if not unsent:
+                if not unsent:  # send the end of the input, and only read from now on
                     connection.shutdown(socket.SHUT_WR)
                     selector.modify(connection, selectors.EVENT_READ)
     raise TimeoutError

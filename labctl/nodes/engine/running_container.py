@@ -116,10 +116,14 @@ class RunningContainer:
         # List the links first, because only then does the kernel assign ids to their peers' namespaces.
         links = json.loads(self._ip("-json", "link", "show", "type", "veth"))
         namespaces = json.loads(self._ip("-json", "netns", "list-id"))
-        ids = [namespace["nsid"] for namespace in namespaces if namespace.get("name") == self.netns]
-        return {
-            link["ifname"]: link for link in links if "master" in link and link.get("link_netnsid") in ids
-        }
+        container_ids = [namespace["nsid"] for namespace in namespaces if namespace.get("name") == self.netns]
+        ports = {}
+        for link in links:
+            is_on_bridge = "master" in link
+            leads_to_container = link.get("link_netnsid") in container_ids
+            if is_on_bridge and leads_to_container:
+                ports[link["ifname"]] = link
+        return ports
 
     def _ip(self, *arguments: str, stdin: str = "") -> str:
         """Run ip(8) inside the bubble, and return its output."""

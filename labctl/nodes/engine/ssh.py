@@ -100,6 +100,8 @@ class SshConnection:
             f"ControlPath={self._control_path}", f"ConnectTimeout={CONNECT_SECONDS}", "ControlPersist=no",
             "StreamLocalBindUnlink=yes", *KEEPALIVE, *DISABLED_FEATURES,
         ]  # fmt: skip
+        # setpriv makes the kernel kill ssh when its parent ends. -M -N -T start a master without a command or
+        # a terminal.
         argv = [] if lasting else ["setpriv", "--pdeathsig", "KILL", "--"]
         argv += ["ssh", "-M", "-N", "-T", *self.at.options]
         for option in options:
@@ -228,18 +230,18 @@ class SshConnection:
         self.reach(self.libvirt, self.libvirt_socket())
 
     def libvirt_socket(self) -> str:
-        """The path of the remote libvirtd's socket. Raises HostLacks.
+        """Find the remote libvirtd's socket, and return its path. Raises HostLacks if it does not exist.
 
         FIND_SOCKET prints the first of its arguments that is a socket. IN_SESSION first resolves them against
         the remote user's runtime directory.
         """
-        if self.at.socket:
+        if self.at.socket:  # self.at is the parsed libvirt URI
             paths = [self.at.socket]
             script = FIND_SOCKET
         elif self.at.kind == "system":
             paths = [str(RUN / name) for name in SOCKETS]
             script = FIND_SOCKET
-        else:
+        else:  # a user's session daemon
             paths = [f"libvirt/{name}" for name in SOCKETS]
             script = IN_SESSION + FIND_SOCKET
         found = self.shell(script, *paths, check=False)
@@ -326,7 +328,7 @@ class SshConnection:
 
 @contextlib.contextmanager
 def temporary_connection(uri: str) -> Iterator[SshConnection]:
-    """A temporary SSH connection with the remote libvirtd forwarded. Raises HostLacks."""
+    """Yield a temporary SSH connection that forwards the remote libvirtd's socket. Raises HostLacks."""
     connection = SshConnection(uri, Path(tempfile.mkdtemp(prefix="labctl-ssh-")))
     try:
         connection.open(lasting=False)

@@ -68,6 +68,7 @@ def here(image: BootFiles, account: QemuAccount) -> Iterator[GuestFiles]:
     with tempfile.TemporaryDirectory(prefix=".trial-", dir=vm_images(), ignore_cleanup_errors=True) as made:
         serial = Path(made, "serial")
         serial.touch(mode=0o600)
+        # QEMU's account may enter the directory and write the log, but cannot create files next to it.
         os.chown(made, 0, account.gid)
         Path(made).chmod(0o710)
         os.chown(serial, account.uid, account.gid)
@@ -141,13 +142,14 @@ class LibvirtRunner:
             guest = self._connection.createXML(
                 self._document(kind, guest_files), api.VIR_DOMAIN_START_AUTODESTROY
             )
-            if boots(guest_files.read_serial, is_running, limit):
+            if boots(guest_files.read_serial, is_running, limit):  # waits for a marker on the serial console
                 elapsed_seconds = time.monotonic() - start
                 cpu_seconds = guest.info()[4] / 1e9  # virDomainInfo.cpuTime, in nanoseconds
                 # On a busy host, the CPU time is the smaller one, and does not count the wait for a CPU.
                 return Trial(min(elapsed_seconds, cpu_seconds))
         except api.libvirtError as error:
-            return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))
+            first_line = str(error).partition("\n")[0]
+            return Trial(None, Text("libvirt reported: {said}", said=first_line))
         except TimedOut:
             return timed_out(guest_files.read_serial(), limit)
         finally:

@@ -23,7 +23,7 @@ def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
     lacks = {LIO: lio, USERSPACE: userspace}
     if wanted == NONE:
         return DriverChoice(NONE, ASKED_FOR)
-    if wanted in lacks:
+    if wanted in lacks:  # a driver is requested by name
         if lacks[wanted]:
             other_driver = USERSPACE if wanted == LIO else LIO
             alternative = NONE if lacks[other_driver] else other_driver
@@ -37,6 +37,7 @@ def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
                 code="storage.driver_unavailable",
             )
         return DriverChoice(wanted, ASKED_FOR)
+    # "auto" takes the first driver that can run.
     can_run_userspace, can_run_lio = not userspace, not lio
     if can_run_userspace:
         return DriverChoice(
@@ -80,7 +81,7 @@ def choose_for_vms(wanted: str, containers_lack: str = "") -> DriverChoice:
             fix="labctl up --storage none",
             code="storage.driver_unavailable",
         )
-    if containers_lack:
+    if containers_lack:  # with "auto", the lab then goes without shared disks
         return DriverChoice(
             NONE, Text("the container nodes cannot access shared disks: {lack}", lack=containers_lack)
         )
@@ -94,12 +95,12 @@ def finding(lacks: Sequence[Lack]) -> RequirementFinding:
     """
     if not lacks:
         return RequirementFinding(
-            "lio", True, Text("the optional storage driver lio is available"), required=False
+            "lio", ok=True, message=Text("the optional storage driver lio is available"), required=False
         )
     return RequirementFinding(
         "lio",
-        None,
-        Text(
+        ok=None,  # a warning
+        message=Text(
             "the optional storage driver lio is not available: {lack}",
             lack=Joined("; ", [lack.what for lack in lacks]),
         ),

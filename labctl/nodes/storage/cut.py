@@ -75,6 +75,7 @@ def _is_frozen_or_gone(process: Path) -> bool:
     A target on a frozen node can neither answer nor write, and its node is fenced separately.
     """
     try:
+        # The line for cgroup v2 reads "0::/PATH".
         cgroup_name = (process / "cgroup").read_text().rpartition("::")[2].strip().lstrip("/")
         cgroup = Path("/sys/fs/cgroup", cgroup_name)
         for directory in (cgroup, *cgroup.parents):

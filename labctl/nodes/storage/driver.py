@@ -1,6 +1,6 @@
 """The interface of a storage driver, which exports the lab's disks and logs the nodes in.
 
-The drivers are next to this one: `lio`, `userspace`, `machines`, `mixed` (docs/adr/0010-storage-drivers.md).
+The drivers are next to this one: `lio`, `userspace`, `vm_lio`, `mixed` (docs/adr/0010-storage-drivers.md).
 """
 
 from __future__ import annotations
@@ -144,7 +144,7 @@ def has_record(lab: LabSpec) -> str:
 
 
 def login_record(lab: LabSpec) -> str:
-    """The content of the iSCSI node record: automatic login, with the lab's CHAP credentials."""
+    """Return the open-iscsi record that logs a node in to the lab's target at boot, with any CHAP login."""
     chap = lab.storage.chap
     return record_text(
         lab.storage.target,

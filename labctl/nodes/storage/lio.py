@@ -106,7 +106,8 @@ class Lio(Driver):
     def question(self, lab: LabSpec) -> str:
         """Return the shell fragment that prints a node's storage state.
 
-        A node counts as configured if it has received its disks since it last booted.
+        It prints "storage configured" if the node has received its disks since it last booted, and "storage
+        disk NAME" for each of them whose block device exists and reports its size.
         """
         del lab
         # labctl writes this JSON list of the node's disks to its /run when it attaches them.
@@ -121,7 +122,7 @@ class Lio(Driver):
 
 
 def access_plan(lab: LabSpec, paths: LabPaths, port: int) -> AccessPlan:
-    """The settings for attaching the lab's nodes to its disks. port: of the portal on 127.0.0.1."""
+    """Return the settings for attaching the lab's nodes to its disks. port: the target's, on 127.0.0.1."""
     chap = lab.storage.chap
     credentials = None
     if chap:

@@ -104,10 +104,11 @@ class DiskAccess:
             session = self.host.session(iface)
             is_usable = is_of_current_boot and session is not None and session.state == "LOGGED_IN"
             if session is not None and not is_usable:
-                self._cut(node)
+                self._cut(node)  # it is from an earlier boot, or has not recovered
                 session = None
             if session is None:
                 session = self.host.log_in(iface, initiator, self.plan.target, self.plan.port, self.plan.chap)
+        # The kernel finds the disks on the host, so their device files must be created in the node.
         self._create_devices(engine, node, self._await_disks(session))
 
     def refresh(self, engine: Engine, node: str) -> None:

@@ -142,7 +142,7 @@ def _changed_sessions(uevents: socket.socket) -> set[str]:
 
 
 def session_of(message: bytes) -> list[str]:
-    """The session that a uevent of a block device belongs to, as a list of none or one.
+    """Return the iSCSI session to which a block device's uevent belongs, in a list; otherwise [].
 
     >>> session_of(b"add@/devices/platform/host2/session1/target2:0:0/2:0:0:1/block/sdb/sdb1\\0ACTION=add")
     ['session1']

@@ -154,8 +154,9 @@ def busy(lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claim
     """
     if not target:
         return ""
-    others = [claim for claim in read_claims(claims) if (claim.lab, claim.root) != (lab, str(root))]
-    for claim in others:
+    this_lab = (lab, str(root))
+    other_labs_claims = [claim for claim in read_claims(claims) if (claim.lab, claim.root) != this_lab]
+    for claim in other_labs_claims:
         # Records and sessions are named after the lab, so another lab of the same name conflicts, too.
         if target in claim.targets or claim.lab == lab:
             return Text(
@@ -165,7 +166,8 @@ def busy(lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claim
                 root=claim.root,
                 target=target,
             )
-    is_claimed_by_lab = any(target in claim.targets for claim in read_claims(claims) if claim not in others)
+    this_labs_claims = [claim for claim in read_claims(claims) if claim not in other_labs_claims]
+    is_claimed_by_lab = any(target in claim.targets for claim in this_labs_claims)
     if not is_claimed_by_lab and lio_kernel.target_folder(target, sys).is_dir():
         return Text(
             "the host kernel already has an iSCSI target {target} that labctl did not create", target=target
@@ -209,7 +211,7 @@ def _same_inode(path: str, other: str) -> bool:
 
 
 def free_port(preferred: Sequence[int] = PORTS) -> int:
-    """A port of 127.0.0.1 for the portal: the first preferred one that is free, else any."""
+    """Return a free port of 127.0.0.1 for the iSCSI target: the first free preferred one, or else any."""
     with socket.socket() as probe:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # as LIO does: TIME_WAIT is no obstacle
         for port in preferred:

@@ -58,7 +58,7 @@ class IscsiSession:
 
 
 def sessions(sys: Path = SYS) -> list[IscsiSession]:
-    """All iSCSI sessions of this kernel, by number."""
+    """Read all iSCSI sessions of this kernel from sysfs, and return them sorted by number."""
     found = []
     for entry in _entries(sys / "class/iscsi_session"):
         # A session may end while it is being read.
@@ -204,6 +204,7 @@ def deny(target: str, initiator: str, sys: Path = SYS) -> None:
     """
     for group in _portal_groups(target, sys):
         acl = group / "acls" / initiator
+        # An ACL can be removed only after its mapped LUNs, and those only after their links.
         luns = [lun for lun in _entries(acl) if lun.name.startswith("lun_")]
         for lun in luns:
             for link in _links(lun):
@@ -223,13 +224,14 @@ def unit_serial(store: Path) -> str:
 
 
 def remove_target(target: str, sys: Path = SYS) -> list[str]:
-    """Remove a target, which ends its sessions. Returns an error message for each object that remains.
+    """Remove an iSCSI target from configfs, which ends its sessions. Returns an error for each leftover.
 
     The kernel requires that each object is removed before those that it refers to.
     """
     folder = target_folder(target, sys)
     to_remove: list[Path] = []
     for group in _portal_groups(target, sys):
+        # Disabling the portal group closes its connections.
         if (group / "enable").exists():
             with contextlib.suppress(OSError):
                 (group / "enable").write_text("0\n")

@@ -236,7 +236,7 @@ def changed(record: str, settings: dict[str, str]) -> str:
 
 
 def explain(code: int) -> str:
-    """iscsiadm's exit code in words (iscsiadm(8), EXIT STATUS)."""
+    """Return the meaning of an exit code of iscsiadm (iscsiadm(8), EXIT STATUS)."""
     return {
         6: Text("the host's iscsid cannot be reached, or failed"),
         8: Text("the connection timed out"),

@@ -44,7 +44,8 @@ def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
         return DataTestFacts(
             untried=Text("the nodes' distribution has no user-space iSCSI initiator for this test")
         )
-    pattern, offset = 1 + secrets.randbelow(255), (writer.index - 1) * BLOCK
+    pattern = 1 + secrets.randbelow(255)  # never 0, which an unwritten block would match
+    offset = (writer.index - 1) * BLOCK  # each node has its own block, so that two tests can run at once
     block = f"-P {pattern} {offset} {BLOCK}"  # qemu-io writes this byte pattern, and verifies it on reading
     hidden_target = saveconfig.check_target(lab)
     writer_arguments = _image_arguments(lab, hidden_target, saveconfig.check_initiator(writer.initiator))
@@ -85,7 +86,7 @@ def _has_qemu_io(engine: Engine, node: NodeSpec) -> bool:
 
 
 def _image_arguments(lab: LabSpec, target: str, initiator: str) -> list[str]:
-    """qemu-io's arguments for the first LUN of a target, under this initiator name."""
+    """Return the arguments with which qemu-io opens the first LUN of an iSCSI target as this initiator."""
     options = {
         "driver": "raw",
         "file.driver": "iscsi",

@@ -108,7 +108,7 @@ def _units(family: Family) -> list[File]:
     for path in sorted(GUEST.glob("units/*.service")):
         # UNIT_NAMES lists the units whose name differs between distributions. Such a unit is installed under
         # this distribution's name, and its other names become aliases.
-        key = next((key for key, names in UNIT_NAMES.items() if path.name in names), "")
+        key = _key_in_family(path.name)
         installed_name = family.units[key] if key else path.name
         files.append(File(f"{UNITS}/{installed_name}", path.read_bytes()))
         # The aliases are in the vendor directory, from which `systemctl disable` does not remove them.
@@ -118,6 +118,11 @@ def _units(family: Family) -> list[File]:
             if alias != installed_name
         ]
     return files
+
+
+def _key_in_family(unit: str) -> str:
+    """Return the unit's key in family.yaml if distributions name it differently; otherwise ""."""
+    return next((key for key, names in UNIT_NAMES.items() if unit in names), "")
 
 
 def _login_at_boot(family: Family) -> File:

@@ -86,14 +86,18 @@ def save(
             store.podman("save", "--quiet", *both_images, timeout=DEADLINE_SECONDS)
         else:
             transfer(export, lambda images: images.save(image.tag, tar), message, say)
+        # Compress the exported tar file to `path`. ldm is Zstandard's matching over long distances.
         parameters = zstandard.ZstdCompressionParameters.from_level(
             ZSTD_LEVEL, window_log=WINDOW_LOG, enable_ldm=True, write_checksum=True, threads=2
         )
         compressor = zstandard.ZstdCompressor(compression_params=parameters).compressobj(tar.stat().st_size)
         with output_file.writing(path) as output, tar.open("rb") as source:
             chunks = _chunks(source, Text("compressing the archive"), say)
-            size = sum(output.write(compressor.compress(chunk)) for chunk in chunks)
-            return image, size + output.write(compressor.flush())
+            size = 0
+            for chunk in chunks:
+                size += output.write(compressor.compress(chunk))
+            size += output.write(compressor.flush())
+            return image, size
 
 
 def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
@@ -119,7 +123,10 @@ def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
 
 
 def _import(current: Transaction, wanted: dict[str, _Archived], path: Path, say: ProgressCallback) -> None:
-    """Import the images that the store lacks, then tag all of them. wanted: the images by their tags."""
+    """Import those images of the archive at `path` that the store lacks, and then tag all of them.
+
+    current: the transaction that holds the store's lock. wanted: the archive's images, by their new tags.
+    """
     store = current.store
     missing = {tag: image for tag, image in wanted.items() if store.inspect(image.described["Id"]) is None}
     temporary_names: list[str] = []  # podman takes these from the archive, but the store must not keep them
@@ -133,7 +140,7 @@ def _import(current: Transaction, wanted: dict[str, _Archived], path: Path, say:
             _pull(current, image.source, say)
         except CommandFailed as error:
             is_digest_mismatch = "digest" in error.details.lower()
-            if not is_digest_mismatch:
+            if not is_digest_mismatch:  # only a mismatch shows that the archive is damaged
                 raise
             raise _bad_archive(path, pull_reason(error.details)) from None
     for tag, image in wanted.items():
@@ -184,7 +191,9 @@ def _read_images(tar: Path) -> list[_Archived]:
             # An image's id is the SHA-256 of its configuration.
             identifier = hashlib.sha256(config_json).hexdigest()
             described = {"Id": identifier, "Architecture": config.architecture, "Labels": config.labels}
-            source = f"docker-archive:{tar}" + (f":@{index}" if len(entries) > 1 else "")
+            source = f"docker-archive:{tar}"
+            if len(entries) > 1:
+                source += f":@{index}"  # selects one of the archive's images
             images.append(_Archived(described, entry.names or [], source))
     return images
 

@@ -27,9 +27,10 @@ def candidates(family: str, store: ImageStore) -> list[str]:
     order = []
     for name in auto_families():
         order.append(name)
-        if (successor := load_family(name).successor) and files.read(_marker(name, store)) == WITHDRAWN:
+        successor = load_family(name).successor
+        if successor and files.read(_marker(name, store)) == WITHDRAWN:
             order.append(successor)
-    return list(dict.fromkeys(order))
+    return list(dict.fromkeys(order))  # without duplicates
 
 
 def has_failed_build(family: str, store: ImageStore) -> bool:

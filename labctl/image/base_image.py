@@ -219,7 +219,8 @@ def host_mirrors(suite: str) -> list[str]:
             lines.append(line)
     # Sources such as SUITE-updates are useless without the suite itself, which is missing if apt has never
     # fetched its lists.
-    return lines if any(line.split()[2] == suite for line in lines) else []
+    releases = [line.split()[2] for line in lines]  # each line is "deb URI RELEASE main"
+    return lines if suite in releases else []
 
 
 def from_packages(
@@ -235,7 +236,8 @@ def from_packages(
         archive = folder / "base.tar"
         _run_mmdebstrap(store, family, suite, archive, on_line, bare=bare)
         on_line(Text("Importing the base image into the image store."))
-        write_image(folder / "image", archive, archive.with_suffix(".tar.sum").read_text())
+        archive_digest = archive.with_suffix(".tar.sum").read_text()  # _run_mmdebstrap() has written it
+        write_image(folder / "image", archive, archive_digest)
         pulled = store.copy_in(f"dir:{folder}/image", timeout=PULL_SECONDS)
         # The same family's base images that were built from earlier package lists.
         outdated = [

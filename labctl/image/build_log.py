@@ -60,7 +60,8 @@ class BuildLog:
         # The install script prints "labctl: group NAME: PACKAGE …" for each package list.
         if found := _GROUP.match(text):
             group, members = found.groups()
-            self._groups |= dict.fromkeys(members.split(), group)
+            for package in members.split():
+                self._groups[package] = group
         if text.startswith(_OPTIONAL):  # the errors so far concerned a package that the build can omit
             self.packages = []
             self.unfetched = ""

@@ -107,7 +107,8 @@ def detect_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
                 fix=fix.format(file=path),
                 code="cloud_image.wrong_format",
             )
-    if start[_SECTOR_BYTES - 2 : _SECTOR_BYTES] == _MBR_SIGNATURE:
+    has_partition_table = start[_SECTOR_BYTES - 2 : _SECTOR_BYTES] == _MBR_SIGNATURE
+    if has_partition_table:
         return "raw"
     raise BadFile(
         Text("{path} is not a qcow2 image or a raw disk image with a partition table.", path=path),
@@ -121,7 +122,7 @@ def require_self_contained(start: bytes, path: Path) -> None:
     header = start.ljust(_HEADER_BYTES, b"\0")
     version, backing_file_offset = struct.unpack_from(">IQ", header, _VERSION_OFFSET)
     features = 0
-    if version >= 3:
+    if version >= 3:  # earlier versions have no feature bits
         (features,) = struct.unpack_from(">Q", header, _INCOMPATIBLE_FEATURES_OFFSET)
     if backing_file_offset:
         raise _refused(path, Text("the image depends on a backing file"))

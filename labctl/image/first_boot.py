@@ -107,7 +107,7 @@ def kinds() -> Iterator[Kind]:
     tested_kind = last_test.kind if last_test else None
     if tested_kind != "tcg" and not excluded():  # excluded: KVM is switched off or unusable
         yield "kvm"
-    if tested_kind != "kvm":
+    if tested_kind != "kvm":  # if KVM is known to work, no fallback is needed
         yield "tcg"
 
 
@@ -164,6 +164,7 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
                 if process.poll() is not None:
                     console.feed(file.read() + "\n")
                     return _ended(console, kind, qemu_log)  # QEMU has exited: True, or it raises
+                # True once the script has reported success. This raises for a failure or a timeout.
                 return _judge(console, kind, timeouts, time.monotonic() - began)
 
             wait_until(

@@ -47,11 +47,15 @@ def build_options(directory: Path, suite: str, *, mirrors: bool = True) -> list[
     if uses_apt:
         apt_settings += _apt_proxy_settings()
     if mirrors and uses_apt and (sources := mirror_sources(suite)):
+        # apt then uses only the user's mirrors; "-" disables the image's sources.list.d.
         files.write(mounted / "sources.list", "\n".join(sources) + "\n")
         apt_settings += [f'Dir::Etc::SourceList "{LENT}/sources.list";', 'Dir::Etc::SourceParts "-";']
     if mirrors and not uses_apt and (url := enterprise_linux_mirror()):
-        files.write(mounted / "mirror", f"{url}\n")
-    options = ["--volume", f"{mounted}:{LENT}:ro"] if any(mounted.iterdir()) else []
+        files.write(mounted / "mirror", f"{url}\n")  # the family's family.sh passes it on to dnf
+    options = []
+    has_files_to_mount = any(mounted.iterdir())
+    if has_files_to_mount:
+        options += ["--volume", f"{mounted}:{LENT}:ro"]
     if uses_apt and apt_settings:
         files.write(directory / "apt.conf", "\n".join(apt_settings) + "\n", mode=0o600)
         options += ["--volume", f"{directory}/apt.conf:{APT_CONF}:ro"]
@@ -77,7 +81,8 @@ def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
     directory: a private directory, to which the bundle is written.
     """
     ca_directory = _create_settings_directory(directory)
-    if not (inner_settings := _apt_ca_settings(ca_directory)):
+    inner_settings = _apt_ca_settings(ca_directory)
+    if not inner_settings:  # the host needs no CA bundle of its own
         return hooks
     # apt ignores SSL_CERT_FILE. mmdebstrap(1) removes this configuration at the end.
     outer_setting = shlex.quote(f'Acquire::https::CaInfo "{ca_directory / BUNDLE}";')

@@ -65,7 +65,9 @@ def _without_removed(lines: list[bytes], path: Path) -> list[bytes]:
     """
     names = [line.partition(b"#")[0].strip() for line in lines]
     removed = {name[1:] for name in names if name.startswith(b"-")}
-    if absent := b", ".join(sorted(removed.difference(names))).decode(errors="replace"):
+    not_in_list = sorted(removed.difference(names))
+    absent = b", ".join(not_in_list).decode(errors="replace")
+    if absent:
         raise BadFile(
             Text(
                 "{path} removes packages that are not in the inherited package list: {names}.",

@@ -109,7 +109,7 @@ def _kind(names: Sequence[str], labels: Mapping[str, Any], former_names: Sequenc
 
 
 def removable(images: Sequence[ImageInfo], *, everything: bool) -> list[ImageInfo]:
-    """The images that prune removes, in the order of removal.
+    """Return the images that `image prune` removes, in the order of removal.
 
     everything: also current node images and those that labctl did not make, unless they are in use.
     """
@@ -117,6 +117,7 @@ def removable(images: Sequence[ImageInfo], *, everything: bool) -> list[ImageInf
     kept = [image for image in images if image.used_by or image.kind in kept_kinds]
     kept_node_images = [image for image in kept if image.family]
     for image in images:
+        # An image that adds the kernel for VMs stays as long as the node image that it is based on.
         is_kept_kernel_layer = image.kind == "vm" and any(map(image.is_based_on, kept_node_images))
         if is_kept_kernel_layer:
             kept.append(image)

@@ -71,7 +71,7 @@ def login_environment(reference: Reference) -> dict[str, str]:
 
 
 def _scopes(path: Path) -> list[str]:
-    """The hosts and namespaces that a file has credentials for; none if it cannot be read."""
+    """Return the registries and namespaces for which a login file has credentials; [] if it is unreadable."""
     try:
         keys = [key for key, entry in json.loads(path.read_text())["auths"].items() if entry]
     except (OSError, ValueError, KeyError, TypeError, AttributeError):

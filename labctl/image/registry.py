@@ -207,7 +207,9 @@ def _pull_node_image(
     """
     store = current.store
     candidates = auto_order.candidates(family, current.store)
-    *preferred, last = dict.fromkeys(reference.name(published_tag(candidate)) for candidate in candidates)
+    names = [reference.name(published_tag(candidate)) for candidate in candidates]
+    # If the reference has its own tag or digest, all candidates have the same name, which is tried once.
+    *preferred, last = dict.fromkeys(names)
     # The transaction removes these names from the store at its end; only image.tag stays.
     current.begin_changes(*preferred, last)
 

@@ -126,8 +126,10 @@ def stored_sandbox(family: str, store: ImageStore, image_id: str = "") -> Sandbo
         return None
     directory = store.graph_root / "overlay"
     try:
-        chain = reversed(store.layer_chains()[image["layer"]])
-        layers = tuple(f"l/{(directory / layer['id'] / 'link').read_text()}" for layer in chain)
+        topmost_first = reversed(store.layer_chains()[image["layer"]])
+        # A layer's file `link` has its short name, and l/SHORT_NAME is a link to the layer's files.
+        short_names = [(directory / layer["id"] / "link").read_text() for layer in topmost_first]
+        layers = tuple(f"l/{name}" for name in short_names)
         # The image contains an empty CIB, which names its feature set. The topmost copy is the visible one.
         copies = (directory / layer / EMPTY_CIB.lstrip("/") for layer in layers)
         empty_cib = next(filter(Path.is_file, copies)).read_text()

@@ -63,10 +63,11 @@ class _Stages:
         # labctl's messages are Text objects; a tool's lines are plain strings.
         is_message = isinstance(text, Text)
         with contextlib.suppress(OSError):  # the build itself reports a full disk
-            if not is_message and self.log is None:
+            if not is_message and self.log is None:  # the log begins with the first line of a tool
                 self.log = self._new_log()
                 self._say(_full_log(self.log))
-            if self.log and not isinstance(text, Measured):
+            is_progress_update = isinstance(text, Measured)
+            if self.log and not is_progress_update:
                 with self.log.open("a", encoding="utf-8", errors="replace") as file:
                     file.write(f"{text}\n")
         shown = text if is_message else self._progress(without_colours(text))

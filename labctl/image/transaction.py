@@ -83,7 +83,7 @@ class Transaction:
             self.store.podman("rmi", "--no-prune", new_id, timeout=PODMAN_SECONDS)
         elif "@" not in name:  # podman cannot remove a name with a digest
             self.store.podman("untag", new_id, name, timeout=PODMAN_SECONDS)
-        if old_id in after:
+        if old_id in after:  # the name's previous owner still exists
             self.store.podman("tag", old_id, name, timeout=PODMAN_SECONDS)
 
     def _remove_orphan_layers(self) -> None:
@@ -93,6 +93,7 @@ class Transaction:
         this creates an image and then removes it.
         """
         store = self.store
+        # A layer is in use if it is the top of an image or a container, or the parent of another layer.
         used = {record.get("layer") for record in (*store.records("images"), *store.records("containers"))}
         used |= {layer.get("parent") for layer in store.records("layers")}
         for top_layer, chain in store.layer_chains().items():

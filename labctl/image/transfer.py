@@ -116,7 +116,8 @@ def transfer(
         )  # fmt: skip
         client = DockerClient(client_call=podman_command, client_type="podman")
         copying = stack.enter_context(ThreadPool(1)).submit(call, client.image)
-        stack.callback(_stop, copying, marker)
+        stack.callback(_stop, copying, marker)  # kills podman if the block is left before it has finished
+        # Report the progress, and enforce the timeouts, until podman has exited and its output has been read.
         last_bytes_read, last_active = 0, time.monotonic()
         while (has_output := _is_readable(reader, POLL_SECONDS)) or not copying.done():
             if has_output:
@@ -128,7 +129,8 @@ def transfer(
             if time.monotonic() - last_active < 1:  # an active transfer is measured only once a second
                 continue
             bytes_read = _bytes_read(marker)
-            if abs(bytes_read - last_bytes_read) > IDLE_BYTES:
+            has_read_data = abs(bytes_read - last_bytes_read) > IDLE_BYTES  # an idle podman reads a little
+            if has_read_data:
                 last_bytes_read, last_active = bytes_read, time.monotonic()
             elif time.monotonic() - last_active > idle_seconds:
                 raise _no_data(idle_seconds)

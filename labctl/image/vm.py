@@ -277,8 +277,8 @@ def in_use(labs: Path) -> set[Path]:
         for path in [*labs.glob(f"{lab_pattern}/lab.json"), *labs.glob(f"{lab_pattern}/machines.json")]:
             with contextlib.suppress(FileNotFoundError, ValueError, KeyError, TypeError):
                 raw = json.loads(path.read_text())
-                machines = raw.get("machines", raw)  # a section of lab.json, or all of machines.json
-                used.add(Path(machines["disk"]).parent)
+                vm_settings = raw.get("machines", raw)  # a section of lab.json, or all of machines.json
+                used.add(Path(vm_settings["disk"]).parent)
     return used
 
 

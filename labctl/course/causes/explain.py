@@ -10,9 +10,9 @@ from labctl.base.text import MappedText, printable
 from labctl.course.causes import in_effect, logs, near_matches, node_differences, values
 from labctl.course.causes.consequences import root_causes
 from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
+from labctl.course.causes.resources import CauseFinder, ShownCause, clauses_of, with_causes
 from labctl.course.causes.vocabulary import Vocabulary
 from labctl.course.causes.work import StudentWork, read_work
-from labctl.course.checks.diagnosis import CauseFinder, ShownCause, clauses_of, with_causes
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import CommandCheck, LoginCheck, Proof, TimeSourceCheck
@@ -35,7 +35,7 @@ def explain(
     fresh: bool,
 ) -> list[PointResult]:
     """since: when the checks began, by the host's clock. None is for live grading, which reads no logs."""
-    failures = _failures(exercise, results)
+    failures = failed_checks(exercise, results)
     if not failures:
         return list(results)
     if lab_paths(env.lab.name).exam.exists():
@@ -100,8 +100,8 @@ def find_leads(evidence: Evidence) -> list[Lead]:
     return leads
 
 
-def _failures(exercise: Exercise, results: Sequence[PointResult]) -> list[FailedCheck]:
-    """In the order of their tasks, with the closing check last."""
+def failed_checks(exercise: Exercise, results: Sequence[PointResult]) -> list[FailedCheck]:
+    """Group the failed results by check, in the order of the tasks, with the closing check last."""
     failures = []
     for check in sorted(exercise.checks, key=lambda check: check.task or len(exercise.tasks) + 1):
         outcomes = [result for result in results if result.id == check.id and not result.not_judged]

@@ -162,7 +162,7 @@ def read_work(
         return _run(MonitorRunner(env.node(name)), request)
 
     answers = dict(zip(answered, in_parallel(ask, list(answered)), strict=True))
-    nodes = {name: _node_work(answer) for name, answer in answers.items()}
+    nodes = {name: node_work(answer) for name, answer in answers.items()}
     if not member:
         return StudentWork(nodes)
     start = answers[member].get("cib")
@@ -175,7 +175,8 @@ def _settings(xml: str) -> list[CibSetting]:
     return settings_of(configuration) if configuration else []
 
 
-def _node_work(answer: Mapping[str, Any]) -> NodeWork:
+def node_work(answer: Mapping[str, Any]) -> NodeWork:
+    """Convert the answer of labctl.guest.scripts.student_work."""
     return NodeWork(
         files={file["path"]: FileChange(**file) for file in answer.get("files", ())},
         definitions=[OtherDefinition(*definition) for definition in answer.get("definitions", ())],

@@ -86,7 +86,7 @@ class PointResult(CheckResult):
     """The result of an exercise's check.
 
     task: the number of its task.  causes: how many of the first findings explain the others.
-    is_symptom: a resource that is down may explain the failure (labctl.course.checks.diagnosis).
+    is_symptom: a resource that is down may explain the failure (labctl.course.causes.resources).
     """
 
     task: int | None = None

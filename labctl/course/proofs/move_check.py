@@ -10,7 +10,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.host_names import short
 from labctl.base.text import Joined, ProgressCallback, Text
-from labctl.course.checks.diagnosis import CauseFinder, clauses_of, is_concealed
+from labctl.course.causes.resources import CauseFinder, clauses_of, is_concealed
 from labctl.course.checks.resource_names import resource_of
 from labctl.course.environment import ExerciseEnv
 from labctl.diagnose.checks.failed_actions import failed_operations

@@ -16,8 +16,8 @@ from labctl.base.paths import for_lab
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
+from labctl.course.causes.resources import CauseFinder
 from labctl.course.checks import journal
-from labctl.course.checks.diagnosis import CauseFinder
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.checks.observe import gather_facts
 from labctl.course.checks.problem import reason

@@ -13,7 +13,7 @@ from labctl.base.host_names import short
 from labctl.base.run import RunResult
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.wait import wait_until
-from labctl.course.checks.diagnosis import CauseFinder, clauses_of
+from labctl.course.causes.resources import CauseFinder, clauses_of
 from labctl.course.checks.problem import reason
 from labctl.course.checks.quiescence import RECOVERY_SECONDS, waiting
 from labctl.course.checks.resource_names import resource_of

@@ -33,6 +33,7 @@ IGNORED = re.compile(
 UNREAD = re.compile(r"shadow$|\.log$|^/(?:run|var/log|var/mail|usr/(?!local))")
 # A stat() hangs if the server or the cluster of such a file system is gone.
 BLOCKING_TYPES = ("nfs", "nfs4", "gfs2", "ocfs2", "cifs", "autofs")
+PROGRAM_DIRECTORY = re.compile(r"/etc/[^/.]+")
 SETTING = re.compile(r"([A-Za-z][\w.-]*)\s*[=: \t]\s*(\S.*)")
 JOURNAL = ("journalctl", "--no-pager", "--quiet", "--output=short-unix")
 JOURNAL_SECONDS = 20
@@ -151,7 +152,7 @@ def other_definitions(changes: Sequence[Any], current: Mapping[str, os.stat_resu
         written = {setting_name(line): line for line in change["lines"] if setting_name(line)}
         if not written:
             continue
-        program = re.match(r"/etc/[^/.]+", path)
+        program = PROGRAM_DIRECTORY.match(path)
         prefixes = (f"{program[0]}/", f"{program[0]}.") if program else ()
         related = [other for other in current if other == path or other.startswith(prefixes)]
         for other in related[:MAX_LINES]:

@@ -9,7 +9,7 @@ import pytest
 from labctl.api.course.marks import of_checks
 from labctl.base.paths import lab_paths
 from labctl.base.run import RunResult, run
-from labctl.course.checks.diagnosis import CauseFinder
+from labctl.course.causes.resources import CauseFinder
 from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.query_checks import ask
 from labctl.course.environment import ExerciseEnv

@@ -1,0 +1,230 @@
+"""The sources of causes, from a real directory tree and a CIB to the marks of the tasks."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+
+import pytest
+from hypothesis import given, seed
+from hypothesis import strategies as st
+
+from labctl.api.course.marks import of_checks
+from labctl.course.causes import work
+from labctl.course.causes.evidence import Evidence
+from labctl.course.causes.explain import apply, failed_checks
+from labctl.course.causes.resources import ShownCause
+from labctl.course.causes.vocabulary import Vocabulary
+from labctl.course.causes.words import edit_distance, tokens
+from labctl.course.causes.work import NodeWork, StudentWork
+from labctl.course.checks.fact_checks import ExerciseFacts, result
+from labctl.course.environment import ExerciseEnv
+from labctl.diagnose.checks.network import stray_addresses
+from labctl.guest.scripts import student_work
+from labctl.nodes.facts import NicFacts, NodeFacts
+from labctl.pacemaker.cib.configuration import read_configuration
+from labctl.pacemaker.cib.settings import settings_of
+from tests.unit.course.test_attempt import ALL, LAB, TEXT, check, made
+
+TASKS = [
+    {"en": "Create the user `courier`, and let sshd accept its key."},
+    {"en": "Make the server listen on `192.0.2.40`, with the option `bind-address`.", "builds_on": [1]},
+    {"en": "Create the resource `portal`, and give up after 7 failures."},
+    {"en": "Add a location rule for `portal` that tests the connection."},
+]
+SOLUTION = """\
+useradd courier
+echo bind-address=192.0.2.40 >/etc/server/conf.d/99-site.cnf
+pcs resource create portal_disk Filesystem
+pcs resource create portal Dummy meta migration-threshold=7
+"""
+CHECKS = [
+    check("user", "command", task=1, run="ssh courier@node1"),
+    check("listens", "command", task=2, run="ss -ltn"),
+    check("limit", "command", task=3, run="limit-of portal"),
+    check("rule", "command", task=4, run="rule-of portal"),
+]
+EXERCISE = made(tasks=TASKS, checks=CHECKS, solution=[{"on": ["all"], "run": SOLUTION, "why": TEXT}])
+
+
+def explained(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes=()):
+    """The state and the findings of each task. failing: by check, its finding, or those by node."""
+    observed, results = ExerciseFacts(LAB, ALL, {}, {}), []
+    for point in exercise.checks:
+        found = failing.get(point.id, "")
+        for node, finding in found.items() if isinstance(found, dict) else [(None, found)]:
+            results.append(result(observed, point, node, [finding] if finding else [], is_symptom=True))
+    failures, hostnames = failed_checks(exercise, results), {node.name: node.hostname for node in LAB.nodes}
+    evidence = Evidence(Vocabulary(exercise, {}), failures, student, hostnames, frozenset(attributes))
+    causes = {failure.id: (diagnoses or {}).get(failure.id, []) for failure in failures}
+    marks = of_checks(ExerciseEnv(LAB, None, {}, {}), exercise, apply(evidence, causes, results, LAB.name))
+    findings = [" ".join(line for problem in task.problems for line in problem.found) for task in marks.tasks]
+    return [task.state for task in marks.tasks], findings
+
+
+def configured(resources="", constraints=""):
+    xml = f"<configuration><resources>{resources}</resources><constraints>{constraints}</constraints></configuration>"
+    return StudentWork({}, settings_of(read_configuration(xml)), frozenset())
+
+
+def resource(name="portal", **meta):
+    pairs = "".join(
+        f'<nvpair id="{key}" name="{key.replace("_", "-")}" value="{meta[key]}"/>' for key in meta
+    )
+    return (
+        f'<primitive id="{name}" type="Dummy"><meta_attributes id="m">{pairs}</meta_attributes></primitive>'
+    )
+
+
+def typed(*commands):
+    return StudentWork({"node1": NodeWork(commands=commands)})
+
+
+@pytest.fixture
+def node_files(tmp_path, monkeypatch):
+    """A function that records a tree, changes it, and returns what the nodes' script reports."""
+    root = tmp_path / "etc"
+    monkeypatch.setattr(student_work, "SEARCHED", (str(root),))
+    monkeypatch.setattr(student_work, "START_FILE", str(tmp_path / "start.json"))
+    monkeypatch.setattr(student_work, "HISTORY_FILE", str(tmp_path / "history"))
+    monkeypatch.setattr(student_work, "PROGRAM_DIRECTORY", re.compile(rf"{re.escape(str(root))}/[^/.]+"))
+
+    def write(files):
+        for name, text in files.items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text(text)
+
+    def changed(before, after):
+        for file in root.rglob("*.*"):
+            if file.is_file():
+                file.unlink()
+        write(before)
+        student_work.record([])
+        write(after)
+        return work.node_work(student_work.report({"paths": []}))
+
+    return changed
+
+
+def test_a_mistyped_name_is_shown_and_the_checks_that_lack_it_wait():
+    states, findings = explained({"limit": "none", "rule": "none"}, configured(resource("protal")))
+    assert states == ["done", "done", "failed", "blocked"]
+    assert {"protal", "portal"} <= set(tokens(findings[2]))
+
+
+@pytest.mark.parametrize(
+    "resources",
+    [
+        resource(migration_threshold=7) + resource("portal2"),
+        resource(migration_threshold=7) + resource("portal_disc"),  # the solution's ids are not required
+    ],
+)
+def test_a_name_that_the_student_may_choose_is_no_typing_error(resources):
+    assert explained({"limit": "none"}, configured(resources))[1][2] == "none"
+
+
+@pytest.mark.parametrize(
+    ("meta", "shown"),
+    [({"migration_treshold": 7}, "migration-treshold"), ({"migration_threshold": 70}, "=70")],
+)
+def test_a_wrong_option_or_value_is_shown(meta, shown):
+    assert shown in explained({"limit": "none"}, configured(resource(**meta)))[1][2]
+
+
+def test_a_mistake_in_a_task_that_passes_is_not_shown_for_another():
+    _, findings = explained({"user": "none"}, configured(resource(migration_threshold=70)))
+    assert findings[0] == "none"
+
+
+def test_a_mistyped_command_is_shown_until_it_is_typed_again():
+    assert "couriier" in explained({"user": "none"}, typed("useradd couriier"))[1][0]
+    assert explained({"user": "none"}, typed("useradd couriier", "useradd courier"))[1][0] == "none"
+
+
+def test_nothing_is_revealed_to_a_student_who_has_not_begun():
+    states, findings = explained(dict.fromkeys(["user", "listens", "limit", "rule"], "none"), configured())
+    assert states == ["failed", "blocked", "failed", "failed"]
+    assert findings == ["none", "", "none", "none"]
+
+
+def test_a_concealed_exercise_does_not_reveal_the_words_of_its_solution():
+    student, concealed = (
+        configured(resource(migration_treshold=7)),
+        EXERCISE.model_copy(update={"conceal": True}),
+    )
+    assert explained({"limit": "none"}, student, exercise=concealed)[1][2] == "none"
+
+
+def test_a_stopped_resource_is_blamed_on_the_task_that_has_stopped_it():
+    rule = '<rsc_location id="location-portal" rsc="portal"><rule id="r"><expression id="e" attribute="ping"/></rule></rsc_location>'
+    student = configured(resource(migration_threshold=7), rule)
+    cause = [ShownCause(["portal is stopped by the rule of location-portal"])]
+    failing, diagnoses = {"limit": "stopped", "rule": "stopped"}, {"limit": cause, "rule": cause}
+    for attributes in ([], ["pingd"]):
+        states, findings = explained(failing, student, diagnoses=diagnoses, attributes=attributes)
+        assert states[2:] == ["blocked", "failed"]
+        assert findings[3].startswith("portal is stopped")
+        assert ("pingd" in findings[3]) is bool(attributes)
+
+
+def test_the_file_that_overrides_a_setting_is_named_if_its_value_is_in_effect(node_files):
+    before = {"server/conf.d/50-server.cnf": "bind-address = 127.0.0.1\n"}
+    student = StudentWork({"node1": node_files(before, {"server/site.cnf": "bind_address=192.0.2.40\n"})})
+    assert "50-server.cnf" in explained({"listens": "it listens on 127.0.0.1:3306"}, student)[1][1]
+    assert "50-server.cnf" not in explained({"listens": "it listens on 192.0.2.40:1"}, student)[1][1]
+
+
+@pytest.mark.parametrize(("wrong", "right"), [("authorised.keys", "authorized.keys"), ("my.conf", "my.cnf")])
+def test_a_new_file_is_compared_with_those_beside_it(node_files, wrong, right):
+    before = {"sshd/authorized.keys" if "keys" in wrong else "sshd/other.cnf": ""}
+    student = StudentWork({"node2": node_files(before, {f"sshd/{wrong}": "key\n"})})
+    _, findings = explained({"user": "denied"}, student)
+    assert wrong in findings[0]
+    assert right in findings[0]
+
+
+def test_a_line_that_only_the_failing_node_lacks_is_shown(node_files):
+    before = {"sshd/allowed.keys": "old\n"}
+    done, forgotten = node_files(before, {"sshd/allowed.keys": "old\nnew key\n"}), node_files(before, {})
+    student = StudentWork({"node1": done, "node2": forgotten, "node3": done})
+    _, findings = explained({"user": {"node1": "", "node2": "denied", "node3": ""}}, student)
+    assert "allowed.keys" in findings[0]
+    assert "new key" in findings[0]
+
+
+def test_only_the_log_of_an_involved_service_is_quoted():
+    journal = [
+        "1797743711.1 node2 cron[7]: cannot open a table",
+        "1797743711.2 node2 sshd[8]: Authentication refused: bad modes",
+    ]
+    student = StudentWork({"node2": NodeWork(commands=["chmod 777 .ssh"], journal=journal)})
+    _, findings = explained({"user": "denied", "limit": "none"}, student)
+    assert "bad modes" in findings[0]
+    assert findings[2] == "none"
+
+
+def test_secrets_are_not_read(node_files):
+    changes = node_files({}, {"a.shadow": "root:hash\n", "b.key": "-----BEGIN PRIVATE KEY-----\nsecret\n"})
+    assert [file.lines for file in changes.files.values()] == [[], []]
+
+
+@pytest.mark.parametrize(("interface", "is_stray"), [(0, True), (1, False)])
+def test_an_address_outside_the_subnet_of_its_interface_gets_a_warning(interface, is_stray):
+    node = LAB.nodes[0]
+    nics = {nic.name: NicFacts(nic.name, True, (f"{nic.address}/24",)) for nic in node.interfaces}
+    address, nic = node.interfaces[1].address + 100, nics[node.interfaces[interface].name]
+    nics[nic.name] = replace(nic, addresses=(*nic.addresses, f"{address}/24"))
+    xml = (
+        '<configuration><resources><primitive id="vip"><instance_attributes id="a">'
+        f'<nvpair id="p" name="ip" value="{address}"/></instance_attributes></primitive></resources></configuration>'
+    )
+    warnings = list(stray_addresses(LAB, {node.name: NodeFacts(nics=nics, configuration_xml=xml)}))
+    assert [nic.name in warning for warning in warnings] == [True] * is_stray
+
+
+@seed(1)
+@given(st.text("abc-", min_size=2, max_size=12), st.data())
+def test_a_swap_or_a_dropped_letter_is_at_most_one_error(word, data):
+    at = data.draw(st.integers(0, len(word) - 2))
+    assert edit_distance(word, word[:at] + word[at + 1] + word[at] + word[at + 2 :]) <= 1
+    assert edit_distance(word, word[:at] + word[at + 1 :]) == 1

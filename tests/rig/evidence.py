@@ -40,6 +40,7 @@ DIRECTORY = Path(__file__).parents[1] / "unit/recorded/broken"
 FORMAT = 1
 LAB = "diagnosis"
 FILES = ("lab.json", "log/course.json", "log/attempt.json", "log/intent.json", "log/concealed")
+STUDENT_WORK = "student-work"
 AGAIN = ".venv/bin/python -m ci.generate.broken_states"
 
 
@@ -73,6 +74,8 @@ class EvidenceEngine:
         key, answers = f"{node} {_key(argv, stdin)}", self.recording["answers"]
 
         def result() -> list:
+            if key not in answers and key.endswith(STUDENT_WORK) and not self._real:
+                return [0, "{}", "", False]  # as for an attempt whose start was not recorded
             if key not in answers:
                 assert self._real, f"The recording lacks this on {node}; run `{AGAIN}`: {argv}"
                 done = self._real.node(node).run(argv, timeout=timeout, check=False, stdin=stdin)
@@ -103,6 +106,8 @@ def _key(argv: tuple[str, ...], stdin: str | None) -> str:
         return " ".join(
             ["probe", *(name for name in ("resources_only", "blocks", "since") if request.get(name))]
         )
+    if argv[-1] == scripts.source("student_work.py"):
+        return STUDENT_WORK
     return hashlib.sha256(json.dumps([argv, stdin]).encode()).hexdigest()[:16]
 
 

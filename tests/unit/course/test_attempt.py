@@ -24,6 +24,7 @@ from labctl.course.records import progress
 from labctl.course.steps import UNTIL, run_solution_step, run_step, run_steps
 from labctl.diagnose import intent
 from labctl.diagnose.checks.result import CheckStatus
+from labctl.guest import scripts
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import pcs
 from labctl.nodes.engine.base import State
@@ -35,6 +36,7 @@ from tests.rig.errors import raises_code
 LAB = load_lab("spike", environment={})
 ALL = tuple(node.name for node in LAB.nodes)
 UNITS = {"chrony": "chrony.service"}
+PROBE = ["python3", "-I", "-S", "-c", scripts.source("probe.py")]
 TEXT = {"en": "words", "ko": "말"}
 
 
@@ -277,7 +279,7 @@ def test_a_node_that_boots_is_waited_for(
     def answer(words: tuple[str, ...], _: str | None) -> RunResult:
         return RunResult(words, 0, "yes" if looks > 1 else "no", "")
 
-    engine.script(["python3", "-I"], probe, node="node3")
+    engine.script(PROBE, probe, node="node3")
     engine.script(["bash", "-c", run], answer, node="node1")
     said: list[str] = []
     of_all = check("name", "hostname")
@@ -307,7 +309,7 @@ def test_a_node_that_answers_too_late_is_looked_at_again(
         )
         return RunResult(words, 0, json.dumps(document | changes), "")
 
-    engine.script(["python3", "-I"], probe, node="node3")
+    engine.script(PROBE, probe, node="node3")
     results = grading.grade(here, made(), proofs=False)
     assert statuses(results)["name"] == ({"passed"} if recovers else {"passed", "failed"})
     assert looks == (2 if recovers else 1 + grading.SLOW_RETRIES)
@@ -355,7 +357,7 @@ def test_what_no_waiting_mends_is_told_at_once(here: ExerciseEnv, engine: FakeEn
         looks += 1
         return RunResult(words, 0, told, "")
 
-    engine.script(["python3", "-I"], probe, node="node3")
+    engine.script(PROBE, probe, node="node3")
     spoilt = check("said", "command", run="say it", equals="no", on=["node1"], final=final)
     results = grading.grade(here, made(checks=[spoilt], at_start=["said"]))
     assert statuses(results) == {"said": {"failed"}}

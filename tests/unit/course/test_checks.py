@@ -604,12 +604,15 @@ def test_a_login_is_tried_under_both_names(engine: FakeEngine) -> None:
         "root@node1.example.com",
     ]
     engine.script(["ssh"], answer(rc=255, err="root@node1: Permission denied (publickey)."), node="node4")
-    engine.script(["bash"], answer("/root/.ssh/id_ed25519\n"), node="node4")
+    engine.script(["bash"], answer(rc=1), node="node4")
     [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
     assert "key login from node4 to root@node1.example.com fails" in told
     engine.script(["bash"], answer(), node="node4")
     [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
     assert told == "Expected: The point. Found: root on node4 has no ssh key."
+    engine.script(["bash"], answer("/root/.ssh/cluster_key\n"), node="node4")
+    [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
+    assert "cluster_key" in told
 
 
 @pytest.mark.parametrize(

@@ -34,13 +34,13 @@ def planned(changes: LabChanges | None, until: Until) -> list[PlanAction]:
     """
     if changes is None:
         return []
-    return [
-        PlanAction(
-            Do.CHANGE_LAB, reason=Text("these settings changed in the lab file: {keys}", keys=", ".join(keys))
-        )
-        for part, keys in changes.parts.items()
-        if until is not Until.NODES or part not in OF_CLUSTER
-    ]
+    actions = []
+    for component, keys in changes.parts.items():
+        if until is Until.NODES and component in OF_CLUSTER:
+            continue
+        reason = Text("these settings changed in the lab file: {keys}", keys=", ".join(keys))
+        actions.append(PlanAction(Do.CHANGE_LAB, reason=reason))
+    return actions
 
 
 def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: ProgressCallback) -> set[str]:
@@ -55,6 +55,7 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
         if part is Component.RECORD or (context.until is Until.NODES and part in OF_CLUSTER):
             continue
         context.say(Text("applying changes to these settings: {keys}", keys=", ".join(keys)))
+        # A cluster's component is updated once per cluster. Each pair is its context and its old description.
         clusters = _existing_clusters(context, before) if part in OF_CLUSTER else []
         if part is Component.COROSYNC and any(_is_corosync_conf_edited(new, old) for new, old in clusters):
             note(
@@ -64,9 +65,7 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
                     keys=", ".join(keys),
                 )
             )
-            unapplied |= {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms"}
-            totem_options = {*before.cluster.totem, *context.lab.cluster.totem}
-            unapplied |= {f"cluster.totem.{name}" for name in totem_options}
+            unapplied |= _corosync_keys(before, context.lab)
         elif part is Component.CIB:
             lab_file_cib.reload(context)
         elif part in OF_CLUSTER:
@@ -75,6 +74,12 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
         else:
             _UPDATERS[part](context, before)
     return unapplied
+
+
+def _corosync_keys(before: LabSpec, now: LabSpec) -> set[str]:
+    """Return the keys of either description that are applied by rewriting corosync.conf."""
+    totem_keys = {f"cluster.totem.{name}" for name in (*before.cluster.totem, *now.cluster.totem)}
+    return {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms", *totem_keys}
 
 
 def _existing_clusters(context: UpContext, before: LabSpec) -> list[tuple[UpContext, LabSpec]]:

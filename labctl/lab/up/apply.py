@@ -165,6 +165,7 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
     wanted = {action.do for action in actions}
     if Do.START_BUBBLE in wanted:
         _start_bubble(context)
+    # Fetch corosync.conf and the keys for the nodes that join a cluster, before any node is removed.
     joining = [action.node for action in actions if action.setup is ClusterSetup.JOIN]
     join_files = _cluster_configuration(joining, context, members)
 
@@ -205,7 +206,8 @@ def _start_bubble(context: UpContext) -> None:
     # Give each host user who may use the lab a readable copy of its SSH key.
     for user in settings.callers:
         lent_key.lend(context.paths, user)
-    hypervisor.define_all([hardware.kernel, hardware.initramfs] if hardware else [])
+    vm_boot_files = [hardware.kernel, hardware.initramfs] if hardware else []
+    hypervisor.define_all(vm_boot_files)
 
 
 def _cluster_configuration(
@@ -229,7 +231,7 @@ def _cluster_configuration(
             continue
         # Prefer the node with the most reliable Pacemaker status, and then a node that runs corosync.
         source = max(configured, key=lambda name: (name == roster.reference, members[name].runs("corosync")))
-        conf_path, *key_paths = SHARED
+        conf_path, *key_paths = SHARED  # the files that are identical on all members
         files = {conf_path: members[source].conf.encode()}
         files |= existing_files(context.engine.node(source), key_paths)  # a cluster need not have keys
         files_by_node |= dict.fromkeys(roster.machines, files)
@@ -269,7 +271,8 @@ def _perform(
     peers: the nodes to ask whether their cluster is ready for this node to rejoin.
     """
     engine, name = context.engine, action.node
-    if action.do in PROGRESS_MESSAGES and action.do not in BUILDING:
+    is_announced = action.do in BUILDING  # when the node was created
+    if action.do in PROGRESS_MESSAGES and not is_announced:
         context.announce(action, PROGRESS_MESSAGES[action.do])
     if action.do is Do.CREATE_NODE:
         if action.setup is ClusterSetup.JOIN:
@@ -285,10 +288,7 @@ def _perform(
         engine.thaw(name)
     elif action.do is Do.JOIN_CLUSTER:
         node = context.lab.node(name)
-        engine.node(name).put(_cluster_files(context, node, action.setup, join_files.get(node.name, {})))
-        engine.node(name).run(["systemctl", "daemon-reload"], timeout=SYSTEMCTL_SECONDS)
-        pcsd = ["pcsd"] if Service.PCSD in node.services else []
-        _systemctl_start(context, name, *pcsd, "corosync", "pacemaker")
+        _join_cluster(context, node, action.setup, join_files.get(node.name, {}))
     elif action.do is Do.START_CLUSTER:
         _await_rejoin_allowed(context, name, peers)
         _systemctl_start(context, name, "corosync", "pacemaker")
@@ -300,6 +300,17 @@ def _perform(
         _systemctl_start(context, name, *options, "pcsd")
     else:
         _perform_on_storage(action, context)
+
+
+def _join_cluster(context: UpContext, node: NodeSpec, setup: ClusterSetup, join_files: Contents) -> None:
+    """Give a running node its cluster's configuration, and start its cluster services.
+
+    join_files: the corosync.conf and keys of an existing cluster; empty if the node forms a new one.
+    """
+    context.engine.node(node.name).put(_cluster_files(context, node, setup, join_files))
+    context.engine.node(node.name).run(["systemctl", "daemon-reload"], timeout=SYSTEMCTL_SECONDS)
+    pcsd = ["pcsd"] if Service.PCSD in node.services else []
+    _systemctl_start(context, node.name, *pcsd, "corosync", "pacemaker")
 
 
 def _perform_on_storage(action: PlanAction, context: UpContext) -> None:
@@ -375,7 +386,9 @@ def _create(context: UpContext, node: NodeSpec, setup: ClusterSetup, join_files:
     for volume in node.extras.volumes:
         if volume.type == "bind" and not Path(volume.source).exists():  # as Compose does
             Path(volume.source).mkdir(parents=True)
-    image = node.extras.image or context.lab_image(as_disk=node.runtime.engine == "libvirt")
+    # A node without an image of its own gets the lab's: the base disk for a VM, or else the node image.
+    is_vm = node.runtime.engine == "libvirt"
+    image = node.extras.image or context.lab_image(as_disk=is_vm)
     engine.create(lab, node, image, files)
 
 
@@ -420,7 +433,7 @@ def together(items: Collection[T], work: Callable[[T], None]) -> None:
         return
     lab_errors = [error for error in errors if isinstance(error, LabError)]
     unexpected = [error for error in errors if not isinstance(error, LabError)]
-    if unexpected:
+    if unexpected:  # e.g. a bug, which must not be hidden in a summary
         raise unexpected[0]
     if len(set(errors)) == 1:  # a problem of the host is the same error object for all nodes
         raise errors[0]

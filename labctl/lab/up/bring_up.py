@@ -110,11 +110,11 @@ def prepare(request: UpRequest, progress: UpProgress) -> PreparedUp:
     began = time.monotonic()
     paths = lab_paths(request.lab)
     if not request.dry_run:
-        if not request.is_restore:
+        if not request.is_restore:  # a restore is still deleting the old files, which is no interruption
             _recover_from_interruption(paths, progress)
         _repair_daemon(paths, progress)
     before = resolved.load(paths)
-    is_new = not paths.storage.exists()
+    is_new = not paths.storage.exists()  # podman's storage directory is created at the lab's first start
     # A lab runs if its namespaces (its bubble) exist.
     running = bubble.find(paths) is not None
     if running:
@@ -143,9 +143,10 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     known, image = resolve(asked, request, hypervisor, store, progress)
     lab = known.lab
     context = _context(request, known, image, store, progress)
-    # `machines` is the VMs' hardware. With `replaces`, they ran a moment ago and need no additional memory.
-    if before and before.machines and not request.replaces:
-        vms.require_memory(lab, before.machines, context.engine, hypervisor, runs=prepared.running)
+    existing_vm_hardware = before.machines if before else None
+    # With `replaces`, the VMs ran a moment ago and need no additional memory.
+    if existing_vm_hardware and not request.replaces:
+        vms.require_memory(lab, existing_vm_hardware, context.engine, hypervisor, runs=prepared.running)
     _save_record_before_changes(paths, known, before)
     host_network = context.host_network  # raises for an invalid host setting, before anything starts
     examined = _examine_running_lab(context, progress) if request.check and prepared.running else None
@@ -153,22 +154,16 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     # `up` takes an automatic snapshot before it discards data. conclude() reports the new ones below.
     earlier_snapshots = before_up.names(paths)
     actions, observed = converge(context, progress, memory_in, examined, boot_only=request.boot_only)
+    # Give the nodes the host's current proxy, search domains and certificate authorities.
     host_network.configure_relay()
     apply.together(lab.nodes, lambda node: host_network.update(node, context.engine))
-    if before and known.changes:
-        with progress.during(Text("changes")):
-            unapplied = amend.amend(known.changes, context, before.lab, progress.notes.append)
-        actions = [*amend.planned(known.changes, known.until), *actions]
-        # Changes that were not applied keep their old values, so that the next `up` finds them again.
-        resolved.save(paths, known.without(before, unapplied))
+    actions = [*_apply_changed_settings(context, before, progress), *actions]
     _report_ignored_memory_limits(lab, paths, progress)
     before_up.conclude(paths, earlier_snapshots, progress.notes.append)
 
-    created = {action.node for action in actions if action.do is Do.CREATE_NODE}
-    is_initial_state = prepared.is_new and created == {node.name for node in lab.nodes}
-    if not request.boot_only:
+    if not request.boot_only:  # connect the Pacemaker Remote nodes
         actions += remotes.connect(context, progress, observed, actions, repair=request.check)
-    if request.options.snapshot and is_initial_state:
+    if request.options.snapshot and prepared.is_new and _creates_all_nodes(actions, lab):
         with progress.during(Text("snapshot")):
             progress.say(Text("taking a snapshot of the initial state"))
             capture.snapshot_initial_state(paths, known, say=progress.say)
@@ -198,6 +193,29 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         clusters=tuple(roster.name for roster in clusters),
         until=known.until,
     )
+
+
+def _apply_changed_settings(
+    context: apply.UpContext, before: ResolvedLab | None, progress: UpProgress
+) -> list[PlanAction]:
+    """Reconfigure the running lab for the changes in its lab file, and save the result in lab.json.
+
+    Returns the actions that describe those changes.
+    before: the lab as the previous `up` saved it; None for a new lab, which has no changes.
+    """
+    known = context.known
+    if not (before and known.changes):
+        return []
+    with progress.during(Text("changes")):
+        unapplied_keys = amend.amend(known.changes, context, before.lab, progress.notes.append)
+    # Changes that were not applied keep their old values, so that the next `up` finds them again.
+    resolved.save(context.paths, known.without(before, unapplied_keys))
+    return amend.planned(known.changes, known.until)
+
+
+def _creates_all_nodes(actions: list[PlanAction], lab: LabSpec) -> bool:
+    created = {action.node for action in actions if action.do is Do.CREATE_NODE}
+    return created == {node.name for node in lab.nodes}
 
 
 def _context(
@@ -285,14 +303,7 @@ def _dry_run(
         from labctl.image.cloud_file import inspect
 
         inspect(request.options.vm_image)  # raises if the cloud image is unusable
-    # Resolve the "auto" values as `up` would, but only from images that are already stored.
-    image = kept_image(asked, store) or find_image(asked.lab.family, store=store)
-    family = image.family if image and asked.lab.family == AUTO else asked.lab.family
-    lab = storage.resolved(settled(asked.lab, family, asked.lab.storage.driver))
-    image_id = ""
-    if image:
-        lab = NodeImages(asked.images, store, progress, make=False).assigned(lab, image)
-        image_id = image.id
+    lab, image_id = _resolve_without_building(asked, store, progress)
     driver = storage.driver(lab, asked.until)
     changed_keys_by_node = asked.changes.nodes if asked.changes else {}
     # A lab whose namespaces are not running cannot be queried, so plan as if it had no machines.
@@ -301,8 +312,10 @@ def _dry_run(
             image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None)
         )
         return lab, plan(lab, observed, asked.until, changed_keys_by_node), ()
-    engine, known = engine_of(paths, asked), asked.model_copy(update={"lab": lab})
-    examined = examine(engine, known, active_tests=False, question=driver.question(lab) if driver else "")
+    engine = engine_of(paths, asked)
+    known = asked.model_copy(update={"lab": lab})
+    list_disks_script = driver.question(lab) if driver else ""
+    examined = examine(engine, known, active_tests=False, question=list_disks_script)
     observed = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
     actions = plan(lab, observed, asked.until, changed_keys_by_node)
     # Remote nodes and repairs can be predicted only if no earlier step would change the lab.
@@ -311,9 +324,25 @@ def _dry_run(
             actions += remotes.plan(remote)
     if not actions and request.repair:
         actions = repairs(examined.failures, asked.until)
-    if actions:
+    if actions:  # they may fix the failed checks, so none is reported
         return lab, actions, ()
     return lab, [], unrepaired(examined.failures)
+
+
+def _resolve_without_building(
+    asked: ResolvedLab, store: ImageStore, progress: UpProgress
+) -> tuple[LabSpec, str]:
+    """Choose the lab's distribution (family), storage driver and images as `up` would, but build nothing.
+
+    Returns the lab and the id of its node image, which is "" if that image is not in the store yet.
+    """
+    image = kept_image(asked, store) or find_image(asked.lab.family, store=store)
+    family = image.family if image and asked.lab.family == AUTO else asked.lab.family
+    with_family = settled(asked.lab, family, asked.lab.storage.driver)
+    lab = storage.resolved(with_family)
+    if image is None:
+        return lab, ""
+    return NodeImages(asked.images, store, progress, make=False).assigned(lab, image), image.id
 
 
 def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: UpProgress, *, dry_run: bool) -> None:
@@ -357,8 +386,8 @@ def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:
 
     If the daemon cannot be restarted, stop the lab, so that `up` boots it again.
     """
-    # `crash` is the error of a lab service that is still broken; `namespaces` is None if the lab is stopped.
-    crash, namespaces = crashes.lasting(paths), bubble.find(paths)
+    crash = crashes.lasting(paths)  # the error of a lab service that is still broken, if any
+    namespaces = bubble.find(paths)  # None if the lab is stopped
     if namespaces and crash and not daemon.can_restart(paths, namespaces):
         progress.say(Text("labctl was moved while the lab was running; rebooting the lab"))
         end_processes(paths)
@@ -376,8 +405,8 @@ def _examine_running_lab(context: apply.UpContext, progress: UpProgress) -> Exam
     """
     bubble.await_podman(context.paths)
     with progress.during(Text("nodes")):
-        if context.timeout_factor > EMULATED:
-            progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
+        if context.timeout_factor > EMULATED:  # nodes as slow as emulated VMs can take a minute to answer
+            progress.say(Text("checking the state of the nodes"))
         question = context.driver.question(context.lab) if context.driver else ""
         return examine(context.engine, context.known, active_tests=True, question=question)
 

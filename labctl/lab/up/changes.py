@@ -7,7 +7,7 @@ Most changes are applied to the running lab (labctl.lab.up.amend), and some by r
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Final
@@ -95,17 +95,10 @@ def compare(
     """
     changed_keys = differences(before, now)
     added_or_removed = _names(before) ^ _names(now)
-    held = {key for key in changed_keys if not _can_change(key, before, now, made=made, whole=whole)}
-    disables_unbuilt_cluster = is_bare and not now.cluster.enabled
-    if "cluster.enabled" in changed_keys and not disables_unbuilt_cluster:
-        # Added and removed nodes are held back too, because the number and roles of the nodes must fit the
-        # old value of cluster.enabled.
-        held |= {"cluster.enabled", *(key for key in changed_keys if _node_of(key) in added_or_removed)}
-    # Addresses must fit their networks, so either all of these keys are applied or none.
-    if any(_ADDRESS_KEYS.fullmatch(key) for key in held):
-        held |= {key for key in changed_keys if _ADDRESS_KEYS.fullmatch(key)}
+    held = _keys_requiring_new_lab(changed_keys, before, now, made=made, whole=whole, is_bare=is_bare)
 
     def reported_key(key: str) -> str:
+        """Return the key as the lab file spells it. An added or removed node is reported as a whole."""
         name = _node_of(key)
         return f"services.{name}" if name in added_or_removed else file_key(key)
 
@@ -120,12 +113,35 @@ def compare(
         if key.startswith("nodes."):
             name = _node_of(key)
             keys_by_node[name] = _with_key(keys_by_node.get(name, ()), reported)
-    applicable_lab = merged(before, now, held) if held else now
+    applicable_lab = merged(before, now, held) if held else now  # with the old values of the held keys
     in_component_order = {
         component: keys_by_component[component] for component in Component if component in keys_by_component
     }
     held_keys = tuple(dict.fromkeys(map(reported_key, sorted(held))))
     return LabChanges(applicable_lab, in_component_order, held_keys, keys_by_node)
+
+
+def _keys_requiring_new_lab(
+    changed_keys: Collection[str], before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool, is_bare: bool
+) -> set[str]:
+    """Return the changed keys that cannot be applied to the existing lab, and those that depend on them.
+
+    made: the lab with the values that were chosen for "auto" at its creation.
+    whole: nodes may be added and removed.
+    is_bare: the lab's cluster has not been built, so it can still be disabled.
+    """
+    held = {key for key in changed_keys if not _can_change(key, before, now, made=made, whole=whole)}
+    disables_unbuilt_cluster = is_bare and not now.cluster.enabled
+    if "cluster.enabled" in changed_keys and not disables_unbuilt_cluster:
+        held.add("cluster.enabled")
+        # Added and removed nodes are held back too, because the number and roles of the nodes must fit the
+        # old value of cluster.enabled.
+        added_or_removed = _names(before) ^ _names(now)
+        held |= {key for key in changed_keys if _node_of(key) in added_or_removed}
+    # Addresses must fit their networks, so either all of these keys are applied or none.
+    if any(_ADDRESS_KEYS.fullmatch(key) for key in held):
+        held |= {key for key in changed_keys if _ADDRESS_KEYS.fullmatch(key)}
+    return held
 
 
 def _with_key(keys: tuple[str, ...], key: str) -> tuple[str, ...]:
@@ -190,14 +206,14 @@ def file_key(key: str) -> str:
     For example, cluster.token_ms becomes x-lab.cluster.token_ms, and nodes.node1.memory_mib becomes
     services.node1.x-lab.memory.
     """
-    top, _, rest = key.partition(".")
-    if top == "nodes":
-        name, _, rest = rest.partition(".")
-        rest = rest.removeprefix("extras.")
-        first = rest.partition(".")[0]
-        return f"services.{name}.{_NODE_KEYS_IN_FILE.get(first, first)}"
-    if top == "networks":
-        return ".".join(key.split(".")[:2])
+    section, _, rest = key.partition(".")
+    if section == "nodes":
+        node, _, node_key = rest.partition(".")
+        # The model groups some of a service's keys under `extras`, which the file does not have.
+        setting = node_key.removeprefix("extras.").partition(".")[0]
+        return f"services.{node}.{_NODE_KEYS_IN_FILE.get(setting, setting)}"
+    if section == "networks":
+        return ".".join(key.split(".")[:2])  # networks.NAME, without the setting
     return "x-lab.cluster.cib" if key == "cib_text" else f"x-lab.{key}"
 
 
@@ -223,19 +239,18 @@ def merged(before: LabSpec, now: LabSpec, held: set[str]) -> LabSpec:
 
     held: the dotted keys whose changes are not applied, e.g. nodes.node2.hostname.
     """
-    old, new = _tree(before), _tree(now)
+    old, new = _tree(before), _tree(now)  # nested dictionaries, in which nodes and networks are keyed by name
     paths_to_revert = set()
     for key in held:
         path = key.split(".")
         # If a node or network was added or removed, revert all of it. Its keys with the value None are not
         # among the differences.
         entry = path[:2]  # e.g. nodes.node2
-        was_absent = _get(old, entry) is _ABSENT
-        is_absent = _get(new, entry) is _ABSENT
-        paths_to_revert.add(tuple(entry if was_absent != is_absent else path))
+        is_added_or_removed = (_get(old, entry) is _ABSENT) != (_get(new, entry) is _ABSENT)
+        paths_to_revert.add(tuple(entry if is_added_or_removed else path))
     for key_path in paths_to_revert:
         _put(new, key_path, _get(old, key_path))
-    lab_fields = _plain(new)
+    lab_fields = _plain(new)  # the nodes and networks are lists again
     lab_fields["nodes"].sort(key=lambda node: node["index"])
     return LabSpec.model_validate({**lab_fields, "source": now.source})
 

@@ -59,6 +59,7 @@ def converge(
                 memory.wake(context.engine, memory_in, progress.say)
     else:
         bubble.await_podman(paths)
+    # If one of labctl's own services fails meanwhile, report that instead of the errors that it causes.
     with internal_failures.raising(paths, tolerate_restarts=True):
         # Allow the nodes to restore the volatile state that they saved before they were powered off.
         power_cycle.confirm_saved_state(paths, context.engine)
@@ -80,13 +81,15 @@ def _boot(
     with contextlib.closing(context.engine), progress.during(Text("nodes")):
         observed = _observe(context, examined.facts if examined else None)
         actions = limited_to_boot(_plan(context, observed))
-        if all(action.do in BOOTING for action in actions):
+        needs_only_boot = all(action.do in BOOTING for action in actions)
+        if needs_only_boot:
             _apply(actions, context, observed)
-            if actions or not all(member.booted for member in observed.members.values()):
+            was_booting = not all(member.booted for member in observed.members.values())
+            if actions or was_booting:
                 progress.say(Text("waiting for the nodes to boot"))
                 waits.await_boot(context)
                 if context.known.with_cluster:
-                    _start_late_pcsd(context)
+                    _start_late_pcsd(context)  # slow nodes boot without pcsd
             return actions, observed
     return _run_rounds(context, progress, examined)
 
@@ -108,16 +111,16 @@ def _run_rounds(
 
     Returns the actions taken and the final state. If an action fails because the cluster fenced a node, the
     next round continues from there.
+    examined: the lab's state, if the caller has just examined it.
     """
     done: list[PlanAction] = []
+    # An observation is reused as long as it is current. None means that the nodes must be queried.
     current_observation = _observe(context, examined.facts) if examined else None
     has_waited = False  # the previous round has waited for the effects of its actions
     try:
         for round_number in range(1, ROUNDS + 1):
             with progress.during(Text("nodes")):
-                if context.timeout_factor > EMULATED and current_observation is None:
-                    progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
-                observed = current_observation or _observe(context)
+                observed = current_observation or _observe_with_notice(context, progress)
                 actions = _plan(context, observed)
             if round_number == 1:  # before any node is started or removed
                 _save_before_removal(actions, context, observed, progress)
@@ -125,6 +128,7 @@ def _run_rounds(
             try:
                 with progress.during(Text("nodes")):
                     _apply(actions, context, observed)
+                # An empty plan is not enough, because the lab may still be booting or forming its cluster.
                 if not actions and (has_waited or _is_complete(context, observed)):
                     _await_pcsd(context, observed, progress)
                     return done, observed
@@ -133,22 +137,34 @@ def _run_rounds(
             except ActionFailed as error:
                 if isinstance(error, TimedOut) or round_number == ROUNDS:
                     raise
-                if not (fenced := _fenced_since(observed, context)):
+                fenced = _fenced_since(observed, context)
+                if not fenced:  # the failure has another cause, which a new round would not remove
                     raise
                 progress.say(Text("the cluster fenced {nodes}; continuing", nodes=", ".join(fenced)))
                 current_observation, has_waited = None, False
-        raise ActionFailed(
-            Text(
-                "Lab {lab} is still not in the requested state after {count} attempts. These steps remain:",
-                lab=context.lab.name,
-                count=ROUNDS,
-            ),
-            details="\n".join(f"{action.node}: {action.do.value} ({action.reason})" for action in actions),
-            fix=f"labctl validate --lab {context.lab.name}",
-            code="lab.not_converging",
-        )
+        raise _not_converging(context.lab, actions)
     finally:
         context.engine.close()
+
+
+def _observe_with_notice(context: apply.UpContext, progress: UpProgress) -> ObservedLab:
+    if context.timeout_factor > EMULATED:  # nodes as slow as emulated VMs can take a minute to answer
+        progress.say(Text("checking the state of the nodes"))
+    return _observe(context)
+
+
+def _not_converging(lab: LabSpec, remaining: list[PlanAction]) -> ActionFailed:
+    """Return the error for a lab that still needs these actions after the last round of `up`."""
+    return ActionFailed(
+        Text(
+            "Lab {lab} is still not in the requested state after {count} attempts. These steps remain:",
+            lab=lab.name,
+            count=ROUNDS,
+        ),
+        details="\n".join(f"{action.node}: {action.do.value} ({action.reason})" for action in remaining),
+        fix=f"labctl validate --lab {lab.name}",
+        code="lab.not_converging",
+    )
 
 
 def _fenced_since(observed: ObservedLab, context: apply.UpContext) -> list[str]:
@@ -163,7 +179,8 @@ def _fenced_since(observed: ObservedLab, context: apply.UpContext) -> list[str]:
         return []
     earlier_history = _fence_history(observed.rosters(context.lab))
     ended_earlier = {event for event in earlier_history if event.status != "pending"}
-    return sorted({event.target for event in history - ended_earlier if event.status != "failed"})
+    new_events = history - ended_earlier
+    return sorted({event.target for event in new_events if event.status != "failed"})
 
 
 def _fence_history(rosters: Iterable[Roster]) -> set[FenceEvent]:
@@ -184,7 +201,7 @@ def _save_before_removal(
     """Take a snapshot if the actions will discard the files of a machine."""
     missing = [node.name for node in context.lab.nodes if node.name not in observed.machines]
     if observed.storage.wanted and observed.storage.target is State.MISSING:
-        missing.append(TARGET)
+        missing.append(TARGET)  # the machine of the iSCSI target
     # libvirt omits a VM whose definition it cannot load, and creating that VM replaces its disk.
     removed = [name for name in missing if (context.paths.vms / name).exists()]
     removed += [action.node for action in actions if action.do is Do.REMOVE_NODE]
@@ -214,13 +231,14 @@ def _observe(context: apply.UpContext, facts: Facts | None = None) -> ObservedLa
 def _await_effects(
     context: apply.UpContext, actions: list[PlanAction], progress: UpProgress
 ) -> ObservedLab | None:
-    """Wait for the effects of the actions, up to the stage that `until` names.
+    """Wait until the nodes have booted, the cluster has formed and the shared disks have appeared.
 
+    It stops after the stage that `--until` names.
     Returns the last observation if it is still current, because observing emulated VMs is slow.
     """
     until = context.until
     started = any(action.do in (Do.START_NODE, Do.THAW_NODE) for action in actions)
-    if started or not context.known.with_cluster:
+    if started or not context.known.with_cluster:  # otherwise the wait for the cluster covers the boot
         with progress.during(Text("nodes")):
             progress.say(Text("waiting for the nodes to boot"))
             waits.await_boot(context)
@@ -271,7 +289,7 @@ def _await_cluster(context: apply.UpContext, actions: list[PlanAction], progress
         else:
             progress.say(Text("waiting for the cluster: members, quorum, DC"))
         waits.await_cluster(context, is_new=any(action.setup is ClusterSetup.FIRST for action in actions))
-        if context.lab.others:
+        if context.lab.others:  # the nodes that are not cluster members
             waits.await_boot(context, context.lab.others)
         _start_late_pcsd(context)
         lab_file_cib.settle(context)
@@ -301,7 +319,7 @@ def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpPro
             ) from None
 
     with progress.during(Text("cluster") if context.until is not Until.NODES else Text("nodes")):
-        if any(observed.members[name].has_pcsd for name in pending):
+        if any(observed.members[name].has_pcsd for name in pending):  # some pcsd is known to be starting
             progress.say(Text("waiting for pcsd"))
         apply.together(pending, wait)
 

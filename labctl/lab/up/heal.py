@@ -72,7 +72,7 @@ def repairs(wrong: Iterable[CheckResult], until: Until = Until.ALL) -> list[Plan
                 PlanAction(Do.REPAIR, result.fix.node, result.message, argv=result.fix.argv)
             )
         for action in result_repairs:
-            actions.setdefault(_key(action), action)
+            actions.setdefault(_key(action), action)  # several checks may ask for the same repair
     return list(actions.values())
 
 
@@ -102,10 +102,10 @@ def heal(context: UpContext, seen: Examined | None, *, repair: bool) -> tuple[li
     if not repair:
         return [], seen
     if any(action.do is Do.RESTORE_FENCING for action in repairs(seen.failures, context.until)):
-        # A fence device that moves to a node that has just come back is stopped for a moment.
+        # Look again before repairing: a fence device that moves to a returning node stops for a moment.
         _await_idle(context)
         seen = examine(context.engine, context.known, active_tests=True)
-    for _ in range(ROUNDS):
+    for _ in range(ROUNDS):  # a repair can reveal another problem
         planned = {_key(action): action for action in repairs(seen.failures, context.until)}
         untried = {key: action for key, action in planned.items() if key not in done}
         if not untried:
@@ -189,14 +189,16 @@ def write_fence_devices(context: UpContext) -> None:
     for roster, node in _responding_clusters(context):
         cib = parse_cib(node.run(query, timeout=COMMAND_SECONDS).stdout)
         # `names` maps each machine whose device is the lab's, or is missing, to its node name.
-        if cib and (names := fencing.to_write(roster, cib)):
-            # If a user's device takes part in fencing a node, leave that node's fencing levels unchanged.
-            with_user_levels = frozenset(
-                entry.name for entry in roster.entries if fencing.has_own_order(entry, cib)
-            )
-            cluster = _cluster_to_fence(context.lab, roster, names)
-            devices = fence_devices(cluster, without_level=with_user_levels)
-            node.run(modify, stdin=devices, timeout=COMMAND_SECONDS)
+        names = fencing.to_write(roster, cib) if cib else {}
+        if not (cib and names):
+            continue
+        # If a user's device takes part in fencing a node, leave that node's fencing levels unchanged.
+        with_user_levels = frozenset(
+            entry.name for entry in roster.entries if fencing.has_own_order(entry, cib)
+        )
+        cluster = _cluster_to_fence(context.lab, roster, names)
+        devices_xml = fence_devices(cluster, without_level=with_user_levels)
+        node.run(modify, stdin=devices_xml, timeout=COMMAND_SECONDS)
 
 
 def _cluster_to_fence(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:

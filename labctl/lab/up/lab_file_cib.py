@@ -89,10 +89,12 @@ def _parse_file(context: UpContext) -> ET.Element:
 
 def _configuration(context: UpContext, node: NodeAccess, cib: ET.Element) -> ET.Element:
     """Return the CIB file's configuration, adapted to the lab and its Pacemaker's schema. Raises BadFile."""
-    file_name, element = context.lab.cluster.cib, next(cib.iter("configuration"))
+    file_name = context.lab.cluster.cib
+    element = next(cib.iter("configuration"))
     # Find a schema that the configuration satisfies, and upgrade from it to the node's newest schema.
     accepted_schema = schema.accepted(node, element, cib.get("validate-with", ""), file_name)
     element, _ = schema.upgraded(node, element, accepted_schema, file_name)
+    # The properties that Pacemaker sets itself are taken from the running cluster.
     live_xml = node.run(["cibadmin", "--query", "--scope=configuration"], timeout=SECONDS).stdout
     live_properties = CibConfiguration(parse_xml(live_xml)).properties()
     return lab_file_cib.for_lab(element, context.lab, live_properties)
@@ -105,7 +107,7 @@ def _add_quorum_device(context: UpContext, node: NodeAccess) -> None:
         return
     if parse_corosync_conf(node.get(COROSYNC_CONF).decode(errors="replace")).has("quorum.device"):
         return
-    for machine in context.lab.nodes:
+    for machine in context.lab.nodes:  # pcs sets the device up through each node's pcsd
         await_pcsd(context.engine.node(machine.name))
     qnetd_hostname = next(machine.hostname for machine in context.lab.others if machine.role == "qnetd")
     options = [f"{name}={value}" for name, value in device]
@@ -149,6 +151,7 @@ def _await_idle(context: UpContext, node: NodeAccess) -> None:
 
     This does not use is_idle(), which simulates each action and is too slow for the start of a large CIB.
     """
+    # With the property transition-delay, the DC also seems idle for that long before it acts.
     delay = lab_file_cib.transition_delay(_parse_file(context))
     resource_count = context.lab.cib_text.count("<primitive ")
     try:

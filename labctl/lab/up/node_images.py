@@ -83,12 +83,12 @@ class NodeImages:
         """
         has_other_base = node.is_plain or node.family not in ("", lab_image.family)
         base = self._base_image(node) if has_other_base else lab_image
-        if base is None:  # in a dry run
+        if base is None:  # a dry run does not build a missing image
             return node
         if node.is_plain:
             extras = node.extras.model_copy(update={"image": base.id})
             return node.model_copy(update={"extras": extras, "family": base.family, "suite": base.suite})
-        image = self._custom_image_id(node, base)
+        image = self._custom_image_id(node, base)  # "" if the node has no custom image
         if not image and has_other_base:
             image = base.id
         return node.model_copy(update={"extras": node.extras.model_copy(update={"image": image})})
@@ -129,7 +129,7 @@ class NodeImages:
                 wanted, base, self._store, self._progress.say, make=self._may_build, for_lab=True
             )
             self._custom_image_ids[base.id, wanted] = found
-            if wanted.image and not found:
+            if wanted.image and not found:  # the lab file names an image that cannot be used
                 self._progress.notes.append(
                     Text(
                         "The image {image} is ignored: it does not exist locally, or is not based on {base}."

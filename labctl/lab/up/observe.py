@@ -80,9 +80,8 @@ def current_rosters(engine: Engine, lab: LabSpec) -> tuple[Roster, ...]:
         node.name for node in lab.nodes if node.name in machines and machines[node.name].state is State.ON
     ]
     answers = in_parallel(lambda name: state.membership(engine.node(name)), powered_on)
-    return rosters_from(
-        lab, {name: membership for name, membership in zip(powered_on, answers, strict=True) if membership}
-    )
+    memberships = {name: answer for name, answer in zip(powered_on, answers, strict=True) if answer}
+    return rosters_from(lab, memberships)
 
 
 def observe(
@@ -109,7 +108,7 @@ def observe(
 
     def node_facts(name: str) -> NodeFacts:
         answer = (facts or {}).get(name)
-        if isinstance(answer, NodeFacts) and "units" not in answer.silent:
+        if isinstance(answer, NodeFacts) and "units" not in answer.silent:  # `silent` lists failed queries
             return answer
         # A node that was too busy for the probe may answer a short query. If it fails both, it is broken.
         return state.ask(engine.node(name), storage_question)
@@ -126,7 +125,7 @@ def _observe_storage(
     target = engine.appliances().get(TARGET)
     # The hash covers the settings that require recreating the target. A missing target is not outdated.
     is_current = target is None or target.spec_hash == driver.appliance(lab, paths).spec_hash(target.image)
-    if not is_current and not driver.disks_on_host:
+    if not is_current and not driver.disks_on_host:  # the disks are inside the target's VM
         raise ActionFailed(
             Text(
                 "The iSCSI target's configuration changed. Recreating its VM would destroy the shared disks."

@@ -68,19 +68,20 @@ class LabOptions(BasicLabOptions):
 
         A value of None or "" means that the option is not set. Stored options do not pass through here, so
         they stay readable when a family is removed.
+        absolute: the function that resolves a relative path.
         Raises UsageError for an unknown choice or family, TypeError for a wrong keyword or type.
         """
         if unexpected := sorted(given.keys() - cls.keywords()):
             raise TypeError(f"unexpected keyword argument {unexpected[0]!r}")
-        for name, kind, choices in _CHOICES:
-            if given.get(name) not in (None, *get_args(choices)):
-                raise unknown(kind, str(given[name]), get_args(choices), code="up.invalid_choice")
+        for name, kind, literal_type in _CHOICES:
+            choices = get_args(literal_type)
+            if given.get(name) not in (None, *choices):
+                raise unknown(kind, str(given[name]), choices, code="up.invalid_choice")
+        set_options = {name: value for name, value in given.items() if value not in (None, "")}
         try:
-            options = cls.model_validate(
-                {name: given[name] for name in given if given[name] not in (None, "")}
-            )
+            options = cls.model_validate(set_options)
         except ValidationError as error:
-            name = str(error.errors()[0]["loc"][0])
+            name = str(error.errors()[0]["loc"][0])  # the first invalid option
             raise TypeError(f"the argument {name} cannot be {given[name]!r}") from None
         normalized = {
             "file": options.file and absolute(options.file),
@@ -144,6 +145,7 @@ class LabOptions(BasicLabOptions):
             spec = spec.model_copy(update={"nodes": nodes})
         spec = _without_unsupported(spec, say)
         driver = self.storage or spec.storage.driver
+        # By default, a lab gets no shared disks if a member lacks the software to use them.
         if driver == "auto" and spec.members_without(Service.ISCSI):
             driver = "none"
         spec = settled(spec, self.family or spec.family, driver)
@@ -153,7 +155,7 @@ class LabOptions(BasicLabOptions):
 class UpOptions(LabOptions):
     """All options. Those added here apply to one call only.
 
-    vm_image: a distribution's cloud image to make the machines of.  libvirt_uri: another libvirtd for them.
+    vm_image: a distribution's cloud image to make the VMs of.  libvirt_uri: another libvirtd for them.
     snapshot: save a new lab as `fresh`.  keep_on_error: keep a new lab that fails to start.
     """
 
@@ -191,13 +193,13 @@ def _without_unsupported(lab: LabSpec, say: ProgressCallback) -> LabSpec:
     """
     nodes = []
     for node in lab.nodes:
-        if node.runtime.engine == "libvirt":
+        if node.runtime.engine == "libvirt":  # a VM
             nodes.append(_without_container_settings(node, say))
             continue
         if node.is_plain and node.extras.image:
             values = {"node": node.name, "keys": "image"}
             say(Text("These settings are ignored for {node}, which is a plain node: {keys}", **values))
-        if node.cpus != lab.vm.cpus:
+        if node.cpus != lab.vm.cpus:  # the node overrides the lab's default
             values = {"node": node.name, "keys": "x-lab.cpus"}
             say(Text("These settings are ignored for {node}, which is a container: {keys}", **values))
         nodes.append(node)
@@ -206,7 +208,7 @@ def _without_unsupported(lab: LabSpec, say: ProgressCallback) -> LabSpec:
 
 def _without_container_settings(node: NodeSpec, say: ProgressCallback) -> NodeSpec:
     """Return a VM node without the settings that apply only to containers, and report those."""
-    vm_extras = node.extras.for_vm()
+    vm_extras = node.extras.for_vm()  # keeps the variables and sysctls, but no volumes, packages or image
     # `context` is the directory of `build`, and not a setting of its own.
     ignored = [name for name, value in node.extras if value != getattr(vm_extras, name) and name != "context"]
     if node.disk_mib is not None:

@@ -116,16 +116,33 @@ def plan(
     ]
     if observed.storage.wanted:
         actions += _for_target(observed.storage)
+    return actions + _for_nodes(lab, observed, until, changed, keep_nodes=keep_nodes)
+
+
+def _for_nodes(
+    lab: LabSpec,
+    observed: ObservedLab,
+    until: Until,
+    changed: Mapping[str, tuple[str, ...]],
+    *,
+    keep_nodes: bool,
+) -> list[PlanAction]:
+    """Return the next actions for each node: recreate it, bring its machine up, or else set up its services.
+
+    changed: the changed keys of the lab file, by node. They are only quoted in the actions' reasons.
+    keep_nodes: recreate no node, even if it differs from its description.
+    """
     # A roster lists the nodes of one cluster.
     roster_by_node: dict[str, Roster] = {}
     for cluster in observed.rosters(lab):
         for node in cluster.lab.nodes:
             roster_by_node[node.name] = cluster
     outdated = {node.name for node in lab.nodes if not keep_nodes and _is_outdated(lab, node, observed)}
+    actions: list[PlanAction] = []
     for node in lab.nodes:
         # Services are planned only for a machine that already runs; the others get them in a later round.
         roster = roster_by_node.get(node.name)
-        setup = _cluster_setup(node, roster, observed, until, outdated)
+        setup = _cluster_setup(node, roster, observed, until, outdated)  # whether it forms or joins a cluster
         if node.name in outdated:
             actions += _recreation(node, changed.get(node.name, ()), setup)
         elif machine_actions := _for_machine(node, observed, setup):
@@ -174,7 +191,8 @@ def _for_cluster(
 
 def _for_services(lab: LabSpec, node: NodeSpec, observed: ObservedLab) -> list[PlanAction]:
     """Return the actions that start pcsd and corosync-qnetd on a running node, and attach its disks."""
-    actions, facts = [], observed.members[node.name]
+    actions = []
+    facts = observed.members[node.name]
     if lab.cluster.enabled and Service.PCSD in node.services and not facts.has_pcsd:
         actions.append(PlanAction(Do.START_PCSD, node.name, Text("pcsd is not running")))
     if node.role == "qnetd" and facts.booted and not facts.runs("corosync-qnetd"):
@@ -236,7 +254,8 @@ def _cluster_setup(
     """
     if until is Until.NODES or roster is None:
         return ClusterSetup.NONE
-    remaining = {peer.name for peer in roster.lab.nodes if peer.name in observed.machines} - outdated
+    existing = {peer.name for peer in roster.lab.nodes if peer.name in observed.machines}
+    remaining = existing - outdated
     # roster.found: a machine has the cluster's corosync.conf. That cluster survives if any of its machines is
     # kept, even if it is only this node.
     if roster.found and remaining:

@@ -63,14 +63,14 @@ def find(engine: Engine, lab: LabSpec, observed: ObservedLab) -> Iterator[Remote
     for node in lab.remotes:
         # Use the cluster that lists the node, or else that of the members with which the lab file groups it.
         candidates = (roster_of(clusters, spec.name) for spec in (node, *lab.cluster_of(node).nodes))
-        roster = next(filter(None, candidates), None)
+        roster = next((candidate for candidate in candidates if candidate), None)
         # roster.reference is the member to query; it is None if Pacemaker answers on no member.
         if not (roster and roster.reference):
             continue
         is_full_member = any(member.machine == node.name for member in roster.members)
         if not is_full_member:
-            key = remote.ask(engine.node(roster.reference), engine.timeout_factor).key
-            yield Remote(node, roster, roster.reference, key, _daemon_state(engine, node))
+            cluster_key_digest = remote.ask(engine.node(roster.reference), engine.timeout_factor).key
+            yield Remote(node, roster, roster.reference, cluster_key_digest, _daemon_state(engine, node))
 
 
 def _daemon_state(engine: Engine, node: NodeSpec) -> RemoteDaemonState | None:
@@ -86,8 +86,9 @@ def plan(remote: Remote) -> list[PlanAction]:
     the cluster needs a connection resource for the node that has not failed.
     """
     actions = []
-    # `daemon` is None if the machine did not respond. `view` is the cluster's status, from crm_mon.
-    machine, daemon, view = remote.node.name, remote.daemon, remote.roster.view
+    machine = remote.node.name
+    daemon = remote.daemon  # None if the machine did not respond
+    view = remote.roster.view  # the cluster's status, from crm_mon
     if daemon and not (daemon.key and daemon.key == remote.key):
         actions.append(PlanAction(Do.START_REMOTE, machine, Text("the node does not have its cluster's key")))
     elif daemon and not (daemon.running and daemon.enabled):
@@ -142,6 +143,7 @@ def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> l
                 _start_daemon(context, remote_node)
             elif action.do is Do.ADD_REMOTE:
                 _add_to_cib(context, remote_node)
+            # Do.RECONNECT needs no step here, because _await_online() clears the connection's failure.
         done += actions
         is_online = view and remote_node.name in view.healthy and daemon and daemon.connected
         is_connection_disabled = view and _is_disabled(view, remote_node.name)
@@ -175,7 +177,7 @@ def _start_daemon(context: UpContext, remote_node: Remote) -> None:
     if not has_cluster_key:
         if remote_node.key:
             key = engine.node(remote_node.member).get(remote.KEY)
-        else:
+        else:  # the cluster has no key yet
             key = context.secrets.of_cluster(remote_node.node.cluster).pacemaker_key
             for member in filter(engine.is_on, (spec.name for spec in remote_node.roster.lab.nodes)):
                 engine.node(member).put(pacemaker_key_files(key))
@@ -233,21 +235,24 @@ def _await_online(context: UpContext, remote: Remote) -> None:
     fix = f"labctl why {remote.node.name}{lab_flag(context.lab.name)}"
 
     def outcome() -> str:
-        """Return "online" or "offline" once that is settled, and "" to keep waiting."""
+        """Poll a Pacemaker Remote node and its cluster once, and retry its connection if that has failed.
+
+        Returns "online" or "offline" once that is settled, and "" to keep waiting.
+        """
         nonlocal idle_polls, is_cleaned
         # `view` is the cluster's status from the first member that answers.
         member, view = next(state.cluster_views(engine, [remote.member, *members]), ("", None))
         daemon = _daemon_state(engine, remote.node)
-        if view is None or daemon is None or not daemon.running:
+        if view is None or daemon is None or not daemon.running:  # one side is not ready to connect
             return ""
         is_online = remote.name in view.healthy
-        if is_online and not daemon.connected:
+        if is_online and not daemon.connected:  # the cluster has not noticed the node's restart yet
             return ""
         awaits_fence_device = context.fencing and fence_device(remote.node) in view.stopped_devices
         if is_online and not awaits_fence_device:
             return "online"
-        is_lost = any(node.name == remote.name and node.unclean for node in view.nodes)
-        is_busy = is_lost or dc_is_busy(engine.node(member))
+        awaits_fencing = any(node.name == remote.name and node.unclean for node in view.nodes)
+        is_busy = awaits_fencing or dc_is_busy(engine.node(member))
         # The controller is also idle for a moment before a transition, so count consecutive idle polls.
         idle_polls = 0 if is_busy else idle_polls + 1
         # Clear a failure of the connection once, so that Pacemaker tries to connect again.
@@ -258,7 +263,7 @@ def _await_online(context: UpContext, remote: Remote) -> None:
             idle_polls = 0
         if idle_polls < IDLE_POLLS:
             return ""
-        return "online" if is_online else "offline"
+        return "online" if is_online else "offline"  # the cluster is idle, so nothing more will change
 
     settled_state = wait_until(
         Text("the remote node {node} to come online", node=remote.node.name),

@@ -68,7 +68,7 @@ def asked_for(
     hypervisor: runs the lab's VMs.  note: receives remarks about the file.
     Raises BadFile, UsageError.
     """
-    if before and not request.reread:
+    if before and not request.reread:  # the caller wants the stored lab, whatever the lab file says now
         return before.model_copy(update={"until": request.until})
     if before:
         _require_same_creation_options(request.options, before, hypervisor)
@@ -91,7 +91,7 @@ def _new_lab(request: UpRequest, options: LabOptions, described: LabSpec) -> Res
     timeout_factor = configured_timeout_factor()
     # fitted() adapts the cluster's timeouts to a slow host. For VMs, vms.choose() does that later, because it
     # may measure a higher timeout factor.
-    lab = described if described.has_vms else vms.fitted(described, timeout_factor, {})
+    lab = described if described.has_vms else vms.fitted(described, timeout_factor, given={})
     return ResolvedLab(
         options=options, described=described, lab=lab, until=until, container_pace=timeout_factor
     )
@@ -115,7 +115,7 @@ def _changed_lab(
         is_bare=before.until is Until.NODES,
     )
     _require_compatible_cib(before.described, described, changes, options)
-    described = changes.described
+    described = changes.described  # now without the held changes
     if changes.held:
         note(
             Text(
@@ -129,6 +129,7 @@ def _changed_lab(
     member_count = None if may_change_nodes else len(before.lab.members)
     lab = _with_original_choices(described, before, count=member_count)
     require_supported(lab)
+    # `up` stops after starting the nodes if a member lacks the cluster's software.
     until = reachable_stage(lab, request.until, is_explicit=bool(request.options.until))
     updated_fields = {
         "options": options,
@@ -173,7 +174,7 @@ def _with_original_choices(described: LabSpec, before: ResolvedLab, *, count: in
     # A cluster can lose its quorum if machines are added or removed without reconfiguring it.
     if count and len(lab.clusters) <= 1:
         lab = resized(lab, count)
-    if (mode := mode_of(before.lab)) != MIXED:
+    if (mode := mode_of(before.lab)) != MIXED:  # a lab of only containers, or only VMs, stays one
         lab = lab.with_mode(mode)  # type: ignore[arg-type]
     # A VM keeps the size that was fitted to the host, unless its size in the lab file has changed.
     old_sizes = {node.name: (node.memory_mib, node.cpus) for node in before.described.nodes}
@@ -205,7 +206,7 @@ def _require_same_creation_options(options: UpOptions, before: ResolvedLab, hype
         ("vm-image", image and str(image.absolute()), before.machines.source if before.machines else ""),
         ("libvirt-uri", uri and absolute(uri), hypervisor.uri),
     ):
-        if wanted in (None, "auto", current):
+        if wanted in (None, "auto", current):  # the option is omitted, left to labctl, or unchanged
             continue
         if current:
             message = Text(

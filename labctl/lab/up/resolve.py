@@ -56,7 +56,8 @@ def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
     needs_family_image = image and is_plain(image) and not asked.lab.is_plain
     if needs_family_image:
         return None
-    if image is None and asked.image in asked.container_images and store.inspect(asked.image) is None:
+    is_used_by_containers = asked.image in asked.container_images
+    if image is None and is_used_by_containers and store.inspect(asked.image) is None:
         raise image_missing(asked.lab.name, asked.image)
     return image
 
@@ -81,7 +82,9 @@ def resolve(
     Any missing image is built. Returns the completed lab and its node image.
     Raises HostLacks, and for a cloud image UsageError, BadFile, ActionFailed.
     """
-    lab, hardware, base_disk = asked.lab, asked.machines, None
+    lab = asked.lab
+    hardware = asked.machines  # that of the VMs; None until they have been created
+    base_disk = None
     needs_new_vms = lab.has_vms and hardware is None
     if hardware:
         vms.require_accelerator(lab.name, hardware, hypervisor)
@@ -95,13 +98,15 @@ def resolve(
                 base_disk = prepared(request.options.vm_image, lab.family, store=store, say=progress.say)
                 lab = settled(lab, base_disk.family, lab.storage.driver)
     images = NodeImages(asked.images, store, progress)
-    image = kept_image(asked, store) or images.of_lab(lab)
+    image = kept_image(asked, store) or images.of_lab(lab)  # an existing lab keeps its image
     if lab.family == AUTO:
         lab = settled(lab, image.family, lab.storage.driver)
-    if request.reread:  # otherwise the stored image ids apply, even if a build directory has changed
+    # Choose each node's image only if the lab file was read. Otherwise the stored image ids apply, even if a
+    # build directory has changed.
+    if request.reread:
         with progress.during(Text("image")):
             lab = images.assigned(lab, image)
-    lab = storage.resolved(lab)
+    lab = storage.resolved(lab)  # chooses the storage driver
     if needs_new_vms:
         with progress.during(Text("machines")):
             lab, hardware = vms.choose(

@@ -38,8 +38,8 @@ class VmForecast:
     @property
     def text(self) -> str:
         """The estimate as a paragraph for the user: sizes, memory, KVM and duration."""
-        # The only machine that is not a node is the iSCSI target.
-        nodes = [machine for machine in self.machines if machine.node]
+        nodes = [vm for vm in self.machines if vm.node]
+        iscsi_targets = [vm for vm in self.machines if not vm.node]
         sizes = [
             Text(
                 "The lab gets {count} nodes with {memory} MiB each.",
@@ -48,9 +48,8 @@ class VmForecast:
             )
         ]
         sizes += [
-            Text("One more machine with {memory} MiB serves the shared disks.", memory=machine.memory_mib)
-            for machine in self.machines
-            if not machine.node
+            Text("One more machine with {memory} MiB serves the shared disks.", memory=target.memory_mib)
+            for target in iscsi_targets
         ]
         memory = Text(
             "Together with QEMU's own memory, they take up to {memory:.1f} GiB of the {available:.1f} GiB"

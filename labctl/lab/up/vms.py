@@ -88,30 +88,24 @@ def choose(
     Raises HostLacks: no QEMU or libvirt, too little memory or disk.
     """
     from labctl.host import capacity
-    from labctl.image.stages import staged
-    from labctl.image.vm import build_vm_image, find_vm_image
-    from labctl.image.vm_registry import pull_layer
 
-    base = base or find_vm_image(image, store=store)
-    if base is None:
-        say(Text("building the base disk for virtual machines (needed only once)"))
-        pull_layer(image, store, say)
-        with staged(store, say) as on_line:
-            base = build_vm_image(image, store=store, on_line=on_line)
+    base = base or _base_disk(image, store, say)
     acceleration = hypervisor.detect_acceleration(base, say, factor)
     if acceleration.kind != "kvm":
         say(acceleration.reason)
     guests, disks_mib = guests_of(lab)
     host = hypervisor.host()
     fit = capacity.fit(guests, host, acceleration.kind, disk=hypervisor.paths.root, disks_mib=disks_mib)
-    if fit.reason:
+    if fit.reason:  # the VMs were made smaller to fit the host
         say(fit.reason)
     kernel_arguments = ""
-    if acceleration.kind != "kvm":
+    if acceleration.kind != "kvm":  # these arguments speed up an emulated VM
         kernel_arguments = f"{EMULATED_KERNEL_ARGUMENTS} {hypervisor.clock_arguments()}"
+    # An unpacked kernel boots faster, but not every QEMU accepts one. The test of the acceleration tried it.
+    kernel = base.unpacked_kernel if acceleration.unpacked and base.unpacked_kernel else base.kernel
     hardware = Hardware(
         disk=base.disk,
-        kernel=base.unpacked_kernel if acceleration.unpacked and base.unpacked_kernel else base.kernel,
+        kernel=kernel,
         initramfs=base.initramfs,
         cmdline=f"{base.cmdline} {kernel_arguments}".strip(),
         kind=acceleration.kind,
@@ -124,6 +118,20 @@ def choose(
     )
     fitted_sizes = {guest.name: (guest.memory_mib, guest.cpus) for guest in fit.guests}
     return fitted(lab, hardware.pace, fitted_sizes), hardware
+
+
+def _base_disk(image: BuiltImage, store: ImageStore, say: ProgressCallback) -> VmImage:
+    """Return the VMs' base disk that is made from this node image, and build it if it does not exist."""
+    from labctl.image.stages import staged
+    from labctl.image.vm import build_vm_image, find_vm_image
+    from labctl.image.vm_registry import pull_layer
+
+    if existing := find_vm_image(image, store=store):
+        return existing
+    say(Text("building the base disk for virtual machines (needed only once)"))
+    pull_layer(image, store, say)
+    with staged(store, say) as on_line:  # on_line logs the build's output, and reports its progress
+        return build_vm_image(image, store=store, on_line=on_line)
 
 
 def sizes(lab: LabSpec) -> dict[str, tuple[int, int]]:
@@ -148,6 +156,7 @@ def fitted(lab: LabSpec, factor: float, given: Mapping[str, tuple[int, int]]) ->
     lab = lab.model_copy(update={"nodes": tuple(sized_nodes)})
     if factor <= EMULATED:
         return lab
+    # The nodes are as slow as emulated VMs, so the cluster needs longer timeouts.
     timeouts = ClusterTimeouts(factor)
     tuning = {"stonith-timeout": f"{timeouts.stonith_seconds}s"}
     if not lab.has_containers:  # containers read the host's load, and have a far higher threshold already

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
 
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, LabError, TimedOut, add_details
@@ -68,52 +69,68 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
     """
     awaited = context.lab.nodes if nodes is None else nodes
     booting = {node.name: True for node in awaited}
-    progress = Pending(context)
+    pending = Pending(context)
+    together(awaited, lambda node: _NodeBoot(context, node, booting, pending).wait())
 
-    def await_node(node: NodeSpec) -> None:
-        """Wait until one node has booted. On a timeout, add the end of its log to the error."""
-        node_facts = NodeFacts()
-        restart_deadline: Deadline | None = None
 
-        def booted() -> bool:
-            """Poll the node, and return whether it has booted. Raises ActionFailed if it never will.
+@dataclass
+class _NodeBoot:
+    """The wait for one node's boot, with the state that it keeps between polls.
 
-            A node that is off gets OFF_SECONDS to come back, because it may be rebooting or fenced.
-            """
-            nonlocal node_facts, restart_deadline
-            node_facts = state.ask_until(
-                context.engine.node(node.name), lambda now: now.booted, state.BOOT_TOOLS
-            )
-            is_off = node_facts.failure and not context.engine.is_on(node.name)
-            if not is_off:
-                restart_deadline = None
-            elif restart_deadline is None:
-                # Start the deadline only now: on a busy host, one query can outlast it.
-                restart_deadline = Deadline(OFF_SECONDS, context)
-            elif restart_deadline.expired or init_has_exited(context.engine, node.name):
-                message = Text("{node} powered off while booting.", node=node.name)
-                raise _boot_failure(context, node.name, message, node_facts)
-            _require_not_stuck(context, node, node_facts)
-            booting[node.name] = not node_facts.booted
-            if not node_facts.booted:
-                names = ", ".join(name for name, is_booting in booting.items() if is_booting)
-                progress.report(Text("nodes not yet booted: {nodes}", nodes=names))
-            return node_facts.booted
+    booting: whether each awaited node is still booting. All nodes' waits share it, and `pending`.
+    facts: the node's latest answer.
+    restart_deadline: set while the node is off.
+    """
 
+    context: UpContext
+    node: NodeSpec
+    booting: dict[str, bool]
+    pending: Pending
+    facts: NodeFacts = field(default_factory=NodeFacts)
+    restart_deadline: Deadline | None = None
+
+    def wait(self) -> None:
+        """Wait until the node has booted. On a timeout, add the end of its log to the error."""
         try:
             wait_until(
-                Text("{node} to boot", node=node.name),
-                booted,
-                timeout=context.deadline(BOOT_SECONDS),
-                every=scaled(POLL_SECONDS, context),
-                last_seen=lambda: node_facts.failure or Text("systemd is still starting units"),
+                Text("{node} to boot", node=self.node.name),
+                self._has_booted,
+                timeout=self.context.deadline(BOOT_SECONDS),
+                every=scaled(POLL_SECONDS, self.context),
+                last_seen=lambda: self.facts.failure or Text("systemd is still starting units"),
                 code="node.boot_timed_out",
             )
         except TimedOut as error:
-            _add_boot_log(error, context, node.name)
+            _add_boot_log(error, self.context, self.node.name)
             raise
 
-    together(awaited, await_node)
+    def _has_booted(self) -> bool:
+        """Poll the node, and return whether it has booted. Raises ActionFailed if it never will."""
+        access = self.context.engine.node(self.node.name)
+        self.facts = state.ask_until(access, lambda now: now.booted, state.BOOT_TOOLS)
+        self._fail_if_stays_off()
+        _require_not_stuck(self.context, self.node, self.facts)  # e.g. after a kernel panic
+        self.booting[self.node.name] = not self.facts.booted
+        if not self.facts.booted:
+            names = ", ".join(name for name, is_booting in self.booting.items() if is_booting)
+            self.pending.report(Text("nodes not yet booted: {nodes}", nodes=names))
+        return self.facts.booted
+
+    def _fail_if_stays_off(self) -> None:
+        """Raise ActionFailed if the node has powered off during its boot, and does not come back.
+
+        It gets OFF_SECONDS to come back, because it may be rebooting or fenced, unless its init has exited.
+        """
+        engine, name = self.context.engine, self.node.name
+        is_off = self.facts.failure and not engine.is_on(name)  # a node that answers is on
+        if not is_off:
+            self.restart_deadline = None
+        elif self.restart_deadline is None:
+            # Start the deadline only now: on a busy host, one query can outlast it.
+            self.restart_deadline = Deadline(OFF_SECONDS, self.context)
+        elif self.restart_deadline.expired or init_has_exited(engine, name):
+            message = Text("{node} powered off while booting.", node=name)
+            raise _boot_failure(self.context, name, message, self.facts)
 
 
 def _require_not_stuck(context: UpContext, node: NodeSpec, member: NodeFacts) -> None:
@@ -219,7 +236,8 @@ class _ClusterFormation:
                 continue
             member = self._query(node)
             memberships[node.name] = member.membership
-            if member.failure and not any(membership.view for membership in memberships.values()):
+            has_any_status = any(membership.view for membership in memberships.values())
+            if member.failure and not has_any_status:  # a cluster's status would say more than this failure
                 self.last_seen = Joined(": ", [node.name, member.failure])
             # The roster is the node's cluster according to the answers so far. Judge it only if this node is
             # its reference, the node with the most reliable Pacemaker status (view).
@@ -345,7 +363,7 @@ def _devices_may_start(context: UpContext, node: str, view: ClusterView, *, is_n
     awaited = set(view.stopped_devices)
     if not is_new:  # in an existing cluster, a failed device is left to the checks
         awaited -= {failure.resource for failure in failures}
-    if not (context.fencing and awaited):
+    if not (context.fencing and awaited):  # context.fencing: the caller wants to wait for the devices
         return False
     try:
         if not is_idle(context.engine.node(node)):
@@ -368,6 +386,7 @@ def with_target_diagnosis(context: UpContext) -> Iterator[None]:
     try:
         yield
     except ActionFailed as error:
+        # `trouble` is the reason why the target does not respond. A lab without a driver has no target.
         trouble = context.driver.show(context.engine, context.lab).trouble if context.driver else ""
         if not trouble:
             raise
@@ -381,9 +400,9 @@ def with_target_diagnosis(context: UpContext) -> Iterator[None]:
 
 
 def await_storage(context: UpContext) -> None:
-    """Wait until every node has all disks of the lab's target."""
+    """Wait until every cluster member sees all disks of the lab's iSCSI target."""
     driver = context.driver
-    if driver is None:
+    if driver is None:  # the lab has no shared disks
         return
     wanted = {disk.name for disk in context.lab.storage.disks}
     # `pending` prints a progress message at intervals if the wait is long.

@@ -62,7 +62,7 @@ def conclude(paths: LabPaths, earlier: Sequence[str], note: ProgressCallback) ->
                 command=command,
             )
         )
-    if not new:
+    if not new:  # an old snapshot is deleted only to make room for a new one
         return
     for name in current[:-KEPT]:
         snapshot.remove(paths, name)

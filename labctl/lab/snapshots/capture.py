@@ -112,6 +112,7 @@ def take(
     """Copy the lab into a new snapshot. The caller must hold the lab's lock.
 
     The copy is made under a hidden name and then renamed, so an incomplete snapshot is never listed.
+    record: the lab's stored description.  note: the text that `snapshot list` shows.
     fast: skip the cluster query and the disk flushes, which a new lab does not need.
     """
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
@@ -132,7 +133,7 @@ def take(
             with contextlib.closing(engine_of(paths, record)) as engine:
                 observed = copy_lab(engine, record.lab, paths, partial / TREE, say, used=used, fast=fast)
             if fast or not record.lab.cluster.enabled:
-                # There is no measured quorum. A new cluster has it, because `up` has just waited for it.
+                # Quorum was not queried. If `up` has formed a cluster, it has just waited for quorum.
                 observed = replace(observed, quorate=record.with_cluster)
             created = write_metadata(record, partial, name, note, observed)
             if not fast:
@@ -157,6 +158,7 @@ def write_metadata(
     entry_names = sorted(path.name for path in tree.iterdir())
     used = copying.usage(tree, entry_names)
     memory_bytes = memory.size(partial / memory.MEMORY)
+    # By these hashes of the nodes' definitions, a restore can tell whether the lab has changed since.
     hashes = {node: machine.spec_hash for node, machine in observed.machines.items()}
     # A lab that is off reports no machines, so only its node image is known.
     images = {machine.image for machine in observed.machines.values()} or {record.image}
@@ -174,7 +176,7 @@ def write_metadata(
         names=tuple(entry_names),
         size=used.disk + memory_bytes,
         memory=memory_bytes,
-        bytes=used.size,
+        bytes=used.size,  # `bytes` and `entries` let a restore detect a damaged copy
         entries=used.entries,
         note=note,
         frozen=round(observed.frozen, 3),

@@ -54,7 +54,10 @@ class TreeChanges:
 
 
 def usage(top: Path, names: Collection[str]) -> TreeUsage:
-    """Measure these entries of a directory, ignoring files that disappear meanwhile."""
+    """Return the allocated bytes, total file size and entry count of the entries `names` of a directory.
+
+    Subdirectories are included. Files that disappear meanwhile are ignored.
+    """
     disk = size = entries = 0
     hard_linked_inodes: set[int] = set()
     for _, info in walk(top, names):
@@ -143,13 +146,14 @@ def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = Fals
 
 
 def changes(top: Path, names: Collection[str], copy: Path, *, since: float | None) -> TreeChanges:
-    """Compare the entries `names` of `top` with those in `copy` by type, size, owner, mode and mtime.
+    """Return the paths to copy and to remove, so that `copy` matches the entries `names` of `top` again.
 
+    Entries are compared recursively by type, size, owner, mode and mtime.
     since: the time of a flush() before the last copy. Files changed after it count as different even if their
     attributes match, because a write through mmap(2) only updates the timestamps when it first dirties a
     clean page. None compares attributes only.
     """
-    folders, files, disk = [], [], 0
+    folders, files, bytes_to_copy = [], [], 0
     in_source = set()
     for path, info in walk(top, names):
         in_source.add(path)
@@ -158,10 +162,10 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
                 folders.append(path)
         elif _differs(info, copy / path, since, FILE_FIELDS):
             files.append(path)
-            disk += info.st_blocks * BLOCK_BYTES
+            bytes_to_copy += info.st_blocks * BLOCK_BYTES
     in_copy = {path for path, _ in walk(copy, [entry.name for entry in copy.iterdir()])}
     gone = sorted(in_copy - in_source, key=len, reverse=True)  # a directory's content before the directory
-    return TreeChanges(tuple(folders), tuple(files), tuple(gone), disk)
+    return TreeChanges(tuple(folders), tuple(files), tuple(gone), bytes_to_copy)
 
 
 def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChanges, *, moving: bool) -> None:
@@ -175,10 +179,10 @@ def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChan
     for path in found.folders:
         with _copy_errors(copy / path, moving=moving):
             if not _is_directory(copy / path):
-                remove(copy / path)
+                remove(copy / path)  # a file or a symlink may have had this name
                 (copy / path).mkdir(mode=0o700)
     _copy_files(top, found.files, copy, moving=moving)
-    # Directories come last, because creating an entry changes its directory's mtime.
+    # The directories' attributes come last, because creating an entry changes its directory's mtime.
     changed = set(found.folders)
     for path, info in walk(top, names):
         if stat.S_ISDIR(info.st_mode) and _is_directory(copy / path):
@@ -191,9 +195,10 @@ def remove_tree(top: Path) -> None:
     """Remove a directory if it exists, retrying while a killed process is still writing to it."""
 
     def removed() -> bool:
+        """Try once to remove the directory. Returns False if its content has changed meanwhile."""
         try:
             force_remove(top)
-        except FileNotFoundError:
+        except FileNotFoundError:  # either the directory or only one of its entries has vanished
             return not top.exists()
         except OSError as error:
             if error.errno != errno.ENOTEMPTY:
@@ -265,9 +270,9 @@ def _copy_files(top: Path, paths: Iterable[str], copy: Path, *, moving: bool) ->
 
     moving: the source may change during the copy, so errors other than a full disk are ignored.
     """
-    first_copies: dict[tuple[int, int], Path] = {}
+    first_copies: dict[tuple[int, int], Path] = {}  # of the files with several links, by the source's inode
     for path in paths:
-        cancellation().check()
+        cancellation().check()  # raises if the operation has been cancelled
         source, target = top / path, copy / path
         with _copy_errors(target, moving=moving):
             info = source.lstat()

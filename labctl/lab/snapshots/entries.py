@@ -32,7 +32,7 @@ def copy_entry(source: Path, copy: Path) -> None:
         _copy_data(source, copy, info.st_size)
     elif stat.S_ISLNK(info.st_mode):
         os.symlink(os.readlink(source), copy)  # noqa: PTH115, PTH211 (Path would normalize the target)
-    else:
+    else:  # a device, a FIFO or a socket
         os.mknod(copy, stat.S_IFMT(info.st_mode) | 0o600, info.st_rdev)
     copy_attributes(source, info, copy)
 
@@ -52,7 +52,7 @@ def copy_attributes(source: Path, info: os.stat_result, copy: Path) -> None:
         except OSError:
             if name not in KERNEL_XATTRS:  # the kernel may refuse to change its own, e.g. SELinux labels
                 raise
-    if not stat.S_ISLNK(info.st_mode):
+    if not stat.S_ISLNK(info.st_mode):  # chmod would change the link's target
         copy.chmod(stat.S_IMODE(info.st_mode))
     os.utime(copy, ns=(info.st_atime_ns, info.st_mtime_ns), follow_symlinks=False)
 
@@ -90,7 +90,7 @@ def _copy_data(source: Path, copy: Path, size: int) -> None:
             while sent := os.sendfile(writer, reader, position, min(CHUNK, end - position)):
                 position += sent
                 cancellation().check()
-        os.ftruncate(writer, size)
+        os.ftruncate(writer, size)  # the file may end with a hole
 
 
 def _data_ranges(file: int, size: int) -> Iterator[tuple[int, int]]:

@@ -15,7 +15,7 @@ from labctl.base.threads import in_parallel
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.lab.snapshots import copying, memory, swap
-from labctl.lab.up import vms as machines_of_lab
+from labctl.lab.up import vms
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
@@ -69,14 +69,15 @@ def copy_lab(
         say(Text("copying {amount} of lab data", amount=copying.format_size(used.disk)))
         copying.copy_all(paths.root, swap.content(paths), tree)
         return StateDuringCopy()
+    # Only for a lab of containers does the limit grow with the timeout factor of a slow host.
     max_frozen_seconds = freeze.LONGEST if lab.has_vms else scaled(freeze.LONGEST, engine)
     with freeze.Freezer(paths, longest=max_frozen_seconds) as freezer:
         machines, quorate = _flush_and_observe(engine, say, fast=fast)
-        vm_names, disks = machines_of_lab.names(lab), _node_disks(paths)
+        vm_names, container_disks = vms.names(lab), _node_disks(paths)
         if vm_names:
             _sync_vms(engine, vm_names, say)
-        if vm_names or disks:  # flushing makes their image files grow, so measure again
-            in_parallel(NodeDisk.flush, disks)
+        if vm_names or container_disks:  # flushing makes their image files grow, so measure again
+            in_parallel(NodeDisk.flush, container_disks)
             used = copying.usage(paths.root, swap.content(paths))
         # With reflinks, the whole copy is fast enough to be made while the lab is frozen.
         last_pass_began = None if copying.can_clone(tree) else _copy_while_running(paths, tree, used, say)
@@ -86,7 +87,7 @@ def copy_lab(
         with memory.saved(engine, lab, paths, tree.parent / memory.MEMORY, say):
             freezer.freeze()
             try:
-                in_parallel(NodeDisk.flush, disks)
+                in_parallel(NodeDisk.flush, container_disks)
                 _copy_while_frozen(paths, tree, last_pass_began)
             finally:
                 stayed_frozen = freezer.thaw()
@@ -113,11 +114,11 @@ def _node_disks(paths: LabPaths) -> list[NodeDisk]:
 
 def flush_caches(engine: Engine, lab: LabSpec, say: ProgressCallback) -> None:
     """Write what the machines have cached to their disks, so that a power-off does not lose it."""
-    on = [name for name, machine in engine.observe().items() if machine.state is State.ON]
+    powered_on = [name for name, machine in engine.observe().items() if machine.state is State.ON]
     say(Text("flushing the shared disks"))
-    in_parallel(lambda name: _flush_disks(engine, name, say), on)
-    if vms := machines_of_lab.names(lab):
-        _sync_vms(engine, vms, say)
+    in_parallel(lambda name: _flush_disks(engine, name, say), powered_on)
+    if vm_names := vms.names(lab):
+        _sync_vms(engine, vm_names, say)
 
 
 def _flush_disks(engine: Engine, name: str, say: ProgressCallback) -> None:
@@ -149,7 +150,8 @@ def _copy_while_running(
     Returns the time of the last flush, after which changed files must be copied again, or None if the lab is
     so small that nothing was copied.
     """
-    remaining_bytes, since = used.disk, None
+    remaining_bytes = used.disk
+    since = None
     changes: copying.TreeChanges | None = None
     for _ in range(ROUNDS):
         if remaining_bytes <= FROZEN_COPY_BYTES:
@@ -161,9 +163,9 @@ def _copy_while_running(
         )
         # File timestamps come from the kernel's coarse clock, which lags by up to one tick.
         since = time.time() - CLOCK_TICK_SECONDS
-        copying.flush(paths.root)
-        content = swap.content(paths)
-        if changes is None:
+        copying.flush(paths.root)  # after this, a write through mmap(2) updates its file's timestamps again
+        content = swap.content(paths)  # the entries of the lab's directory that belong in a snapshot
+        if changes is None:  # the first pass
             copying.copy_all(paths.root, content, tree, moving=True)
         else:
             copying.apply_changes(paths.root, content, tree, changes, moving=True)
@@ -173,7 +175,7 @@ def _copy_while_running(
 
 
 def _copy_while_frozen(paths: LabPaths, tree: Path, since: float | None) -> None:
-    """Complete the copy while the lab is frozen.
+    """Complete `tree`, the copy of the lab's directory, while the lab's processes are frozen.
 
     since: when the last pass over the running lab began; None if there was none, so everything is copied.
     """

@@ -38,41 +38,45 @@ def saved(
     Their clocks are paused too, so the cluster notices nothing. If the memory cannot be saved, the directory
     is removed and the snapshot has only the disks.
     """
-    is_supported = all(node.runtime.memory_snapshots for node in lab.nodes)
+    is_supported = all(node.runtime.memory_snapshots for node in lab.nodes)  # not if any is a container
     if not is_supported or not isinstance(engine, LibvirtEngine):
         yield
         return
     states = {**engine.observe(), **engine.appliances()}  # the nodes and the iSCSI target
     running_vms = [name for name, machine in states.items() if machine.state is State.ON]
-    active_vms = [name for name, machine in states.items() if machine.state is not State.OFF]
+    running_or_paused_vms = [name for name, machine in states.items() if machine.state is not State.OFF]
     # With this list, the next command resumes the VMs if labctl is killed meanwhile.
     _paused_vms_file(paths).write_text(json.dumps(running_vms))
     try:
         in_parallel(engine.freeze, running_vms)
-        folder.mkdir(mode=0o700)
-        try:
-            needed = sum(engine.held_in_memory(name) for name in active_vms)
-            copying.require_space(
-                folder, needed, Text("saving the RAM contents of the VMs in lab {lab}", lab=paths.lab), ""
-            )
-            say(
-                Text(
-                    "saving the VMs' RAM contents (up to {amount})",
-                    amount=copying.format_size(needed),
-                )
-            )
-            in_parallel(lambda name: engine.save_memory(name, folder / name), active_vms)
-        except LabError as error:
-            shutil.rmtree(folder)
-            say(
-                Text(
-                    "could not save the VMs' RAM contents, so a restore will boot the VMs: {refused}",
-                    refused=error.text,
-                )
-            )
+        _save_memory(engine, running_or_paused_vms, paths, folder, say)
         yield
     finally:
         _resume(engine, paths)
+
+
+def _save_memory(
+    engine: LibvirtEngine, names: list[str], paths: LabPaths, folder: Path, say: ProgressCallback
+) -> None:
+    """Create the directory, and save the memory of each of these paused VMs to a file in it.
+
+    If that fails, e.g. for lack of space, the directory is removed and the failure is only reported.
+    """
+    folder.mkdir(mode=0o700)
+    try:
+        needed_bytes = sum(engine.held_in_memory(name) for name in names)
+        activity = Text("saving the RAM contents of the VMs in lab {lab}", lab=paths.lab)
+        copying.require_space(folder, needed_bytes, activity, fix="")
+        say(Text("saving the VMs' RAM contents (up to {amount})", amount=copying.format_size(needed_bytes)))
+        in_parallel(lambda name: engine.save_memory(name, folder / name), names)
+    except LabError as error:
+        shutil.rmtree(folder)
+        say(
+            Text(
+                "could not save the VMs' RAM contents, so a restore will boot the VMs: {refused}",
+                refused=error.text,
+            )
+        )
 
 
 def resume_if_paused(paths: LabPaths) -> bool:
@@ -116,6 +120,7 @@ def _set_clock(engine: Engine, name: str, say: ProgressCallback) -> None:
     reason = ""
 
     def is_set() -> bool:
+        """Try once to set the VM's clock. On failure, keep the error's message in `reason`."""
         nonlocal reason
         try:
             engine.node(name).run(["date", "--set", f"@{time.time():.3f}"], timeout=CLOCK_SECONDS)

@@ -78,21 +78,17 @@ def restore(
             snapshot.remove_incomplete(paths)
             undo.recover(paths, progress.say)  # cleans up after an interrupted restore
             record = verify(paths, metadata)
-            if for_start and (current_record := resolved.load(paths)):
-                require_same_machines(paths, metadata, current_record.lab)
-                current_description = {
-                    "options": current_record.options,
-                    "described": current_record.described,
-                    "lab": current_record.lab,
-                }
-                record = record.model_copy(update=current_description)
+            if for_start:
+                record = _with_current_description(paths, metadata, record)
+            # Copy the snapshot next to the lab. The lab is unchanged until swap_in() is called.
             swap_in = _stage_copy(paths, metadata, progress, discard_first=discard_first)
             progress.say(Text("stopping the lab and replacing its files with the snapshot"))
-            freeze.thaw_if_frozen(paths)
+            freeze.thaw_if_frozen(paths)  # an interrupted snapshot may have left the lab frozen
             was_running = bubble.find(paths) is not None
             swap_in(paths, metadata.names, name)
             resolved.save(paths, record)
             on_swap()
+        # If the snapshot has the VMs' RAM, they resume from it instead of booting.
         memory_directory = snapshot.folder(paths, name) / memory.MEMORY if metadata.memory else None
         request = UpRequest(
             paths.lab,
@@ -111,6 +107,20 @@ def restore(
             with progress.during(Text("cluster")):
                 quorate = _await_quorum(record.lab, paths, progress)
     return Restored(metadata, quorate, time.monotonic() - began, progress.times)
+
+
+def _with_current_description(paths: LabPaths, chosen: Snapshot, snapshot_record: ResolvedLab) -> ResolvedLab:
+    """Return the snapshot's lab.json with the options and description that the lab has now, if it has any.
+
+    Raises UsageError if the lab now describes other machines than those in the snapshot, and BadFile.
+    """
+    current = resolved.load(paths)
+    if current is None:
+        return snapshot_record
+    require_same_machines(paths, chosen, current.lab)
+    return snapshot_record.model_copy(
+        update={"options": current.options, "described": current.described, "lab": current.lab}
+    )
 
 
 def _is_stored(image: str) -> bool:
@@ -149,7 +159,15 @@ def verify(paths: LabPaths, chosen: Snapshot, has_image: Callable[[str], bool] =
         message = Text("Snapshot {name} is incomplete: lab.json is missing.", name=chosen.name)
         raise snapshot.damaged(paths, chosen.name, message)
     _require_same_nodes(paths, chosen, record.lab)
-    actual = copying.usage(tree, chosen.names)
+    _verify_sizes(paths, chosen)
+    _verify_images(paths, chosen, record, has_image)
+    return record
+
+
+def _verify_sizes(paths: LabPaths, chosen: Snapshot) -> None:
+    """Raise BadFile unless the snapshot's files and saved RAM have the count and sizes in its metadata."""
+    directory = snapshot.folder(paths, chosen.name)
+    actual = copying.usage(directory / TREE, chosen.names)
     if (actual.entries, actual.size) != (chosen.entries, chosen.bytes):
         message = Text("Snapshot {name} is incomplete.", name=chosen.name)
         details = Text(
@@ -160,14 +178,12 @@ def verify(paths: LabPaths, chosen: Snapshot, has_image: Callable[[str], bool] =
             bytes=chosen.bytes,
         )
         raise snapshot.damaged(paths, chosen.name, message, details=details)
-    if memory.size(snapshot.folder(paths, chosen.name) / memory.MEMORY) != chosen.memory:
+    if memory.size(directory / memory.MEMORY) != chosen.memory:
         message = Text(
             "Snapshot {name} is damaged: the saved RAM contents of its VMs have been modified.",
             name=chosen.name,
         )
         raise snapshot.damaged(paths, chosen.name, message)
-    _verify_images(paths, chosen, record, has_image)
-    return record
 
 
 def _verify_images(
@@ -268,23 +284,10 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
         name=chosen.name,
         lab=lab,
     )
-    disk_full_message = Text(
-        "The disk became full while restoring snapshot {name}; the lab is unchanged.", name=chosen.name
-    )
     try:
         copying.require_space(paths.root, needed, activity, fix)
         progress.say(Text("copying {amount} of lab data", amount=copying.format_size(needed)))
-        with copying.on_disk_full(
-            disk_full_message,
-            Text("The snapshot's disks use {size} of disk space.", size=copying.format_size(needed)),
-            fix,
-        ):
-            try:
-                tree = swap.prepare(paths)
-                copying.copy_all(snapshot.folder(paths, chosen.name) / TREE, chosen.names, tree)
-            except BaseException:
-                swap.abort(paths)
-                raise
+        _copy_beside_lab(paths, chosen, needed, fix)
         # If the calling command can be undone, the swap keeps the replaced files for that.
         return partial(swap.commit, undoable=undo.claim_content(paths))
     except HostLacks as error:
@@ -306,8 +309,29 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
     return swap.commit_in_place
 
 
+def _copy_beside_lab(paths: LabPaths, chosen: Snapshot, size: int, fix: str) -> None:
+    """Copy the snapshot's files to a staging directory, and remove that again if the copy fails.
+
+    Raises HostLacks if the disk becomes full; its message has the copy's `size` and the advice `fix`.
+    """
+    with copying.on_disk_full(
+        Text("The disk became full while restoring snapshot {name}; the lab is unchanged.", name=chosen.name),
+        Text("The snapshot's disks use {size} of disk space.", size=copying.format_size(size)),
+        fix,
+    ):
+        try:
+            staging_directory = swap.prepare(paths)
+            copying.copy_all(snapshot.folder(paths, chosen.name) / TREE, chosen.names, staging_directory)
+        except BaseException:
+            swap.abort(paths)
+            raise
+
+
 def _await_quorum(lab: LabSpec, paths: LabPaths, progress: UpProgress) -> bool:
-    """Wait for quorum in a cluster that `up` has not waited for. False if it is not enabled at boot."""
+    """Wait until the restored cluster has quorum and a DC, and return True. Raises TimedOut.
+
+    Returns False instead if all nodes have booted without corosync, because quorum will then never come.
+    """
     last_seen: str = Text("no node responds")
 
     def quorum_state() -> str:

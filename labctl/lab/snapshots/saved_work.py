@@ -58,9 +58,10 @@ def commit(paths: LabPaths, label: WorkLabel) -> str:
     so nothing is copied and the rollback is no longer possible. The caller must hold the lab's lock.
     """
     name = snapshot.next_numbered(paths, PREFIX)
-    note = (
-        snapshot.WORK_ON_EXERCISE.format(exercise=label.exercise) if label.exercise else snapshot.WORK_ON_EXAM
-    )
+    if label.exercise:
+        note = snapshot.WORK_ON_EXERCISE.format(exercise=label.exercise)
+    else:
+        note = snapshot.WORK_ON_EXAM
     # Use the current lab.json if the previous files include none.
     record = resolved.load(paths, paths.undo / undo.TREE) or resolved.known(paths)
     undo.record_power_off(paths)  # lets a restore bring back the nodes' saved run-time state
@@ -79,6 +80,7 @@ def prune(paths: LabPaths) -> list[str]:
     saved, deleted = labels(paths), []
     while len(saved) > KEPT:
         subjects = [(label.student, label.exercise) for label in saved.values()]
+        # Prefer old work of which the same student has a newer snapshot.
         name = list(saved)[_least_needed(subjects)]
         snapshot.remove(paths, name)
         deleted.append(name)

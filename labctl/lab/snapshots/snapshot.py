@@ -187,14 +187,14 @@ def delete(paths: LabPaths, selected: list[str], *, say: ProgressCallback, lock_
     what = f"labctl snapshot delete --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=say):
         for name in selected:
-            require(paths, name)
+            require(paths, name)  # raises if it does not exist
             if swap.source(paths) == name:
                 raise UsageError(
                     Text("Snapshot {name} is still needed to complete an interrupted restore.", name=name),
                     fix=f"labctl up --lab {paths.lab}",
                     code="snapshot.in_use",
                 )
-        for name in dict.fromkeys(selected):
+        for name in dict.fromkeys(selected):  # a name may have been given twice
             say(Text("deleting snapshot {name}", name=name))
             remove(paths, name)
 

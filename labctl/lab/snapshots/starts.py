@@ -81,9 +81,10 @@ def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
             code="lab.never_started",
         )
     vms.require_disk(paths.lab, record.machines)  # the VMs' base disk; check before anything is deleted
+    # Clean up after an interrupted snapshot or restore.
     freeze.thaw_if_frozen(paths)
     snapshot.remove_incomplete(paths)
-    undo.recover(paths, progress.say)  # cleans up after an interrupted restore
+    undo.recover(paths, progress.say)
     was_running = bubble.find(paths) is not None
     _clear(paths)
     with copying.on_disk_full(
@@ -91,6 +92,7 @@ def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
         Text("The lab's snapshots and your course progress are intact."),
         snapshot.free_space(paths),
     ):
+        # Use the stored description, not the lab file. A lab that was running needs no additional memory.
         bring_up_locked(UpRequest(paths.lab, reread=False, until=until, replaces=was_running), progress)
 
 
@@ -100,14 +102,16 @@ def _clear(paths: LabPaths) -> None:
     If the calling command can be undone (undo.py), the old files are moved aside for that, and copies of the
     kept ones take their place. Otherwise, or if disk space is short, the old files are deleted.
     """
-    kept = [name for name in swap.content(paths) if name in (paths.secrets.name, *swap.IDENTITY_FILES)]
+    secrets_and_description = (paths.secrets.name, *swap.IDENTITY_FILES)
+    kept = [name for name in swap.content(paths) if name in secrets_and_description]
     try:
         needed = 2 * _initial_size(paths)  # for the new lab and its snapshot
-        copying.require_space(paths.root, needed, Text("recreating lab {lab}", lab=paths.lab), "")
+        copying.require_space(paths.root, needed, Text("recreating lab {lab}", lab=paths.lab), fix="")
     except HostLacks as error:
         undo.release_content(paths, error)  # gives up the undo; raises if the work must be saved
     if undo.claim_content(paths):  # the old files must be kept
-        copying.copy_all(paths.root, kept, swap.prepare(paths))
+        staging_directory = swap.prepare(paths)
+        copying.copy_all(paths.root, kept, staging_directory)
         swap.commit(paths, kept, undoable=True)
     else:
         swap.clear(paths, kept)

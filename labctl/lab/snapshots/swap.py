@@ -156,7 +156,7 @@ def _swap_if_marked(paths: LabPaths) -> bool:
     names, snapshot = frozenset(marker["names"]), str(marker["snapshot"])
     end_processes(paths)
     is_copy_complete = marker["whole"]
-    if not is_copy_complete:
+    if not is_copy_complete:  # there was no space to copy the snapshot before deleting the old files
         _copy_in_place(paths, names, snapshot)
         _mark(paths, names, snapshot, whole=True)
     old_tree = paths.undo / "tree" if marker.get("undoable") else _work_directory(paths) / "old"
@@ -198,7 +198,9 @@ def _copy_in_place(paths: LabPaths, names: Collection[str], snapshot: str) -> No
 
     The caller then moves them into the lab. This can be repeated after an interruption.
     """
-    lab, origin, tree = paths.lab, paths.snapshots / snapshot / "tree", _work_directory(paths) / "tree"
+    lab = paths.lab
+    origin = paths.snapshots / snapshot / "tree"
+    tree = _work_directory(paths) / "tree"
     if not origin.is_dir():
         raise ActionFailed(
             Text(
@@ -210,7 +212,7 @@ def _copy_in_place(paths: LabPaths, names: Collection[str], snapshot: str) -> No
             code="snapshot.restore_source_missing",
         )
     empty(paths)
-    remove_tree(tree)
+    remove_tree(tree)  # an interrupted call may have left a partial copy
     tree.mkdir(mode=0o700)
     with copying.on_disk_full(
         Text(

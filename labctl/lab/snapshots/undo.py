@@ -157,7 +157,7 @@ def roll_back(paths: LabPaths) -> bool:
     if not is_open(paths):
         discard(paths)  # the remains of a transaction that was being opened or ended
         return False
-    swap.finish_interrupted(paths)
+    swap.finish_interrupted(paths)  # a half-done replacement must be completed before it can be undone
     returning = paths.undo / _RETURNING
     if has_content(paths):  # the replaced files are in TREE
         end_processes(paths)
@@ -165,13 +165,14 @@ def roll_back(paths: LabPaths) -> bool:
         record_power_off(paths)  # lets the next boot restore the nodes' saved run-time state
         # After this rename, a repeated rollback does not delete the files that are already back.
         (paths.undo / TREE).rename(returning)
-    if is_replaced := returning.is_dir():
+    has_files_to_return = returning.is_dir()
+    if has_files_to_return:
         for entry in list(returning.iterdir()):
             entry.replace(paths.root / entry.name)
     for file in _attempt_files(paths):
         _put_back(paths.undo / ATTEMPT / file.name, file)
     discard(paths)
-    return is_replaced
+    return has_files_to_return
 
 
 def discard(paths: LabPaths) -> None:

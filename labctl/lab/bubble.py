@@ -82,14 +82,7 @@ def prepare(
     timeout_factor: multiplies timeouts on a slow host. A lab with VMs runs with `hardware.pace` instead.
     Raises HostLacks if VMs are needed and libvirtd is not installed.
     """
-    paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
-    for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
-        folder.mkdir(mode=0o700, exist_ok=True)
-    storage, containers = paths.conf / "storage.conf", paths.conf / "containers.conf"
-    storage.write_text(STORAGE_CONF.format(graphroot=paths.storage, images=images))
-    containers.write_text(_containers_conf(paths, timeout_factor, isolated=lab.isolated))
-    if lab.has_containers:
-        _write_networks(lab, paths)
+    _write_podman_configuration(lab, paths, images, timeout_factor)
     memory_limits = {node.name: node.memory_limit_mib for node in lab.nodes if node.memory_limit_mib}
     return BubbleSettings(
         lab=lab.name,
@@ -107,16 +100,9 @@ def prepare(
         callers=callers(),  # the UIDs of the host users who may connect to the bubble's ports
         # The command that connects the bubble to external networks.
         outside=[] if lab.isolated else outside.command(),
-        forwards=[
-            BubbleForward(*port.host_ports, str(node.address(lab.cluster.links[0])), port.port)
-            for node in lab.nodes
-            for port in node.ports
-        ],
+        forwards=_published_ports(lab),
         ssh=_ssh_listeners(lab, paths),
-        bmcs=[
-            BmcSpec(node.name, str(lab.bmc_address), node.bmc_port, lab.fencing.user, lab.fencing.password)
-            for node in lab.nodes
-        ],
+        bmcs=_bmcs(lab),
         addresses={node.name: [str(nic.address) for nic in node.interfaces] for node in lab.nodes},
         storage=lab.storage.driver,
         subnets=[str(network.subnet) for network in lab.networks],
@@ -124,8 +110,43 @@ def prepare(
         bridges=_bridges(lab),
         memory_limits=memory_limits or None,
         pace=hardware.pace if hardware else timeout_factor,
+        # The additional services that VMs need, such as libvirtd.
         **(hypervisor_of(paths).services() if hardware else {}),
     )
+
+
+def _write_podman_configuration(lab: LabSpec, paths: LabPaths, images: Path, timeout_factor: float) -> None:
+    """Create the lab's directories, and write its storage.conf, containers.conf and podman networks.
+
+    images: the graph root of the image store that all labs share.
+    """
+    paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
+    for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
+        folder.mkdir(mode=0o700, exist_ok=True)
+    storage, containers = paths.conf / "storage.conf", paths.conf / "containers.conf"
+    storage.write_text(STORAGE_CONF.format(graphroot=paths.storage, images=images))
+    containers.write_text(_containers_conf(paths, timeout_factor, isolated=lab.isolated))
+    if lab.has_containers:
+        _write_networks(lab, paths)
+
+
+def _published_ports(lab: LabSpec) -> list[BubbleForward]:
+    """Return a forwarding rule from the host for each port that the lab file publishes."""
+    forwards = []
+    for node in lab.nodes:
+        for published in node.ports:
+            first_host_port, last_host_port = published.host_ports  # the first free one is used
+            address = str(node.address(lab.cluster.links[0]))
+            forwards.append(BubbleForward(first_host_port, last_host_port, address, published.port))
+    return forwards
+
+
+def _bmcs(lab: LabSpec) -> list[BmcSpec]:
+    """Describe each node's emulated BMC. They share an address and credentials, and differ in their port."""
+    return [
+        BmcSpec(node.name, str(lab.bmc_address), node.bmc_port, lab.fencing.user, lab.fencing.password)
+        for node in lab.nodes
+    ]
 
 
 def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
@@ -135,7 +156,7 @@ def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
     the user may have written them down. If a node's port is taken, it gets the next free one up to `highest`.
     """
     lowest, highest = SSH_PORTS
-    ports_per_lab = lab.scale.max
+    ports_per_lab = lab.scale.max  # the most nodes that the lab can have
     block_count = (highest + 1 - lowest) // ports_per_lab
     block = int(hashlib.sha256(bytes(paths.cgroup)).hexdigest(), 16) % block_count
     first = lowest + block * ports_per_lab

@@ -47,7 +47,11 @@ class LabBaseline:
 
 
 def record(engine: Engine, known: ResolvedLab) -> LabBaseline:
-    """Wait until the nodes have booted and the clusters are idle, and record that state. Raises LabError."""
+    """Wait until the nodes have booted and the clusters are idle, and return that state for reset().
+
+    It consists of each machine's power state, each running node's facts, and each cluster's CIB and status.
+    Raises LabError.
+    """
     power = _power_states(engine)
     powered_on = [node.name for node in known.lab.nodes if power.get(node.name) is State.ON]
     members = _await_members(engine, known, powered_on, lambda _, member: _has_joined(member))
@@ -68,10 +72,11 @@ def reset(
     restore.
     """
     power = _power_states(engine)
-    for name, wanted in baseline.power.items():
-        if name in baseline.members and power.get(name) is State.OFF:
+    for name, baseline_power in baseline.power.items():
+        is_lost_node = name in baseline.members and power.get(name) is State.OFF
+        if is_lost_node:
             power_on(name)
-        elif power.get(name) is not wanted:
+        elif power.get(name) is not baseline_power:  # a reset can undo no other change of power
             raise _incomplete(Text("the power state of {node} is different", node=name))
     _await_members(
         engine, known, baseline.members, lambda name, member: _is_back(name, member, baseline.members[name])
@@ -105,6 +110,7 @@ def _await_members(
     pending = list(names)
 
     def all_ready() -> bool:
+        """Query the pending nodes once, store their facts, and return whether none is pending any more."""
         pending_facts = in_parallel(lambda name: state.ask(engine.node(name), storage_script), pending)
         for name, member in zip(list(pending), pending_facts, strict=True):
             members[name] = member
@@ -148,13 +154,16 @@ def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
             Text("corosync.conf or the running cluster services of {node} are different", node=name)
         )
     # `answers` has one line for each shared disk that the node sees.
-    has_its_disks = set(member.answers) >= set(earlier.answers)
+    has_its_disks = set(member.answers).issuperset(earlier.answers)
     if not (_has_joined(member) and has_its_disks):
         return False
-    if member.cluster is None or earlier.cluster is None:
+    if (
+        member.cluster is None or earlier.cluster is None
+    ):  # without Pacemaker, there are no members to compare
         return True
     # Remote nodes are not required here, because they return only when their resource is restored.
-    return member.cluster.healthy >= earlier.cluster.healthy_members
+    online_now, members_online_earlier = member.cluster.healthy, earlier.cluster.healthy_members
+    return online_now >= members_online_earlier
 
 
 # -- a cluster ------------------------------------------------------------------------------
@@ -207,7 +216,10 @@ def _idle_wait_command(engine: Engine) -> str:
 
 
 def _query_state(engine: Engine, name: str, script: str, stdin: str | None = None) -> ClusterState:
-    """Run a shell script on a node and, in the same command, query the cluster's status and CIB."""
+    """Run a shell script on the node `name`, and return the cluster's status and CIB after it.
+
+    One command does both. The script may wait for an idle cluster, so a timeout means that it stayed busy.
+    """
     argv = ["sh", "-ec", f"{script}\n{CRM_MON_SHELL}\ncibadmin --query"]
     try:
         output = engine.node(name).run(argv, stdin=stdin, timeout=IDLE_SECONDS).stdout

@@ -30,11 +30,14 @@ class Consumer(NamedTuple):
 
 
 def what_to_delete(paths: LabPaths) -> str:
-    """The largest things that a user can delete, one per line; empty if there are none."""
+    """Return the advice for a full disk: the largest things that a user can delete, one per line.
+
+    The result is empty if nothing is large enough to help.
+    """
     found: list[Consumer] = []
-    for consumers in (_snapshots, _node_files, _node_disks, _other_labs):
+    for find_consumers in (_snapshots, _node_files, _node_disks, _other_labs):
         with contextlib.suppress(LabError, OSError):  # the advice must not hide the error
-            found.extend(consumer for consumer in consumers(paths) if consumer.size >= SMALLEST)
+            found.extend(consumer for consumer in find_consumers(paths) if consumer.size >= SMALLEST)
     lines = [
         Joined("  ", [copying.format_size(consumer.size).rjust(9), consumer.advice])
         for consumer in heapq.nlargest(MAX_LISTED, found)
@@ -57,9 +60,11 @@ def _node_files(paths: LabPaths) -> Iterator[Consumer]:
     The advice names `labctl ssh`, because `labctl exec` needs free space.
     """
     for container in storage_records(paths.storage, "containers"):
-        node, layer = container["names"][0], paths.storage / "overlay" / container["layer"]
-        for path, info in copying.walk(layer, ["diff"]):
-            if (size := info.st_blocks * copying.BLOCK_BYTES) >= SMALLEST:
+        node = container["names"][0]
+        writable_layer = paths.storage / "overlay" / container["layer"]
+        for path, info in copying.walk(writable_layer, ["diff"]):
+            size = info.st_blocks * copying.BLOCK_BYTES
+            if size >= SMALLEST:
                 advice = Text(
                     "{file} on {node}; delete it in `{command}`",
                     file=printable(path.removeprefix("diff")),

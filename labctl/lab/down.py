@@ -35,11 +35,12 @@ def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) ->
     paths = lab_paths(name)
     with lock.held(name, f"labctl down --lab {name}", lock_timeout=lock_timeout, on_wait=say):
         was_running = end_processes(paths)
-        existed = paths.root.exists() or paths.gone.exists()
-        hypervisor_of(paths).forget_logs()
+        existed = paths.root.exists() or paths.gone.exists()  # `gone` is a partly deleted directory
+        hypervisor_of(paths).forget_logs()  # deletes the logs that the host's libvirt has of the lab's VMs
         _remove_libvirt_mount_points(paths.root.parent)
         lent_key.take_back(paths)  # deletes the users' copies of the lab's ssh key
         _remove_directory(paths)
+    # Clean up what all labs share.
     images.remove_custom()  # only those that no lab or snapshot uses
     loops.tidy(labs_root(), last=not labs())  # removes the unused loop devices that labs have created
     with contextlib.suppress(OSError):  # it is empty only after the last lab
@@ -63,7 +64,8 @@ def end_processes(paths: LabPaths) -> bool:
     else:
         was_running = bubble.stop(paths)
     # The VMs are stopped last, because the lab's daemon would power them on again.
-    return hypervisor_of(paths).end() or was_running
+    had_vms = hypervisor_of(paths).end()
+    return had_vms or was_running
 
 
 def _remove_libvirt_mount_points(labs_directory: Path) -> None:

@@ -39,8 +39,8 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
         bubble = start.find(paths)
         return Path(f"/proc/{bubble.init}/root/proc") if bubble else None
 
-    timeout_factor = known.container_pace if known else 1.0
     is_in_class = defaults.exist(paths.lab)  # only the labs of a class have default options
+    timeout_factor = known.container_pace if known else 1.0  # `known` is None before the first `up`
     containers = PodmanEngine(
         paths.lab,
         paths.socket,
@@ -50,12 +50,13 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
         proc=bubble_proc_directory,
         default_disk=DISK_IN_CLASS if is_in_class else DEFAULT_DISK,
     )
-    if known is None or known.machines is None:  # the lab has no VMs
+    vm_hardware = known.machines if known else None
+    if known is None or vm_hardware is None:  # the lab has no VMs
         return containers
     from labctl.nodes.engine.libvirt import LibvirtEngine
     from labctl.nodes.engine.mixed import MixedEngine
 
-    libvirt = LibvirtEngine(hypervisor_of(paths), known.machines)
+    libvirt = LibvirtEngine(hypervisor_of(paths), vm_hardware)
     if not known.lab.has_containers:
         return libvirt
     return MixedEngine(containers, libvirt, vms.names(known.lab))

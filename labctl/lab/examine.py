@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from concurrent.futures import wait
 from dataclasses import dataclass, field, replace
 
@@ -81,8 +81,10 @@ def examine_for_status(engine: Engine, known: ResolvedLab, *, since: float) -> E
     It is raised only if it has aborted the examination.
     since: how many seconds of the nodes' journals to read.
     """
-    paths, examined = lab_paths(known.lab.name), None
+    paths = lab_paths(known.lab.name)
     warn_of_restart(paths)  # if one of labctl's services has crashed recently
+    examined = None
+    # watching() records a failure of labctl itself, and suppresses the error that follows from it.
     with internal_failures.watching(paths) as watch:
         examined = _examine(engine, known, active_tests=False, question="", since=since)
     failure = watch.failure()
@@ -117,7 +119,7 @@ def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Ex
             resources_only=True,
             machines=machines,
         )
-    return Examined(machines, facts, StorageFacts(NONE), (), _events(known.lab, facts))
+    return Examined(machines, facts, StorageFacts(NONE), results=(), events=_events(known.lab, facts))
 
 
 def _reason_to_skip_outbound_test(lab: LabSpec, active_tests: bool) -> str:
@@ -133,11 +135,17 @@ def _injected_fault(active: record.ActiveFault) -> Injected:
 
 
 def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: str, since: float) -> Examined:
-    """Gather the facts of the nodes and the shared disks in parallel, and run the checks. See examine()."""
+    """Gather the facts of the nodes and the shared disks in parallel, and run the health checks on them.
+
+    active_tests: reuse no cached result, and also test outbound connections and writes to the shared disks.
+    question: a shell fragment that the cluster members also run.
+    since: how many seconds of the nodes' journals to read; 0 for none.
+    """
     lab, until, paths = known.lab, known.until, lab_paths(known.lab.name)
     faults = [_injected_fault(active) for active in record.active(paths)]
     # The nodes reuse successful connection tests until this key changes; "" disables that. The key is the
     # time at which the lab's daemon, which serves the BMCs, last started or got new settings.
+    # An injected fault may have cut a connection, so nothing is reused while there is one.
     cache_key = "" if faults else str(files.read_object(paths.ready).get("since", ""))
     with ThreadPool(2) as pool:
         storage_query = pool.submit(storage.look, engine, lab, until, try_it=active_tests)
@@ -160,17 +168,15 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         if not is_known_online and not outbound_skip_reason:
             facts = probe(outside=True)
         storage_facts = storage_query.result()
-    has_failed_units = any(answer.failed_units for answer in facts.values() if isinstance(answer, NodeFacts))
-    tolerated_units = verdicts.tolerated_units(known.image) if has_failed_units else ()
-    clusters = rosters(lab, facts)
+    tolerated_units = _tolerated_units(known.image, facts)
+    clusters = rosters(lab, facts)  # a roster lists one cluster's nodes
     intended = intent.load(paths)  # the nodes that are meant to be in standby or maintenance
-    # Ask each cluster's scheduler why resources are not running. A roster lists one cluster's nodes, and its
-    # reference is the node with the most reliable Pacemaker status.
-    diagnoses = {
-        roster.reference: Diagnostician(engine, roster, facts, fresh=active_tests).placements(intended)
-        for roster in clusters
-        if roster.reference
-    }
+    # Ask each cluster's scheduler why resources are not running.
+    diagnoses = {}
+    for roster in clusters:
+        if roster.reference:  # the node with the most reliable Pacemaker status, if any answers
+            diagnostician = Diagnostician(engine, roster, facts, fresh=active_tests)
+            diagnoses[roster.reference] = diagnostician.placements(intended)
     causes = failure_causes(engine, clusters, facts, fresh=active_tests)
     results = lab_checks.validate(
         lab,
@@ -186,6 +192,12 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     )
     events = _events(lab, facts) if since else ()
     return Examined(machines, facts, storage_facts, tuple(results), events, causes)
+
+
+def _tolerated_units(image: str, facts: Facts) -> Collection[str]:
+    """Return the systemd units that may fail in nodes of this image. They are looked up only if any has."""
+    has_failed_units = any(answer.failed_units for answer in facts.values() if isinstance(answer, NodeFacts))
+    return verdicts.tolerated_units(image) if has_failed_units else ()
 
 
 def failure_causes(
@@ -212,11 +224,15 @@ def _events(lab: LabSpec, facts: Facts) -> tuple[LogEvent, ...]:
     if not lab.cluster.enabled:
         return ()
     journals = {name: answer.journal for name, answer in facts.items() if isinstance(answer, NodeFacts)}
-    first, *others = rosters(lab, facts)  # one list of nodes per cluster
+
+    def names_by_id(cluster: Roster) -> dict[int, str]:
+        return {member.id: member.name for member in cluster.members}
+
+    first_cluster, *other_clusters = rosters(lab, facts)  # one list of nodes per cluster
     events: list[LogEvent] = []
-    for roster in others:
-        of_cluster = {name: journals.pop(name) for name in roster.machines if name in journals}
-        events += history(of_cluster, {member.id: member.name for member in roster.members})
-    # The first cluster also gets the journals of the machines that are in no cluster.
-    events += history(journals, {member.id: member.name for member in first.members})
+    for cluster in other_clusters:
+        cluster_journals = {name: journals.pop(name) for name in cluster.machines if name in journals}
+        events += history(cluster_journals, names_by_id(cluster))
+    # The remaining journals are those of the first cluster, and of the machines that are in no cluster.
+    events += history(journals, names_by_id(first_cluster))
     return tuple(sorted(events, key=lambda event: event.at))

@@ -111,8 +111,10 @@ class HostNetwork:
         wanted = self._contents(node)
         wanted.pop(DNF_MIRROR, None)  # update() installs it, because a running node must apply it
         self._save_digests(node, wanted)
-        if self._authorities and not _is_mounted(node, self._trust_store(node).bundle):
-            wanted[self._trust_store(node).bundle] = self._authorities.bundle
+        bundle_path = self._trust_store(node).bundle
+        # labctl must not write into a volume that the lab file mounts.
+        if self._authorities and not _is_mounted(node, bundle_path):
+            wanted[bundle_path] = self._authorities.bundle
         return [_file(path, text) for path, text in wanted.items()]
 
     def update(self, node: NodeSpec, engine: Engine) -> None:
@@ -180,9 +182,12 @@ class HostNetwork:
         if self._proxy is None or outbound is None or sets_proxy_itself:
             return {}
         # The nodes use the lab's relay on the bridge's address, which forwards to the host's proxy.
-        url, contents = f"http://{outbound.bridge}:{PROXY_PORT}", {}
-        if self._trust_store(node) is DEBIAN:
+        url = f"http://{outbound.bridge}:{PROXY_PORT}"
+        contents = {}
+        uses_apt = self._trust_store(node) is DEBIAN
+        if uses_apt:
             contents["/etc/apt/apt.conf.d/99zz-labctl-proxy"] = APT_PROXY.format(url=url)
+        # Set the variables for shells and sudo too, unless the host uses its proxy only for apt.
         if not self._proxy.only_packages:
             subnets = ",".join(str(network.subnet) for network in self._lab.networks)
             contents[NETWORK_PROFILE] = PROFILE.format(url=url, subnets=subnets, variables=VARIABLES)

@@ -82,7 +82,7 @@ def prune(
     from labctl.image.transaction import transaction
     from labctl.image.transfer import transfer
 
-    with transaction(store, say) as store_transaction:
+    with transaction(store, say) as store_transaction:  # locks the image store
         _require_idle_labs()
         users = image_users()
         images = stored_images(store, users)
@@ -90,10 +90,11 @@ def prune(
         freed = freed_bytes(store, images, removed)
         if dry_run:
             return removed, freed
-        store.clear_leftovers()
-        shutil.rmtree(store.archives())
+        store.clear_leftovers()  # of killed builds
+        shutil.rmtree(store.archives())  # the packages that were kept for the retry of a failed build
         _require_idle_labs()  # again, because a command may have started meanwhile
-        ids, step = [image.id for image in removed], Text("removing images")
+        ids = [image.id for image in removed]
+        step = Text("removing images")
         say(step)
         # transfer() runs any podman image command on the store; here its progress output is dropped.
         transfer(

@@ -45,7 +45,7 @@ def held(
     Raises Busy, naming the holder, when the timeout expires.
     """
     path = lock_file(lab)
-    if path in _REENTRANT.get():
+    if path in _REENTRANT.get():  # an enclosing block holds the lock, and shares it
         yield
         return
     path.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
@@ -71,10 +71,7 @@ def held(
             ) from None
         # The file is removed while it is still locked, so that a lab that is down leaves no file behind.
         stack.callback(path.unlink, missing_ok=True)
-        with contextlib.suppress(OSError):  # on a full disk, the lock works without the holder's name
-            os.truncate(file, 0)
-            this_process = Holder(os.getpid(), what, int(time.time()))
-            os.pwrite(file, json.dumps(this_process._asdict()).encode(), 0)
+        _record_holder(file, what)
         if reentrant:
             token = _REENTRANT.set(_REENTRANT.get() | {path})
             stack.callback(_REENTRANT.reset, token)
@@ -89,6 +86,14 @@ def holder(lab: str) -> Holder | None:
     path = lock_file(lab)
     found = _recorded_holder(path)
     return found if found and files.is_open_in(path, found.pid) else None
+
+
+def _record_holder(file: int, command: str) -> None:
+    """Write this process's id and command into the open lock file, for the messages of other callers."""
+    with contextlib.suppress(OSError):  # on a full disk, the lock works without the holder's name
+        os.truncate(file, 0)
+        this_process = Holder(os.getpid(), command, int(time.time()))
+        os.pwrite(file, json.dumps(this_process._asdict()).encode(), 0)
 
 
 def _recorded_holder(path: Path) -> Holder | None:

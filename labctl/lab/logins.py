@@ -62,7 +62,10 @@ class Logins:
         return [results[check] for check in checks for results in by_node]
 
     def _check_node(self, node: NodeSpec) -> dict[str, CheckResult]:
-        """Try each login on one node, and return the results by check id."""
+        """Try to log in to one node with ssh by key, with ssh by password, and to pcsd.
+
+        Returns the result of each by its check id: passed, failed, or skipped if it could not be tested.
+        """
         results: dict[str, CheckResult] = {}
         to_test = []
         for check in LOGINS:
@@ -78,7 +81,7 @@ class Logins:
         errors, key_listed = self._log_in_by_password(node, key, password_checks)
         if KEY in to_test:
             errors[KEY] = self._log_in_by_key(node)
-        for check, error in errors.items():
+        for check, error in errors.items():  # the error is "" if the login has worked
             if not error:
                 results[check] = passed(check, node.name, Text("{login} works.", login=LOGINS[check]))
             elif reason := self._why_inconclusive(check, node, error):
@@ -107,9 +110,12 @@ class Logins:
         return credentials.hacluster_password if check == PCSD else credentials.root_password
 
     def _has_other_password(self, node: NodeSpec, check: str) -> bool:
-        """Whether the account has a usable password that is not the lab's. A locked one starts with "!"."""
-        # A usable hash starts with "$". has_password.py ($0) then compares the account's ($1) hash with the
-        # password on standard input, and prints "match" or "mismatch".
+        """Whether a user has changed the password of the account that this login check uses.
+
+        A locked account does not count, and neither does a node that cannot be asked.
+        """
+        # A usable hash starts with "$", and a locked one with "!". has_password.py ($0) compares the hash of
+        # the account ($1) with the password on standard input, and prints "match" or "mismatch".
         script = """grep -q "^$1:[$]" /etc/shadow && python3 -IS -c "$0" "$1" """
         argv = ["sh", "-c", script, scripts.source("has_password.py"), BY_PASSWORD[check].account]
         try:
@@ -119,7 +125,10 @@ class Logins:
         return done.stdout == "mismatch"
 
     def _skip_reason(self, check: str, node: NodeSpec) -> str:
-        """Return the reason why this login cannot be tested on the node; "" if it can."""
+        """Return the reason why a login cannot be tested on the node; "" if it can.
+
+        check: the login's id. KEY is ssh with a key, PASSWORD is ssh with a password, and PCSD is pcsd.
+        """
         facts = self.facts.get(node.name)
         if not isinstance(facts, NodeFacts):
             return Text(
@@ -131,7 +140,7 @@ class Logins:
         unit = facts.unit(*names)
         if unit is None or unit.active != "active":
             return Text("The systemd unit {unit} is not active.", unit=names[0])
-        if check == PCSD and node.is_plain:
+        if check == PCSD and node.is_plain:  # it runs the user's own image
             return Text("labctl sets no password for hacluster on a plain node.")
         if check != KEY and not self._password(check):
             return Text("The lab file sets no password for this account.")
@@ -160,9 +169,10 @@ class Logins:
         return last_error_line or f"exit code {done.rc}"
 
     def _log_in_by_password(self, node: NodeSpec, key: str, checks: list[str]) -> tuple[dict[str, str], bool]:
-        """Try these password logins from inside the node.
+        """Run the script log_in.py in the node, which tries password logins to ssh or pcsd.
 
-        Returns the error of each ("" on success), and whether root's authorized_keys lists `key`.
+        Returns the error of each check ("" on success), and whether root's authorized_keys lists `key`.
+        checks: the ids of the logins to try. BY_PASSWORD has the service of each.
         """
         passwords = {BY_PASSWORD[check].service: self._password(check) for check in checks}
         request = {"timeout": scaled(LOGIN_SECONDS, self.engine), "key": key, "passwords": passwords}

@@ -24,8 +24,9 @@ def converted(raw: dict[str, Any], folder: Path, lab: str) -> dict[str, Any]:
     described = options.describe(lab)
     resolved_lab = settled(described, raw["family"], raw["storage"])  # fills in these two choices
     hardware = None
-    if (folder / MACHINES).exists():
-        hardware = json.loads((folder / MACHINES).read_text())
+    hardware_file = folder / MACHINES
+    if hardware_file.exists():  # only a lab with VMs has one
+        hardware = json.loads(hardware_file.read_text())
         # Format 2 stores the sizes with the nodes, and has no key "alone".
         memory, cpus = hardware.pop("memory"), hardware.pop("cpus")
         hardware.pop("alone")

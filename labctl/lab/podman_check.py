@@ -90,10 +90,12 @@ class ContainerTrialResult:
             return RequirementFinding(
                 ID, True, Text("a test container started successfully with {parts}", parts=ran)
             )
-        error, manager = self.error(), packages.manager()
-        wanted = packages.packages_for(self._packages_at_fault(), manager)
-        repair = packages.install_command(manager, wanted) if manager and wanted else None
-        return _failed(error.message, error.fix, repair=repair, packages=wanted)
+        error, package_manager = self.error(), packages.manager()
+        to_install = packages.packages_for(self._packages_at_fault(), package_manager)
+        repair = None
+        if package_manager and to_install:
+            repair = packages.install_command(package_manager, to_install)
+        return _failed(error.message, error.fix, repair=repair, packages=to_install)
 
     def _packages_at_fault(self) -> list[packages.Need]:
         name = self.parts[self.at_fault].name if self.at_fault else ""
@@ -115,13 +117,14 @@ def finding(state: Path) -> RequirementFinding:
     socket_path_fits = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
     with tempfile.TemporaryDirectory(prefix=".try-", dir=state if socket_path_fits else None) as folder:
         paths = LabPaths("trial", Path(folder, "x"))
-        lab = load_lab(paths.lab)
+        lab = load_lab(paths.lab)  # the built-in lab, whose first node is the model for the test container
         images = Path(folder, "images")  # podman requires the additional image store to exist
         images.mkdir()
         settings = prepare(lab, paths, images)
         try:
-            bubble.start(paths, replace(settings, forwards=[], ssh={}, bmcs=[]), lasting=False)
-            node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
+            without_listeners = replace(settings, forwards=[], ssh={}, bmcs=[])
+            bubble.start(paths, without_listeners, lasting=False)
+            node = container.of_node(paths.lab, lab, lab.nodes[0], image="", limits=container_limits())
             return _run_trial(paths, node).finding()
         except LabError as error:
             return _failed(summary(error), error.fix)
@@ -137,11 +140,12 @@ def why_refused(paths: LabPaths) -> HostLacks | None:
     # The test container is modelled on a node of the default lab. Any one of the real lab's networks is
     # enough to test netavark.
     lab = load_lab("trial")
-    node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
+    node = container.of_node(paths.lab, lab, lab.nodes[0], image="", limits=container_limits())
     networks = sorted(path.stem for path in paths.networks.glob("lab-*.json"))
+    on_one_network = {**node, "networks": {name: {} for name in networks[:1]}}
     try:
-        trial = _run_trial(paths, {**node, "networks": {name: {} for name in networks[:1]}})
-    except HostLacks as error:
+        trial = _run_trial(paths, on_one_network)
+    except HostLacks as error:  # this already names a fault of the host
         return error
     except LabError:
         return None

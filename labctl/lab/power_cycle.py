@@ -69,7 +69,7 @@ def confirm_saved_state(paths: LabPaths, engine: Engine) -> None:
     it, and a node restores it at boot only with this mark. A node that is not off gets no mark: labctl was
     killed between saving and powering off, and the saved state would undo later work.
     """
-    if power_off := _read(paths.power_off, PowerOffRecord):
+    if power_off := _read(paths.power_off, PowerOffRecord):  # there is none after a loss of power
         for name, machine in engine.observe().items():
             if name in power_off.saved and machine.state is State.OFF:
                 engine.node(name).put([File(str(volatile_state.CONFIRMED), b"")])

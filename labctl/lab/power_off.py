@@ -66,16 +66,23 @@ def save_volatile_state(paths: LabPaths, say: ProgressCallback, warn: ProgressCa
     with closing(engine_of(paths, known)) as engine:
         states = {name: machine.state for name, machine in engine.observe().items()}
         running = [node for node in known.lab.nodes if states.get(node.name) is State.ON]
-        for fault in active(paths):
-            if fault.fault.kind == StallDisk.name:  # it ends with the lab anyway, and would block the saving
-                for name in fault.fault.nodes:
-                    engine.set_disk_stalled(name, stalled=False)
+        _end_disk_stalls(paths, engine)
         say(Text("saving what the nodes have in memory"))
         results = in_parallel(lambda node: _save_node(engine, node, warn), running)
         flush_caches(engine, known.lab, say)
     saved = [node.name for node, is_saved in zip(running, results, strict=True) if is_saved]
+    # A frozen node cannot save its state, so it loses it. One that is already off has nothing to lose.
     powered = [name for name, state in states.items() if state in (State.ON, State.FROZEN)]
-    return PowerOffRecord(saved=tuple(saved), unsaved=tuple(name for name in powered if name not in saved))
+    unsaved = [name for name in powered if name not in saved]
+    return PowerOffRecord(saved=tuple(saved), unsaved=tuple(unsaved))
+
+
+def _end_disk_stalls(paths: LabPaths, engine: Engine) -> None:
+    """End the injected faults that stall a disk. They would block the saving, and end with the lab anyway."""
+    for injected in active(paths):
+        if injected.fault.kind == StallDisk.name:
+            for name in injected.fault.nodes:
+                engine.set_disk_stalled(name, stalled=False)
 
 
 def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
@@ -85,13 +92,13 @@ def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
     The state is saved again only if the CIB has attributes to keep, which is rare.
     """
     node, script_text = engine.node(spec.name), scripts.source("volatile_state.py")
-    volumes = [volume.target for volume in spec.extras.volumes if volume.type != "tmpfs"]
+    persistent_mounts = [volume.target for volume in spec.extras.volumes if volume.type != "tmpfs"]
     query_cib = ["timeout", f"{scaled(QUERY_SECONDS, engine):.0f}", "cibadmin", "--query"]
 
     def save(attributes: dict[str, str], then: str) -> str:
         # SAVE installs the script from standard input at the path $0, and runs it with the other arguments.
         # It prints only to stderr, so the result is the output of the shell command `then`.
-        arguments = [str(volatile_state.SCRIPT), "save", json.dumps(attributes), *volumes]
+        arguments = [str(volatile_state.SCRIPT), "save", json.dumps(attributes), *persistent_mounts]
         return node.run(
             ["sh", "-ec", f"{SAVE}; {then}", *arguments], timeout=SAVE_SECONDS, stdin=script_text
         ).stdout

@@ -26,7 +26,7 @@ def read_summary(paths: LabPaths) -> tuple[str, int, str] | None:
     if raw is None:
         return None
     try:
-        if raw["format"] >= FORMAT:
+        if raw["format"] >= FORMAT:  # format 2 and later have the lab's whole description
             lab = raw["lab"]
             node_count = len(lab["nodes"])
         else:  # format 1 has only the options of `up`, in which "nodes" is a number

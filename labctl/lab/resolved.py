@@ -90,7 +90,7 @@ def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
     if raw is None:
         return None
     try:
-        if raw["format"] >= record.FORMAT:
+        if raw["format"] >= record.FORMAT:  # only format 1 needs a conversion
             return ResolvedLab.model_validate(raw)
         converted = ResolvedLab.model_validate(migrate_v1.converted(raw, path.parent, paths.lab))
     except (ValueError, TypeError, KeyError) as error:

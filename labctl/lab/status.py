@@ -51,11 +51,7 @@ def lab_status(
     states = {node.name: machine_state(machines, node.name) for node in lab.nodes}
     powered_off = {name for name, state in states.items() if state in GONE}
     clusters = rosters(lab, facts)  # the nodes of each cluster that actually exists
-    cluster_names = [roster.lab.cluster.name for roster in clusters]
-    has_duplicate_names = len(set(cluster_names)) < len(cluster_names)
-    if has_duplicate_names:  # a user has built more clusters than the lab file names
-        cluster_names = [roster.name for roster in clusters]  # the names in corosync.conf
-    named_clusters = list(zip(cluster_names, clusters, strict=True))
+    named_clusters = list(zip(_cluster_names(clusters), clusters, strict=True))
 
     def node_status(node: NodeSpec) -> NodeStatus:
         status = _node_status(node, states[node.name], facts, clusters)
@@ -65,20 +61,30 @@ def lab_status(
         cluster = next((name for name, roster in named_clusters if roster.entry(node.name)), None)
         return NodeStatusWithRole(**dict(status), role=node.role, cluster_name=cluster)
 
-    cluster_statuses = [
-        _cluster_status(name, roster, facts, powered_off, causes.get(roster.reference or "", {}))
-        for name, roster in named_clusters
-    ]
+    cluster_statuses = []
+    for name, roster in named_clusters:
+        cluster_causes = causes.get(roster.reference or "", {})
+        cluster_statuses.append(_cluster_status(name, roster, facts, powered_off, cluster_causes))
     return LabStatus(
         lab=lab.name,
         mode=lab.nodes[0].mode,
         family=lab.family,
         state=lab_state(lab, set(states.values()), facts, clusters),
         nodes=[node_status(node) for node in lab.nodes],
+        # `cluster` is always present, and `clusters` only if there are several.
         cluster=cluster_statuses[0] if cluster_statuses else _no_cluster(lab),
         clusters=cluster_statuses if len(cluster_statuses) > 1 else None,
         storage=storage_status(lab, storage, facts) if storage else StorageStatus(driver=None, disks=[]),
     )
+
+
+def _cluster_names(clusters: Sequence[Roster]) -> list[str]:
+    """Return the name to show for each cluster: that in the lab file, if it tells the clusters apart."""
+    names_in_lab_file = [roster.lab.cluster.name for roster in clusters]
+    has_duplicates = len(set(names_in_lab_file)) < len(names_in_lab_file)
+    if has_duplicates:  # a user has built more clusters than the lab file names
+        return [roster.name for roster in clusters]  # the names in corosync.conf
+    return names_in_lab_file
 
 
 def lab_state(lab: LabSpec, states: set[State], facts: Facts, clusters: Sequence[Roster]) -> LabState:
@@ -117,8 +123,10 @@ def _is_healthy(roster: Roster, facts: Facts) -> bool:
     with_pacemaker = [answer for answer in _answering_nodes(roster.lab, facts) if answer.cluster]
     if view is None or len(with_pacemaker) < len(roster.lab.nodes):
         return False
-    online = all(entry.name in view.healthy for entry in roster.entries if entry.kind != "guest")
-    return bool(view.quorate and view.dc) and online and len(partitions(roster, memberships(facts))) == 1
+    are_all_online = all(entry.name in view.healthy for entry in roster.entries if entry.kind != "guest")
+    if not (view.quorate and view.dc and are_all_online):
+        return False
+    return len(partitions(roster, memberships(facts))) == 1
 
 
 def machine_state(machines: Mapping[str, ObservedMachine], name: str) -> State:
@@ -134,10 +142,11 @@ def _node_status(node: NodeSpec, state: State, facts: Facts, clusters: Sequence[
     """
     roster = roster_of(clusters, node.name)
     entry = roster.entry(node.name) if roster and roster.found else None
-    membership: MemberState | None = None
+    membership: MemberState | None = None  # stays None if no Pacemaker reports on the node
     if roster and entry and roster.view:
         member = next((member for member in roster.view.nodes if member.name == entry.name), None)
-        membership = "offline" if member is None or state in GONE else member_state(member)
+        is_powered_off = state in GONE  # the cluster may not have noticed that yet
+        membership = "offline" if member is None or is_powered_off else member_state(member)
     elif node.is_member and roster is None and any(cluster.view for cluster in clusters):
         membership = "offline"  # the node was removed from its cluster
     return NodeStatus(
@@ -156,8 +165,10 @@ def _node_status(node: NodeSpec, state: State, facts: Facts, clusters: Sequence[
 def _addresses_set(node: NodeSpec, state: State, facts: Facts) -> dict[str, bool | None]:
     """Return, by network, whether the node has its assigned address; None if that is unknown."""
     answer = facts.get(node.name)
-    if state is not State.ON or not isinstance(answer, NodeFacts):
-        return {interface.network: False if state in GONE else None for interface in node.interfaces}
+    if state in GONE:  # the machine is off or missing
+        return {interface.network: False for interface in node.interfaces}
+    if state is not State.ON or not isinstance(answer, NodeFacts):  # it is frozen, or has not answered
+        return {interface.network: None for interface in node.interfaces}
     is_set: dict[str, bool | None] = {}
     for interface in node.interfaces:
         nic = answer.nics.get(interface.name)
@@ -167,7 +178,7 @@ def _addresses_set(node: NodeSpec, state: State, facts: Facts) -> dict[str, bool
 
 
 def member_state(node: ClusterNode) -> MemberState:
-    """The most severe of a cluster node's states."""
+    """Return the most severe of a cluster node's states: the first one below that applies."""
     states: dict[MemberState, bool] = {
         "unclean": node.unclean,
         "offline": not node.online,
@@ -192,10 +203,9 @@ def _cluster_status(
     resources = view.resources if view else ()
     failures = view.failures if view else ()
     member_facts = _answering_nodes(roster.lab, facts)
-    names_in_corosync = [member.corosync.cluster_name for member in member_facts if member.corosync]
-    names_in_pacemaker = [
-        member.fencing.cluster_name for member in member_facts if member.cluster and member.fencing
-    ]
+    is_configured = None  # unknown if no member answers
+    if member_facts:
+        is_configured = any(member.corosync_conf or member.cluster for member in member_facts)
     return ClusterStatus(
         name=name,
         quorate=view.quorate if view else False,
@@ -208,13 +218,21 @@ def _cluster_status(
         clones=clone_statuses(view, facts, powered_off_members),
         duplicates=duplicates(roster, facts),
         failures=[FailedAction.of(failure, failure.node, causes, roster.lab.name) for failure in failures],
-        # Whether any member has a corosync.conf or a running Pacemaker; None if no member answers.
-        configured=any(member.corosync_conf or member.cluster for member in member_facts)
-        if member_facts
-        else None,
-        # The name that the running cluster reports, which may differ from `name`.
-        found=next(filter(None, names_in_corosync + names_in_pacemaker), None),
+        configured=is_configured,
+        found=_running_cluster_name(member_facts),  # may differ from `name`
     )
+
+
+def _running_cluster_name(members: Sequence[NodeFacts]) -> str | None:
+    """Return the cluster's name as the members' corosync reports it, or else their Pacemaker; or None."""
+    for member in members:
+        if member.corosync and member.corosync.cluster_name:
+            return member.corosync.cluster_name
+    for member in members:
+        # `fencing` is read from the CIB, which also has the property cluster-name.
+        if member.cluster and member.fencing and member.fencing.cluster_name:
+            return member.fencing.cluster_name
+    return None
 
 
 def _no_cluster(lab: LabSpec) -> ClusterStatus:
@@ -226,10 +244,11 @@ def _no_cluster(lab: LabSpec) -> ClusterStatus:
 def _resource_status(resource: Resource, dead: Container[str]) -> ResourceStatus:
     """Build a resource's status. It is shown as stopped if all its nodes are `dead`, that is, powered off."""
     nodes = [node for node in resource.nodes if node not in dead]
+    has_lost_all_nodes = bool(resource.nodes) and not nodes
     return ResourceStatus(
         id=resource.id,
         agent=resource.agent,
-        role=resource.role if nodes or not resource.nodes else "Stopped",
+        role="Stopped" if has_lost_all_nodes else resource.role,
         nodes=nodes,
         managed=resource.managed,
         failed=resource.failed,
@@ -255,16 +274,17 @@ def _clone_status(clone: Clone, view: ClusterView, dead: Container[str]) -> Clon
 
     view: the cluster's status from crm_mon.  dead: nodes that are off; their instances are omitted.
     """
-    roles: list[tuple[str, str]] = []
+    roles: list[tuple[str, str]] = []  # the node and the role of each working instance
     for instance in view.resources:
-        if primitive_of(instance.id) == clone.members[-1] and instance.runs and not instance.failed:
+        is_last_member = primitive_of(instance.id) == clone.members[-1]
+        if is_last_member and instance.runs and not instance.failed:
             roles += [(node, instance.role) for node in instance.nodes if node not in dead]
     roles.sort()
     return CloneStatus(
         id=clone.id,
         resources=list(clone.members),
         promotable=clone.promotable,
-        max=len(view.nodes) if clone.most is None else clone.most,  # clone-max
+        max=len(view.nodes) if clone.most is None else clone.most,  # clone-max defaults to the node count
         promoted_max=clone.most_promoted if clone.promotable else None,
         running=[node for node, role in roles if role not in ("Starting", "Stopping")],
         promoted=[node for node, role in roles if role in PROMOTED],
@@ -295,7 +315,7 @@ def storage_status(lab: LabSpec, storage: StorageFacts, facts: Facts) -> Storage
         disks=[
             DiskStatus(
                 name=disk.name,
-                size=disk.size * 1024 * 1024,
+                size=disk.size * 1024 * 1024,  # from MiB to bytes
                 served=disk.name in (storage.target.luns or {}),
                 wwn=wwns[disk.name],
                 nodes=_members_with_disk(lab, facts, wwns[disk.name]),

@@ -26,7 +26,9 @@ def choice(lab: LabSpec) -> DriverChoice:
     """
     wanted = lab.storage.driver
     if lab.has_vms:
-        return choose_for_vms(wanted, userspace_lacks() if lab.has_containers else "")
+        # In a lab with VMs, any containers reach the disks with the userspace driver's initiator.
+        container_obstacle = userspace_lacks() if lab.has_containers else ""
+        return choose_for_vms(wanted, container_obstacle)
     userspace_obstacle = "" if wanted == NONE else userspace_lacks()
     lio_obstacle: str = ""
     if userspace_obstacle or wanted == LIO:  # LIO is inspected only if it may be used
@@ -78,6 +80,7 @@ def serve(driver: Driver, engine: Engine, lab: LabSpec, paths: LabPaths, image: 
     driver.prepare(lab, paths)
     wanted = driver.appliance(lab, paths)
     machine = engine.appliances().get(TARGET)
+    # spec_hash covers the settings that cannot be changed on an existing machine.
     if machine is not None and machine.spec_hash != wanted.spec_hash(machine.image):
         engine.remove(TARGET)
         machine = None
@@ -128,7 +131,11 @@ def log_out_notice(
 
 
 def look(engine: Engine, lab: LabSpec, until: Until, *, try_it: bool) -> StorageFacts:
-    """Collect facts about the shared disks. try_it: also test writing, reading and an unauthorised login."""
+    """Return the storage driver and the state of the iSCSI target, or why the lab has no shared disks.
+
+    until: the stage at which `up` has stopped.
+    try_it: also test writing, reading and an unauthorised login.
+    """
     if lab.is_plain:  # all nodes run the user's own images
         return StorageFacts(NONE, Text("the nodes are plain"))
     if not until.with_storage:
@@ -152,7 +159,7 @@ def reason_of(lab: LabSpec) -> str:
         return error.message
     if automatic_choice.driver == lab.storage.driver:
         return automatic_choice.reason
-    if lab.storage.driver == NONE:
+    if lab.storage.driver == NONE:  # `auto` would provide disks, so assume that the user has declined them
         return ASKED_FOR
     return Text("this storage driver was selected when the lab was created")
 

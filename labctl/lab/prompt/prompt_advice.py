@@ -179,14 +179,13 @@ def _renamed_paths_and_units(family: Family, slides: Family) -> Iterator[Rule]:
         yield Rule("always", literal(slide_name), _renamed(slide_name, actual_name))
     slide_name = f"/etc/{slides.values.get('web_server', 'httpd')}"
     actual_name = f"/etc/{family.values.get('web_server', 'httpd')}"
-    if slide_name != actual_name:  # the directory itself; the files in it have rules of their own
-        yield Rule(
-            "always",
-            f"{literal(slide_name)}(/conf)?/?([^[:alnum:]/._-].*)?$",
-            _renamed(slide_name, actual_name),
-        )
+    if slide_name != actual_name:
+        # Match the web server's directory, or its conf/, but no file in them: those have rules of their own.
+        only_directory = f"{literal(slide_name)}(/conf)?/?([^[:alnum:]/._-].*)?$"
+        yield Rule("always", only_directory, _renamed(slide_name, actual_name))
     for slide_name, actual_name in _differences(slides.units, family.units):
         name = literal(slide_name.removesuffix(".service"))
+        # Match the unit in a command of systemd, or as the agent of a cluster resource.
         yield Rule(
             "failed",
             rf"(systemctl|journalctl) .* {name}(\.service)?|systemd:{name}",

@@ -23,7 +23,10 @@ def rules(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
     if not node.runtime.own_kernel:
         yield from _kernel_features(lab)
         yield from _shared_kernel(lab)
-    yield from _user_fence_devices(lab, node)
+    if not lab.cib_text:  # a lab with its own CIB does not have the lab's fence devices
+        yield _unusable_fence_agent(lab, node)
+        yield _missing_hypervisor(lab)
+        yield _shadowed_fence_device(node)
     yield from _already_built(lab)
 
 
@@ -55,19 +58,22 @@ def _patterns_failing_later(feature: KernelFeature) -> Iterator[str]:
 
     CREATE matches a pcs or crmsh command that creates a resource, up to the name of its agent.
     """
-    if agents := "|".join(feature.agents):
+    if agents := "|".join(feature.agents):  # creating a resource with one of its agents
         yield f"{CREATE}([^ ]*:)?({agents}|{agents.lower()})"
-    if units := "|".join(feature.units):
+    if units := "|".join(feature.units):  # starting one of its services, or making it a resource
         resource_or_start = f"{CREATE}(systemd|service):|systemctl +(start|restart|enable) +([^;&|]* )?"
         yield rf"({resource_or_start})({units})(\.service)?"
-    if file_systems := "|".join(feature.file_systems):
+    if file_systems := "|".join(feature.file_systems):  # creating such a file system, or a resource for it
         yield rf"(fstype=.?|mkfs\.)({file_systems})"
-    if feature.devices:
+    if feature.devices:  # creating a resource on one of its block devices
         yield f"{CREATE}.*device=.?{feature.devices}"
 
 
 def _patterns_failing_at_once(feature: KernelFeature) -> Iterator[str]:
-    """Yield the patterns of commands that fail at once without the feature."""
+    """Yield regular expressions for commands that fail at once without the kernel feature.
+
+    These are its own tools, and commands that name its devices, services, modules or file systems.
+    """
     yield from feature.commands
     if feature.devices:
         yield feature.devices
@@ -144,24 +150,25 @@ def _with_vm_lab(limit: Text) -> Text:
     return Text("{limit}. To create a lab of virtual machines, run on the host:", limit=limit)
 
 
-def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
-    """Yield the advice that a node's shell prints for users who create their own fence devices.
+def _agents_needing_kernel() -> list[str]:
+    return [agent for feature in FEATURES for agent in feature.agents]
 
-    A Rule has a condition on the exit status, a regular expression for the command line ($line), the advice,
-    and a command to suggest. Its `test` is shell code that must also succeed.
+
+def _unusable_fence_agent(lab: LabSpec, node: NodeSpec) -> Rule:
+    """Return the shell's advice for a user who creates a fence device that cannot switch the nodes' power.
+
+    The Rule matches every command that creates a fence device. Its `test`, shell code that reads the command
+    line as $line, then exempts the devices that need no such advice.
     """
-    if lab.cib_text:  # a lab with its own CIB does not have the lab's fence devices
-        return
-    agents_needing_kernel = [agent for feature in FEATURES for agent in feature.agents]
     # Matches an IPMI agent with the lab's BMC address, or with an address from a shell variable. The address
     # alone is not enough, because libvirt's default network has its hypervisor at the same one.
     lab_bmc_pattern = f"(ipmi|idrac|ilo[345]|imm).*({literal(str(lab.bmc_address))}([^0-9]|$)|=.?[$])"
-    # The first rule skips such devices, agents that only supplement power fencing, and agents that need a
-    # kernel feature, which have their own advice.
+    # Exempt such devices, agents that only supplement power fencing, and agents that need a kernel feature,
+    # which have their own advice.
     supplementary_agents = [agent for agent in INSUFFICIENT_AGENTS if agent not in TEST_AGENTS]
-    exempt_pattern = "|".join([*supplementary_agents, *agents_needing_kernel, lab_bmc_pattern])
+    exempt_pattern = "|".join([*supplementary_agents, *_agents_needing_kernel(), lab_bmc_pattern])
     bmc_options = fence_options(lab, node)
-    yield Rule(
+    return Rule(
         "always",
         f"{CREATE}(stonith:[^ ]+|fence_[^ ]+)",
         Text(
@@ -174,7 +181,11 @@ def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
         test=f"known={shlex.quote(exempt_pattern)}; ! [[ $line =~ $known ]]",
         topic="fencing",
     )
-    yield Rule(
+
+
+def _missing_hypervisor(lab: LabSpec) -> Rule:
+    """Return the shell's advice for a user who tries to log in to a hypervisor at the BMCs' address."""
+    return Rule(
         "failed",
         f"ssh(-copy-id)? .*{literal(str(lab.bmc_address))}",
         Text(
@@ -183,13 +194,22 @@ def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
         ),
         topic="fencing",
     )
+
+
+def _shadowed_fence_device(node: NodeSpec) -> Rule:
+    """Return the shell's advice for a user whose fence device is not used, because the lab's comes first.
+
+    The Rule matches the commands that configure or test fencing, and applies if its shell `test` succeeds.
+    """
     # own_fencing.py reads the CIB and prints the commands that leave fencing to the user's devices, or fails
     # if there are none. Its arguments are the agents that cannot replace a BMC.
-    insufficient = [*INSUFFICIENT_AGENTS, *(() if node.runtime.own_kernel else agents_needing_kernel)]
+    insufficient = list(INSUFFICIENT_AGENTS)
+    if not node.runtime.own_kernel:
+        insufficient += _agents_needing_kernel()
     own_fencing_command = shlex.join(
         ["python3", "-IS", "-c", scripts.source("own_fencing.py"), *insufficient]
     )
-    yield Rule(
+    return Rule(
         "always",
         f"stonith +(create|fence|disable)|cib-push|{CREATE}stonith:[^ ]+|node +fence"
         "|stonith_admin .*(--reboot|--fence|-B|-F)",

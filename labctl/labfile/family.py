@@ -173,7 +173,7 @@ def _directories(search_path: str) -> dict[str, Path]:
     }
     for top in dict.fromkeys(Path(part).resolve() for part in search_path.split(":") if part):
         is_itself_a_family = top.is_dir() and (top / FILE).exists()
-        if not top.is_dir() or is_itself_a_family:
+        if not top.is_dir() or is_itself_a_family:  # each entry must be the parent of families' directories
             raise UsageError(
                 Text(
                     "The variable {variable} contains {path}, which is not a directory with one"
@@ -248,7 +248,7 @@ def _merged_keys(name: str, lineage: list[FamilyFile], known: dict[str, Path]) -
         lifecycle = _read_lifecycle(sources() / known[file.name] / LIFECYCLE_FILE)
         is_ancestor = file.name != name
         for keys in (file, lifecycle):
-            for key in keys.model_fields_set:
+            for key in keys.model_fields_set:  # only those that the file sets, so defaults override nothing
                 if is_ancestor and key in _NOT_INHERITED:
                     continue
                 value = getattr(keys, key)
@@ -290,7 +290,8 @@ def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
         lineage.insert(0, file)
         if file.extends is None:
             return lineage
-        valid_parents = sorted(known.keys() - {ancestor.name for ancestor in lineage})
+        visited = {visited_file.name for visited_file in lineage}  # extending one of them would form a cycle
+        valid_parents = sorted(known.keys() - visited)
         if file.extends not in valid_parents:
             raise BadFile(
                 Text(

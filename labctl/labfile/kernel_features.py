@@ -157,6 +157,7 @@ def feature_of(agent: str, mount: Mapping[str, str]) -> KernelFeature | None:
     standard = agent.partition(":")[0]
     name = agent.rpartition(":")[2].removesuffix(".service")
     for feature in FEATURES:
+        # In the other standards, such as systemd, the agent's name is that of a service.
         names = feature.agents if standard in ("ocf", "stonith") else feature.units
         uses_file_system = mount.get("fstype") in feature.file_systems
         uses_device = feature.devices and re.fullmatch(feature.devices, mount.get("device", ""))

@@ -74,7 +74,8 @@ def load_lab(
             code="lab.invalid_name",
         )
     main = file if file is not None else data_file("compose.yaml")
-    files = [main, *([scenario_file(scenario)] if scenario else []), *overrides]
+    scenario_files = [scenario_file(scenario)] if scenario else []
+    files = [main, *scenario_files, *overrides]
     project_directory = project(file, overrides)
     if environment is None:
         environment = Variables(user_environment(os.environ), project_directory)
@@ -86,7 +87,7 @@ def load_lab(
     lab = _lab_spec(name, main, reading.form, Project(project_directory, environment, say))
     if nodes is not None:
         lab = resized(lab, nodes)
-    return with_cib(lab, project_directory)
+    return with_cib(lab, project_directory)  # reads the CIB file, if the lab file names one
 
 
 def project(file: Path | None, overrides: Sequence[Path]) -> Path:
@@ -130,18 +131,11 @@ def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: 
     environment: the values of ${VARIABLES}.
     nodes: keep only this many cluster members.
     """
-    mistakes: list[Mistake] = []
-    trees = []
-    for path in files:
-        tree, file_mistakes = read_tree(path, fill=lambda text: interpolate(text, environment))
-        mistakes += file_mistakes
-        if tree:
-            trees.append(tree)
-    if isinstance(environment, Variables):
-        mistakes += environment.mistakes  # the errors in .env, which the lookups above have found
+    trees, mistakes = _read_trees(files, environment)
     has_unreadable_file = len(trees) < len(files)
     if has_unreadable_file:
-        return Reading(Item(Where(str(files[0]), 1), {}), None, mistakes)
+        empty_tree = Item(Where(str(files[0]), 1), {})
+        return Reading(empty_tree, None, mistakes)
     root = without_resets(trees[0])  # drops the keys with Compose's tag !reset
     for tree in trees[1:]:
         root = merge(root, tree, mistakes)
@@ -160,6 +154,20 @@ def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: 
     return Reading(root, completed_form, mistakes)
 
 
+def _read_trees(files: Sequence[Path], environment: Mapping[str, str]) -> tuple[list[Item], list[Mistake]]:
+    """Parse the YAML files and replace their ${VARIABLES}. Returns the readable ones, and all errors."""
+    trees: list[Item] = []
+    mistakes: list[Mistake] = []
+    for path in files:
+        tree, file_mistakes = read_tree(path, fill=lambda text: interpolate(text, environment))
+        mistakes += file_mistakes
+        if tree:
+            trees.append(tree)
+    if isinstance(environment, Variables):
+        mistakes += environment.mistakes  # the errors in .env, which the lookups above have found
+    return trees, mistakes
+
+
 def _is_in_ignored_value(mistake: Mistake) -> bool:
     """Whether this is a merge conflict or a variable error in a value that labctl does not read."""
     return mistake.code in ("merge", "variable") and not is_read(mistake.path)
@@ -170,7 +178,10 @@ def _is_in_services(mistake: Mistake, names: frozenset[str]) -> bool:
 
 
 def _valid_part(data: Data) -> ComposePart:
-    """Remove everything invalid from the data, in place, and return the remaining model."""
+    """Remove everything invalid from a parsed lab file, in place, and return the model of what remains.
+
+    This repeats until the data is valid, because removing a required key makes its mapping invalid.
+    """
     while True:
         try:
             return ComposePart.model_validate(data)
@@ -192,8 +203,10 @@ def _path_to_remove(data: Data, path: KeyPath, *, missing: bool) -> KeyPath:
     That is the invalid value, the mapping that lacks a required key, or the whole list that contains either.
     missing: the error is that the last key of `path` is absent.
     """
+    invalid_path = path[:-1] if missing else path
     existing: list[str] = []
-    for part in path[:-1] if missing else path:
+    for part in invalid_path:
+        # Descend only through the existing keys of mappings, so the path ends at a list.
         if not isinstance(data, dict) or not isinstance(part, str) or part not in data:
             break
         existing.append(part)
@@ -240,7 +253,8 @@ def _lab_spec(name: str, source: Path, form: ComposeForm, context: Project) -> L
         )
         for network_name, network in form.networks.items()
     ]
-    sections: dict[str, Any] = dict(form.x_lab) | {"disk": None}  # each node now has its disk size
+    # The sections under x-lab become fields of the LabSpec, except `disk`, which each node now has.
+    sections: dict[str, Any] = dict(form.x_lab) | {"disk": None}
     return LabSpec(name=name, source=source, nodes=tuple(nodes), networks=tuple(networks), **sections)
 
 

@@ -376,7 +376,8 @@ def resized(lab: LabSpec, count: int) -> LabSpec:
     service of the dropped ones. Raises UsageError if count is outside the range from cluster.min_nodes to
     scale.max, or if a subnet has no free address.
     """
-    least, most = lab.cluster.min_nodes, lab.scale.max - len(lab.others)
+    least = lab.cluster.min_nodes
+    most = lab.scale.max - len(lab.others)  # the nodes that are not members count towards the maximum
     if not least <= count <= most:
         raise UsageError(
             Text(
@@ -411,7 +412,9 @@ def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeS
     """
     index = len(nodes) + 1
     name = f"node{index}"
-    taken_names = {word for node in (*nodes, *lab.others) for word in (node.name, *node.aliases)}
+    taken_names: set[str] = set()
+    for node in (*nodes, *lab.others):
+        taken_names.update((node.name, *node.aliases))
     if name in taken_names:
         raise UsageError(
             Text("Cannot add a node: the name {name} is already in use.", name=name),
@@ -453,6 +456,7 @@ def _next_interface(lab: LabSpec, nodes: list[NodeSpec], nic: Interface, name: s
     Its address is the first free one after the last node's, in steps of scale.address_step.
     """
     network = lab.network(nic.network)
+    # Avoid the addresses of all nodes, the floating addresses, the iSCSI target's and the bridge's.
     taken = {other.address for node in (*nodes, *lab.others) for other in node.interfaces}
     taken |= {lab.vips.nfs, lab.vips.web, lab.vips.mariadb, lab.vips.web_exercise}
     taken |= {lab.storage.address, network.bridge}

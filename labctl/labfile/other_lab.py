@@ -71,6 +71,7 @@ def family_with(needs: Iterable[str], first: str, *, is_auto: bool = False, for_
         auto_meets_needs = not any(missing_capabilities(name, needs) for name in auto_families())
         if auto_meets_needs:
             return AUTO
+    # Otherwise take the first family that meets the needs, preferring those that `auto` would try.
     return next(_capable_families(needs, auto_families()), first)
 
 

@@ -34,7 +34,7 @@ def completed(form: F) -> F:
     An address stays unset only if its subnet is full or its network is undefined.
     """
     services, networks = _with_common_network(form)
-    shared = _shared_networks(services, networks)
+    shared = _shared_networks(services, networks)  # those that connect all services
     networks = _with_subnets(networks)
     members = [name for name, service in services.items() if service.x_lab.role == "member"]
     # Choose the networks for corosync, fencing and storage, the time server and the cluster name.
@@ -67,6 +67,7 @@ def _with_common_network(form: ComposeForm) -> tuple[dict[str, ServiceForm], dic
     }
     if any(DEFAULT_NETWORK in service.networks for service in services.values()):
         networks.setdefault(DEFAULT_NETWORK, NetworkForm())
+    # If no network connects all services yet, add an internal one for the cluster.
     if services and not _shared_networks(services, networks):
         networks.setdefault(ADDED_NETWORK, NetworkForm(internal=True))
         services = {name: _with_added_network(service) for name, service in services.items()}
@@ -119,7 +120,9 @@ def _with_default_settings(
     """
     external = [name for name in shared if not networks[name].internal]
     internal = [name for name in shared if networks[name].internal]
-    links = lab.cluster.links or tuple((internal or shared)[:1])
+    # By default, corosync has one link: the first internal network, or else the first of any kind.
+    link_candidates = internal or shared
+    links = lab.cluster.links or tuple(link_candidates[:1])
     first_link = links[0] if links else ""
     default_fencing = external[0] if external else first_link
     default_storage = shared[-1] if shared else first_link

@@ -42,9 +42,8 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
         non_members = [name for name, service in form.services.items() if service.x_lab.role != "member"]
         members = [name for name in nodes if name not in non_members]
         will_be_resized = wanted is not None and bool(nodes)
-        yield from _check_counts(
-            None if will_be_resized else members, len(non_members), networks, least=min_members
-        )
+        members_to_count = None if will_be_resized else members
+        yield from _check_counts(members_to_count, len(non_members), networks, least=min_members)
     if has_cluster:
         yield from _check_clusters(form, nodes)
     else:
@@ -117,7 +116,7 @@ def _check_clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Probl
                 name=cluster,
                 names=", ".join(members_by_cluster),
             )
-            key = "cluster" if service.x_lab.cluster else "role"
+            key = "cluster" if service.x_lab.cluster else "role"  # point at a key that the file has
             yield ("services", name, "x-lab", key), "unknown-cluster", message
     for cluster, members in members_by_cluster.items():
         # _check_counts() checks the size of a lab's only cluster.
@@ -163,10 +162,11 @@ def _check_extension_typos(data: Data, nodes: Collection[str]) -> Iterator[Probl
 
 def _check_names(form: ComposePart) -> Iterator[Problem]:
     """Report service names, hostnames and aliases that are used twice."""
+    # The first user of each lowercase name, as the message calls it.
     taken: dict[str, str] = {"localhost": Text("the loopback address of every node")}
     for name, service in form.services.items():
         path: KeyPath = ("services", name)
-        node_names = [(name, path)]
+        node_names = [(name, path)]  # each name with the path of its key in the file
         if service.hostname.lower() != name.lower():
             node_names.append((service.hostname, (*path, "hostname")))
         node_names += [(alias, (*path, "x-lab", "aliases")) for alias in service.x_lab.aliases]
@@ -240,7 +240,7 @@ def _all_addresses(form: ComposePart) -> Iterator[tuple[KeyPath, str, IPv4Addres
 
 def _check_addresses(form: ComposePart) -> Iterator[Problem]:
     """Report addresses that are unallocated, duplicate, reserved, or outside their subnet."""
-    taken: dict[IPv4Address, str] = {}
+    taken: dict[IPv4Address, str] = {}  # the dotted key of each address's first user
     for path, network, address in _all_addresses(form):
         if address == UNSET_ADDRESS:  # the placeholder remains if no address could be allocated
             if network in form.networks:
@@ -256,7 +256,7 @@ def _check_addresses(form: ComposePart) -> Iterator[Problem]:
             message = Text("{address} is already used by {other}", address=address, other=taken[address])
             yield path, "duplicate-address", message
         taken.setdefault(address, ".".join(str(part) for part in path[:-1]))
-        if network not in form.networks:
+        if network not in form.networks:  # an undefined or invalid network is reported elsewhere
             continue
         config = form.networks[network].ipam.config[0]
         values = {"address": address, "subnet": config.subnet, "network": network}
@@ -270,7 +270,7 @@ def _check_addresses(form: ComposePart) -> Iterator[Problem]:
             yield path, "reserved-address", Text("{address} is the network address of {subnet}", **values)
         elif address == config.subnet.broadcast_address:
             yield path, "reserved-address", Text("{address} is the broadcast address of {subnet}", **values)
-        elif config.gateway is None and address == config.subnet[1]:
+        elif config.gateway is None and address == config.subnet[1]:  # the bridge's default address
             yield (
                 path,
                 "reserved-address",
@@ -305,11 +305,11 @@ def _check_network_references(form: ComposePart, networks: Collection[str], data
                 Text("network {name} is not defined{near}", name=network[:60], near=near),
             )
             continue
-        absent = [
-            name
-            for name, service in form.services.items()
-            if network not in {*service.networks, *keys_at(data, "services", name, "networks")}
-        ]
+        absent = []
+        for name, service in form.services.items():
+            attached_networks = {*service.networks, *keys_at(data, "services", name, "networks")}
+            if network not in attached_networks:
+                absent.append(name)
         if absent:
             message = Text(
                 "these nodes are not attached to network {network}: {nodes}",

@@ -66,7 +66,7 @@ def parse(text: str, file: str, environment: Mapping[str, str]) -> tuple[dict[st
             position = skipped.end()
             continue
         line_number = text.count("\n", 0, position) + 1
-        match = _LINE.match(text, position)
+        match = _LINE.match(text, position)  # one assignment, which spans several lines if its quotes do
         if match is None or _has_trailing_text(match):
             line = text[position:].partition("\n")[0]
             message = Text("must be NAME=value, not {line}", line=shown(line.strip()))
@@ -79,7 +79,7 @@ def parse(text: str, file: str, environment: Mapping[str, str]) -> tuple[dict[st
         except ValueError as error:
             mistakes.append(Mistake(Where(file, line_number), (match["name"],), "variable", error.args[0]))
             continue
-        if value is not None:
+        if value is not None:  # None: the line has only a name, and that variable is not set
             values[match["name"]] = value
     return values, mistakes
 

@@ -112,7 +112,8 @@ class Project:
     def _containerfile(self, node: str, build: BuildForm) -> str:
         """Return the path of the build's Containerfile, or "" unless that is based on labctl's node image."""
         folder = self._path(build.context)
-        names = [*([build.dockerfile] if build.dockerfile else []), *DOCKERFILES]
+        # Take the first file that exists: the one that the lab file names, or else one with a default name.
+        names = [build.dockerfile, *DOCKERFILES] if build.dockerfile else list(DOCKERFILES)
         path = next((folder / name for name in names if (folder / name).is_file()), None)
         if path and NODE_IMAGE in path.read_text(encoding="utf-8", errors="replace"):
             return str(path)

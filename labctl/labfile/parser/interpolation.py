@@ -30,9 +30,10 @@ def interpolate(text: str, environment: Mapping[str, str]) -> str:
 
 
 def _substitute(text: str, environment: Mapping[str, str], depth: int) -> str:
-    """Replace the variables in the text. depth: the number of variables in which the text is nested.
+    """Replace $NAME, ${NAME} and ${NAME:-word} in the text with their values, and $$ with a dollar sign.
 
-    In ${NAME:-word}, the operator is ":-". The word may itself contain variables.
+    In ${NAME:-word}, the operator is ":-"; as in sh, there are also + and ?. The word may itself contain
+    variables. depth: the number of variables in which the text is nested. Raises ValueError.
     """
     parts, position = [], 0
     while match := _VARIABLE.search(text, position):
@@ -41,12 +42,14 @@ def _substitute(text: str, environment: Mapping[str, str], depth: int) -> str:
         if match["escaped"]:
             parts.append("$")
             continue
-        name, operator, word = match["bare"] or match["name"], match["operator"] or "", ""
+        name = match["bare"] or match["name"]  # from $NAME or from ${NAME
+        operator, word = match["operator"] or "", ""
         # The name is None for a "${" that no valid name follows.
         if name is None or depth == MAX_DEPTH:
             raise ValueError(_INVALID_SYNTAX)
         if operator:
             is_set = _lookup(name, operator, environment) is not None
+            # After +, the word applies if the variable is set. After - and ?, it applies if it is not.
             uses_word = is_set if operator.endswith("+") else not is_set
             end = _closing_brace(text, position)
             # An unused word may refer to unset variables, so only its syntax is checked.
@@ -110,10 +113,8 @@ def _expansion(name: str, operator: str, word: str, environment: Mapping[str, st
         return given
     if operator.endswith("-"):
         return word
+    if word:
+        raise ValueError(Text("the environment variable {name} is not set: {reason}", name=name, reason=word))
     raise ValueError(
-        Text("the environment variable {name} is not set: {reason}", name=name, reason=word)
-        if word
-        else Text(
-            "the environment variable {name} is not set; set it, or write ${{{name}:-default}}", name=name
-        )
+        Text("the environment variable {name} is not set; set it, or write ${{{name}:-default}}", name=name)
     )

@@ -20,11 +20,13 @@ def identity_problems(form: ComposePart) -> Iterator[Problem]:
     taken: dict[tuple[str, object], str] = {}  # the service that uses each (cluster, name or id)
     for position, (name, service) in enumerate(form.members_first(), start=1):
         settings = service.x_lab
+        cluster_name = settings.cluster or cluster.name
+        # The values that must be unique in the node's cluster, by their key in the lab file.
         identity: dict[str, object] = {"node_name": (settings.node_name or service.hostname).lower()}
         if settings.role == "member":
             identity["node_id"] = settings.node_id or position  # corosync's node id defaults to the position
         for key, value in identity.items():
-            first_user = taken.setdefault((settings.cluster or cluster.name, value), name)
+            first_user = taken.setdefault((cluster_name, value), name)
             # Report only a clash that involves an explicit key: duplicate hostnames are reported elsewhere.
             is_explicit = getattr(settings, key) or getattr(form.services[first_user].x_lab, key)
             if first_user != name and is_explicit:

@@ -46,17 +46,17 @@ def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -
     generic_path = _generic_path(path)  # without the service's or network's name, e.g. "services.ports"
     if over.mark == "override":  # the YAML tag !override
         return without_resets(replace(over, mark=""))
-    if over.value is None and _is_collection(base):
+    if over.value is None and _is_collection(base):  # a key without a value adds nothing to a mapping or list
         return base
     are_single_values = not _is_collection(base) and not _is_collection(over)
     if base.value is None or generic_path in REPLACED or are_single_values:
-        return without_resets(over)
+        return without_resets(over)  # the override's value wins, without its keys that are tagged !reset
     if generic_path == "services.build":  # a path is short for its context
         base, over = _wrapped_in_mapping(base, "context"), _wrapped_in_mapping(over, "context")
     if generic_path in ONE_OR_MORE:  # a single value is short for a list
         base, over = _as_list(base), _as_list(over)
     are_lists = isinstance(base.value, tuple) and isinstance(over.value, tuple)
-    if are_lists and generic_path == SUBNETS:
+    if are_lists and generic_path == SUBNETS:  # a network has one subnet, so this list is not appended to
         return _merge_subnet(base, over, mistakes, path)
     if are_lists and generic_path not in PAIRS:  # lists of NAME=VALUE are merged as mappings, below
         return _appended(base, over, generic_path)
@@ -118,7 +118,7 @@ def _appended(base: Item, over: Item, generic_path: str) -> Item:
                 identity = identity_of(child.plain())
             except ValueError:  # not a port at all, which is reported later
                 identity = child.plain()
-            entries[repr(identity)] = child
+            entries[repr(identity)] = child  # repr(), because the identity may be a list or a dictionary
     return replace(base, value=tuple(entries.values()))
 
 

@@ -22,7 +22,7 @@ def without_stale_addresses(root: Item) -> Item:
     # selectors: the values that choose the address's network, such as x-lab.storage.network.
     for path, network, selectors in list(_address_paths(root)):
         address, subnet = at(root, *path), subnets.get(network)
-        if address is None or subnet is None or subnet.value is None:
+        if address is None or subnet is None or subnet.value is None:  # the files do not set both
             continue
         deciding_files = {subnet.where.file, *(item.where.file for item in selectors)}
         involves_other_file = deciding_files != {address.where.file}

@@ -18,6 +18,7 @@ def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:
     labctl.labfile.model.resized. Nodes that are not members are kept. Raises UsageError for a lab with
     several clusters.
     """
+    # `root` is the YAML tree, not yet validated. A service without a role is a member.
     members = tuple(name for name in keys(root, "services") if _setting(root, name, "role") in ("", "member"))
     clusters = {_setting(root, name, "cluster") for name in members}
     if len(clusters) > 1:

@@ -106,26 +106,30 @@ def _describe_ignored_keys(root: Item, form: ComposeForm, built_in: Sequence[Pat
     for path in _ignored_keys(root, form):
         if any(Path(root.locate(path).file).is_relative_to(directory) for directory in built_in):
             continue
+        # shown() makes a key from the file fit for a message.
         if path[0] in ("services", "networks", "volumes"):
             owner, relative_path = shown(str(path[1])), path[2:]
         else:
             owner, relative_path = "", path
-        key = ".".join(shown(part) for part in relative_path if isinstance(part, str))
+        key = ".".join(shown(part) for part in relative_path if isinstance(part, str))  # no list positions
         owners_by_key.setdefault(key, []).append(owner)
-    return [
-        f"{key} ({', '.join(dict.fromkeys(owners))})" if any(owners) else key
-        for key, owners in owners_by_key.items()
-    ]
+    descriptions = []
+    for key, owners in owners_by_key.items():
+        distinct_owners = ", ".join(dict.fromkeys(owners))
+        descriptions.append(f"{key} ({distinct_owners})" if any(owners) else key)
+    return descriptions
 
 
 def _ignored_keys(root: Item, form: ComposeForm) -> Iterator[KeyPath]:
     """Yield the path of each key in the lab file that has no effect.
 
-    root, form: the file as a YAML tree and as a validated model.
+    root, form: the file as a YAML tree and as a validated model. EACH matches any key or list position.
     """
     yield from _unused_compose_keys(root)
+    # Of a network's driver options, only the one that sets the MTU is used.
     for path, item in _items_at(root, ("networks", EACH, "driver_opts")):
-        mtu_option = form.networks[str(path[1])].mtu_option
+        network_name = str(path[1])
+        mtu_option = form.networks[network_name].mtu_option
         yield from ((*path, key) for key in _entries(item) if key != mtu_option)
     for path, item in _items_at(root, ("networks", EACH, "ipam", "config", EACH, "subnet")):
         is_ipv6 = ":" in str(item.value)

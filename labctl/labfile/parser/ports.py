@@ -60,8 +60,11 @@ _SHORT: Final = re.compile(
 
 
 def as_long(value: object) -> object:
-    """Convert a port to its long syntax, in which `published` is always a string."""
-    if isinstance(value, dict):
+    """Convert an entry of Compose's `ports`, such as "8080:80" or 80, to the long syntax: a mapping.
+
+    In the result, `published` is always a string. Raises ValueError.
+    """
+    if isinstance(value, dict):  # already in the long syntax
         published = value.get("published")
         return {**value, "published": str(published)} if type(published) is int else value
     text = str(value) if type(value) is int else value

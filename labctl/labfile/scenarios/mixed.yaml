@@ -1,4 +1,4 @@
-# Two machines with kernels of their own, two containers: what a laptop often has room for.
+# Two VMs and two containers: what a laptop often has room for.
 services:
   node1:
     x-lab: {mode: vm}

@@ -13,6 +13,7 @@ from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import FENCE_AGENT, REMOTE_AGENT, STUB_PROVIDER, ResourceAgent
 
 NO_ALERT = "/bin/true"
+MAX_STUB_NAME = 100
 
 
 def replacements(
@@ -24,9 +25,8 @@ def replacements(
     keep: the full names or types of the agents that must not be replaced with stubs.
     """
     resources = configuration.section("resources")
-    agents = sorted(
-        {ResourceAgent.of(item) for item in resources.iter() if item.tag in ("primitive", "template")}
-    )
+    definitions = [item for item in resources.iter() if item.tag in ("primitive", "template")]
+    agents = sorted({ResourceAgent.of(definition) for definition in definitions})
     agents = [agent for agent in agents if agent.type]  # a primitive that uses a template has no type
     keepable = [agent for agent in agents if agent.standard != "stonith"]
     for name in keep:
@@ -34,13 +34,14 @@ def replacements(
             known = [printable(str(agent)) for agent in keepable]
             raise unknown(Text("resource agent"), name, known, code="import.agent_not_found")
     new_agents: dict[ResourceAgent, ResourceAgent] = {}
+    # The CIB already has stubs if it comes from an earlier import. They keep their names.
     taken = {agent.type for agent in agents if agent.provider == STUB_PROVIDER}
     for agent in agents:
         is_kept_by_user = str(agent) in keep or agent.type in keep
         if agent.standard == "stonith":
             new_agents[agent] = FENCE_AGENT
         elif agent == REMOTE_AGENT or agent.provider == STUB_PROVIDER or is_kept_by_user:
-            new_agents[agent] = agent
+            new_agents[agent] = agent  # Pacemaker Remote's agent and the stubs work in a lab as they are
         else:
             new_agents[agent] = ResourceAgent("ocf", STUB_PROVIDER, _stub_name(agent, taken))
     return new_agents
@@ -51,7 +52,9 @@ def _stub_name(agent: ResourceAgent, taken: set[str]) -> str:
 
     Different agents get different stubs, so that the CIB's rules can still tell them apart.
     """
-    name = re.sub(r"[^A-Za-z0-9_.@-]", "_", agent.type.rpartition("/")[2])[:100].lstrip(".@-") or "agent"
+    file_name = agent.type.rpartition("/")[2]  # the type may be a path
+    sanitized = re.sub(r"[^A-Za-z0-9_.@-]", "_", file_name)
+    name = sanitized[:MAX_STUB_NAME].lstrip(".@-") or "agent"
     if name in taken:
         name = f"{name}-{len(taken)}"
     while name in taken:
@@ -69,7 +72,8 @@ def replace(
     """
     for element in configuration.section("resources").iter():
         old = ResourceAgent.of(element)
-        if element.tag in ("primitive", "template") and agents.get(old, old) != old:
+        is_replaced = agents.get(old, old) != old
+        if element.tag in ("primitive", "template") and is_replaced:
             agents[old].assign(element)
             if old.standard != "stonith":  # fencing.connect() reports the fence devices
                 report.add("agent", element.get("id", ""), str(old), str(agents[old]))
@@ -91,8 +95,9 @@ def _adapt_expression(
     agents: maps each original agent to its replacement.
     """
     pattern, name = ResourceAgent.of(expression), expression.get("id", "")
+    # Compare the replacements of the agents that it used to select with the new agents that it would select.
     wanted = {new for old, new in agents.items() if pattern.selects(old)}
-    selected_now = set(filter(pattern.selects, agents.values()))
+    selected_now = {new for new in agents.values() if pattern.selects(new)}
     if wanted == selected_now:
         return expression
     rule = ET.Element("rule", {"id": name, "boolean-op": "or", "score": "0"})

@@ -50,25 +50,44 @@ def declare(
         behavior = behaviors.get(name, AgentBehavior())
         # Each pair is a state and NAME=VALUE. The user's come first: the stub takes a name's first value.
         pairs = [*user_pairs.get(name, ()), *_agent_pairs(behavior)]
-        if not pairs and name not in promotable_ids:
-            continue
-        # The primitive already has such parameters if its CIB is the result of an earlier import.
-        existing = configuration.declared(primitive, PARAMETERS)
-        parameters = {}
-        for state in STATES:
-            if assignments := _assignments(state, existing, pairs):
-                parameters[PREFIX + state] = assignments
-                report.add("attribute", f"{name}: {state}", "", assignments)
-        promotion = behavior.promotion
-        if name in promotable_ids:
-            parameters[PROMOTION] = existing.get(PROMOTION) or _format_promotion_scores(promotion)
-            report.add("attribute", f"{name}: promotion score", "", parameters[PROMOTION])
-        parameter_set = configuration.add_set(primitive, PARAMETERS, f"{name}-attributes", parameters)
-        parameter_set.set("score", "INFINITY")  # it takes precedence over the other sets
-        # `condition` is what a replica needs to be promoted; `is_typical` means that the agent is unknown.
-        depends_on_replication = promotion and promotion.condition and not promotion.is_typical
-        if depends_on_replication:  # limits.py warns about the resources with this marker
-            configuration.add_set(primitive, META, f"{name}-replicates", {REPLICATES: "true"})
+        is_promotable = name in promotable_ids
+        if pairs or is_promotable:
+            _configure_stub(
+                configuration, primitive, pairs, behavior.promotion, report, is_promotable=is_promotable
+            )
+
+
+def _configure_stub(
+    configuration: CibConfiguration,
+    primitive: ET.Element,
+    pairs: Sequence[tuple[str, str]],
+    promotion: AgentPromotion | None,
+    report: TwinReport,
+    *,
+    is_promotable: bool,
+) -> None:
+    """Add the parameters that tell a resource's dummy agent (stub) which node attributes and scores to set.
+
+    pairs: each attribute as a resource state, e.g. "started", and the NAME=VALUE to set in that state.
+    promotion: how the original agent sets its promotion scores.
+    """
+    name = primitive.get("id", "")
+    # The primitive already has such parameters if its CIB is the result of an earlier import.
+    existing = configuration.declared(primitive, PARAMETERS)
+    parameters = {}
+    for state in STATES:
+        if assignments := _assignments(state, existing, pairs):
+            parameters[PREFIX + state] = assignments
+            report.add("attribute", f"{name}: {state}", "", assignments)
+    if is_promotable:
+        parameters[PROMOTION] = existing.get(PROMOTION) or _format_promotion_scores(promotion)
+        report.add("attribute", f"{name}: promotion score", "", parameters[PROMOTION])
+    parameter_set = configuration.add_set(primitive, PARAMETERS, f"{name}-attributes", parameters)
+    parameter_set.set("score", "INFINITY")  # it takes precedence over the other sets
+    # `condition` is what a replica needs to be promoted; `is_typical` means that the agent is unknown.
+    depends_on_replication = promotion and promotion.condition and not promotion.is_typical
+    if depends_on_replication:  # limits.py warns about the resources with this marker
+        configuration.add_set(primitive, META, f"{name}-replicates", {REPLICATES: "true"})
 
 
 def _assignments(state: str, existing: Mapping[str, str], pairs: Sequence[tuple[str, str]]) -> str:

@@ -6,6 +6,7 @@ lib/pengine/bundle.c.
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from xml.etree import ElementTree as ET
 
 from labctl.labfile.twin.report import TwinReport
@@ -28,6 +29,7 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
     configuration, nodes_by_name = CibConfiguration(cib), node_records(cib)
     for bundle in configuration.element.findall("resources/bundle"):
         name = bundle.get("id", "")
+        # The element named after the container engine has the replica counts. Without one, assume podman.
         container = next((part for part in bundle if part.tag in ENGINES), ET.Element(ENGINES[0]))
         primitive = bundle.find("primitive")
         meta = _clone_meta(configuration, container, primitive)
@@ -41,18 +43,26 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
         report.add("bundle", name, container.tag, f"clone of {primitive.get('id')}")
         is_unique = meta["globally-unique"] == "true"
         # In the status section, turn the history of each running replica into that of a clone instance.
-        for node in nodes_by_name.values():
-            for history in node.resources:
-                # Pacemaker names the container resource of a replica BUNDLE-ENGINE-NUMBER.
-                replica_number = history.id.removeprefix(f"{name}-{container.tag}-")
-                is_replica = replica_number != history.id and replica_number.isdecimal()
-                if not is_replica or not history.last_result:  # last_result is empty unless it is running
-                    continue
-                instance = primitive.get("id", "") + (f":{replica_number}" if is_unique else "")
-                if not has_guests:
-                    history.element.set("id", instance)
-                elif guest := nodes_by_name.get(f"{name}-{replica_number}".lower()):
-                    _move_from_guest(guest, node, instance)
+        for node, history, number in _running_replicas(nodes_by_name.values(), name, container.tag):
+            # Only the instances of a globally unique clone are numbered.
+            instance = primitive.get("id", "") + (f":{number}" if is_unique else "")
+            if not has_guests:
+                history.set("id", instance)
+            elif guest := nodes_by_name.get(f"{name}-{number}".lower()):
+                _move_from_guest(guest, node, instance)
+
+
+def _running_replicas(
+    nodes: Iterable[NodeRecord], bundle: str, engine: str
+) -> Iterator[tuple[NodeRecord, ET.Element, str]]:
+    """Yield the node, the lrm_resource element and the number of each running replica of a bundle."""
+    for node in nodes:
+        for history in node.resources:
+            # Pacemaker names the container resource of a replica BUNDLE-ENGINE-NUMBER.
+            number = history.id.removeprefix(f"{bundle}-{engine}-")
+            is_replica = number != history.id and number.isdecimal()
+            if is_replica and history.last_result:  # last_result is empty unless it is running
+                yield node, history.element, number
 
 
 def _clone_meta(

@@ -97,22 +97,23 @@ def convert(
     nodes.refuse_unsupported(configuration)
     settings = corosync.read(corosync_conf, report) if corosync_conf else corosync.CorosyncSettings()
     machines = nodes.machines(configuration, settings, report)
-    # These empty property sets are markers, from which limits.py derives its warnings.
-    if settings.has_device_settings:
-        configuration.add(configuration.section("crm_config"), PROPERTIES, limits.NO_DEVICE_SETTINGS)
-    if not corosync_conf:
-        configuration.add(configuration.section("crm_config"), PROPERTIES, limits.NO_COROSYNC_CONF)
-    elif sum(machine.role == "member" for machine in machines) == 2:
-        settings.quorum.setdefault("two_node", "0")  # labctl's default is 1
+    _mark_lost_corosync_settings(configuration, settings, has_corosync_conf=bool(corosync_conf))
+    member_count = sum(machine.role == "member" for machine in machines)
+    if corosync_conf and member_count == 2:
+        settings.quorum.setdefault("two_node", "0")  # corosync's default; labctl's is 1
     settings.name = _cluster_name(settings.name or configuration.properties().get("cluster-name", ""), report)
     new_agents = agents.replacements(configuration, keep)
+
+    # These steps need the original agents.
     watchdog = properties.adapt(configuration, report)  # the watchdog timeout, or None without a watchdog
     fence_targets = [machine.name for machine in machines if machine.role != "qnetd"]
     fencing.connect(configuration, fence_targets, report, watchdog=watchdog)
     behaviors = _agent_behaviors(configuration, catalog or AgentCatalog(), promotions or {})
+
     agents.replace(configuration, new_agents, report)
     attributes.declare(configuration, behaviors, stub_attributes, report)
     agents.silence_alerts(configuration, report)
+
     twin_cib = schema.document(configuration.element, cib.get("validate-with", ""))
     twin_cib.attrib.update({"have-quorum": "1", "crm_feature_set": FEATURE_SET})
     old_status, measured_attributes = next(cib.iterfind("status")), _measured_attributes(behaviors)
@@ -124,6 +125,19 @@ def convert(
     has_fencing = is_fencing_on(configuration.properties())
     lab_file_text = lab_file(machines, settings, fencing=has_fencing, family=family)
     return Twin(twin_cib, lab_file_text, machines, new_agents, len(configuration.primitives()), report)
+
+
+def _mark_lost_corosync_settings(
+    configuration: CibConfiguration, settings: corosync.CorosyncSettings, *, has_corosync_conf: bool
+) -> None:
+    """Record in the CIB which of production's corosync settings the lab lacks, for later warnings.
+
+    Each marker is an empty property set, which limits.py finds by its id.
+    """
+    if settings.has_device_settings:  # the quorum device's timeouts or heuristics
+        configuration.add(configuration.section("crm_config"), PROPERTIES, limits.NO_DEVICE_SETTINGS)
+    if not has_corosync_conf:
+        configuration.add(configuration.section("crm_config"), PROPERTIES, limits.NO_COROSYNC_CONF)
 
 
 def _agent_behaviors(

@@ -65,13 +65,14 @@ def read(text: str, report: TwinReport) -> CorosyncSettings:
     nodes = [replace(node, votes=1) if node.votes > MAX_VOTES else node for node in conf.nodelist]
     settings = CorosyncSettings(nodes=nodes)
     if conf.value("quorum.device", "model") == "net":
-        settings.quorum_device = {}
+        settings.quorum_device = {}  # the cluster has one; the loop below adds its options
     for path, values in conf.sections:
         if path == "nodelist.node":  # already in `nodes`
             continue
         for key, value in values.items():
             is_kept = _store_setting(settings, path, key, value)
-            if is_kept or (f"{path}.{key}", value) in LAB_DEFAULTS:
+            is_same_in_lab = (f"{path}.{key}", value) in LAB_DEFAULTS
+            if is_kept or is_same_in_lab:
                 continue
             # The values stay out of the report: they include secret keys, and the commands of heuristics.
             report.add("corosync", f"{path}.{key}")
@@ -86,11 +87,11 @@ def _store_setting(settings: CorosyncSettings, path: str, key: str, value: str) 
 
     path: the section that holds the key, e.g. "quorum.device.net".
     """
-    # number is -1 if the value is not a number; device is None if the cluster has no quorum device.
-    number, device = unsigned(value), settings.quorum_device
+    number = unsigned(value)  # -1 if the value is not a number
+    device = settings.quorum_device  # None if the cluster has no quorum device
     if (path, key) == ("totem", "cluster_name"):
         settings.name = value
-    elif path == "totem" and key in TOKEN:
+    elif path == "totem" and key in TOKEN:  # the token timers have keys of their own in a lab file
         lab_file_key, minimum, maximum = TOKEN[key]
         if not minimum <= number <= maximum:
             return False

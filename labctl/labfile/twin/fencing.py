@@ -44,7 +44,7 @@ def connect(
     """
     with_watchdog_level = _nodes_with_watchdog_level(configuration, nodes)
     devices = configuration.fence_devices()
-    new_parameters = {}  # by device
+    new_parameters = {}  # by device: its targets, and how to imitate its original agent
     watchdog_device_id = ""  # the device that takes the watchdog's place, if there is one
     covered_nodes: set[str] = set()
     for device in devices:
@@ -58,7 +58,8 @@ def connect(
         behavior = _behavior_parameters(agent.type, old_parameters, watchdog or 0)
         new_parameters[device] = _target_parameters(device, targets) | behavior
         report.add("fence-device", name, str(agent), f"{FENCE_AGENT} ({' '.join(targets)})")
-        for key in sorted(old_parameters.keys() - new_parameters[device].keys()):
+        dropped_parameters = old_parameters.keys() - new_parameters[device].keys()
+        for key in sorted(dropped_parameters):
             report.add("password" if SECRET_NAME.search(key) else "parameter", f"{name}: {key}")
     configuration.replace_parameters(new_parameters)
     if not is_fencing_on(configuration.properties()):
@@ -68,7 +69,15 @@ def connect(
     watchdog_targets = [node for node in nodes if node in uncovered or node in with_watchdog_level]
     if watchdog is not None and watchdog_targets and not watchdog_device_id:
         watchdog_device_id = _add_device(configuration, watchdog_targets, watchdog, report)
-    elif not devices:
+    else:
+        _warn_of_unfenced_nodes(uncovered, report, has_devices=bool(devices))
+    if watchdog_device_id:
+        _replace_watchdog_in_levels(configuration, watchdog_device_id)
+
+
+def _warn_of_unfenced_nodes(uncovered: Sequence[str], report: TwinReport, *, has_devices: bool) -> None:
+    """Warn if the CIB has no fence device at all, or else if there are nodes that no device covers."""
+    if not has_devices:
         report.warn(
             "import.no_fence_device",
             Text("Fencing is enabled, but the CIB has no fence device, so Pacemaker starts no resource."),
@@ -78,8 +87,6 @@ def connect(
             "import.unfenced_nodes",
             Text("No fence device can fence these nodes: {nodes}", nodes=", ".join(uncovered)),
         )
-    if watchdog_device_id:
-        _replace_watchdog_in_levels(configuration, watchdog_device_id)
 
 
 def _replace_watchdog_in_levels(configuration: CibConfiguration, device: str) -> None:

@@ -56,9 +56,11 @@ def lab_file(machines: Sequence[TwinNode], corosync: CorosyncSettings, *, fencin
 
 def _service(machine: TwinNode, links: Sequence[str]) -> dict[str, Any]:
     """Return a node's Compose service. links: the networks to attach it to, one per corosync link."""
-    settings: dict[str, object] = (
-        {"node_id": machine.id} if machine.role == "member" else {"role": machine.role}
-    )
+    settings: dict[str, object] = {}  # only those that may differ from a lab file's defaults
+    if machine.role == "member":
+        settings["node_id"] = machine.id
+    else:
+        settings["role"] = machine.role
     if machine.name != machine.hostname and machine.role != "qnetd":
         settings["node_name"] = machine.name
     if machine.votes != 1:

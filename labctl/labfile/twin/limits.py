@@ -31,12 +31,11 @@ def limits(configuration: CibConfiguration) -> list[TwinWarning]:
 
     Each warning lists the timings of a failover drill that the difference affects.
     """
-    kinds = (_corosync_limits, _fencing_limits, _resource_limits, _attribute_limits)
-    return [
-        TwinWarning(code=code, message=message, affects=list(affects))
-        for kind in kinds
-        for code, message, affects in kind(configuration)
-    ]
+    warnings = []
+    for find_limits in (_corosync_limits, _fencing_limits, _resource_limits, _attribute_limits):
+        for code, message, affects in find_limits(configuration):
+            warnings.append(TwinWarning(code=code, message=message, affects=list(affects)))
+    return warnings
 
 
 def _corosync_limits(configuration: CibConfiguration) -> Iterator[Limit]:
@@ -66,7 +65,8 @@ def _fencing_limits(configuration: CibConfiguration) -> Iterator[Limit]:
             devices.setdefault(method, []).append(primitive.get("id", ""))
     for method, names in devices.items():
         if limit := _method_limit(method, _listed(names)):
-            yield *limit, FROM_FENCING
+            code, message = limit
+            yield code, message, FROM_FENCING
 
 
 def _method_limit(method: str, names: str) -> tuple[str, str] | None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import count
 from typing import Literal
@@ -21,6 +21,7 @@ from labctl.pacemaker.corosync_conf import NodelistEntry
 
 LABEL = r"[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
 MAX_HOSTNAME = 64  # HOST_NAME_MAX of Linux
+MAX_SERVICE_BASE = 50  # leaves room for a number in a LABEL
 RESERVED = ("localhost", "target")  # the lab's iSCSI target is a machine, too
 SHOWN_NAMES = 20
 
@@ -45,12 +46,13 @@ class TwinNode:
 
 def refuse_unsupported(configuration: CibConfiguration) -> None:
     """Raise BadFile if the CIB has guest nodes: VMs inside of nodes, which an imported lab cannot run."""
-    guests = [
-        f"{value} ({primitive.get('id')})"
-        for primitive in configuration.primitives()
-        for kind in ("meta_attributes", "instance_attributes")
-        if (value := configuration.declared(primitive, kind).get("remote-node"))
-    ]
+    guests = []
+    for primitive in configuration.primitives():
+        for kind in ("meta_attributes", "instance_attributes"):
+            # This attribute makes a resource a guest node, and gives it its node name.
+            node_name = configuration.declared(primitive, kind).get("remote-node")
+            if node_name:
+                guests.append(f"{node_name} ({primitive.get('id')})")
     if guests:
         raise BadFile(
             Text("A twin cannot run guest nodes."),
@@ -74,7 +76,8 @@ def machines(
         if configuration.agent(primitive) == REMOTE_AGENT
     ]
     remote_names = [remote.get("id", "") for remote in remotes]
-    non_member_count = len(remotes) + (corosync.quorum_device is not None)
+    qnetd_count = 0 if corosync.quorum_device is None else 1
+    non_member_count = len(remotes) + qnetd_count
     # The slice bounds the search; a CIB with more remote nodes is refused below in any case.
     cluster_nodes = [
         node
@@ -83,18 +86,8 @@ def machines(
     ]
     members = _members(configuration, cluster_nodes, corosync.nodes, report)
     _check_count_and_names([node.get("uname", "") for node in members], remote_names, non_member_count)
-    taken_names = set(RESERVED)
-    ids = _new_ids([node.get("id", "") for node in members])
-    twin_nodes = []
-    for (node, entry), new_id in zip(members.items(), ids, strict=True):
-        name, old_id = node.get("uname", ""), node.get("id", "")
-        service, hostname = _service_and_hostname(name, taken_names)
-        votes = entry.votes if entry else 1  # entry: from corosync's nodelist; None without a nodelist
-        twin_nodes.append(TwinNode(name, service, hostname, "member", new_id, old_id, votes))
-        node.set("id", str(new_id))
-        report.add("node", name, " ".join(entry.addresses) if entry else "", f"services.{service}")
-        if str(new_id) != old_id:
-            report.add("node-id", name, old_id, str(new_id))
+    taken_names = set(RESERVED)  # each machine's service name and hostname are added to these
+    twin_nodes = _member_machines(members, taken_names, report)
     for connection in remotes:
         name = connection.get("id", "")
         twin_nodes.append(TwinNode(name, *_service_and_hostname(name, taken_names), "remote"))
@@ -104,6 +97,28 @@ def machines(
         report.add("node", "quorum.device", "", f"services.{twin_nodes[-1].service}")
     new_id_by_old = {node.old_id: str(node.id) for node in twin_nodes if node.id}
     _update_id_references(configuration, corosync, new_id_by_old, report)
+    return twin_nodes
+
+
+def _member_machines(
+    members: Mapping[ET.Element, NodelistEntry | None], taken_names: set[str], report: TwinReport
+) -> list[TwinNode]:
+    """Return a lab machine for each cluster member, and write its new node id into the CIB.
+
+    members: each <node> element with its entry in corosync's nodelist, or with None if there is no nodelist.
+    taken_names: the service names and hostnames in use. The new ones are added to it.
+    """
+    new_ids = _new_ids([node.get("id", "") for node in members])
+    twin_nodes = []
+    for (node, entry), new_id in zip(members.items(), new_ids, strict=True):
+        name, old_id = node.get("uname", ""), node.get("id", "")
+        service, hostname = _service_and_hostname(name, taken_names)
+        votes = entry.votes if entry else 1
+        twin_nodes.append(TwinNode(name, service, hostname, "member", new_id, old_id, votes))
+        node.set("id", str(new_id))
+        report.add("node", name, " ".join(entry.addresses) if entry else "", f"services.{service}")
+        if str(new_id) != old_id:
+            report.add("node-id", name, old_id, str(new_id))
     return twin_nodes
 
 
@@ -203,8 +218,10 @@ def _service_and_hostname(name: str, taken: set[str]) -> tuple[str, str]:
     taken: the lowercase names that are in use. Both new names are added to it.
     """
     is_address = re.fullmatch(r"[0-9.]+", name) is not None
-    base = re.sub(r"[^A-Za-z0-9]+", "-", f"node-{name}" if is_address else name.partition(".")[0])
-    base = base[:50].strip("-") or "node"
+    short_name = f"node-{name}" if is_address else name.partition(".")[0]
+    sanitized = re.sub(r"[^A-Za-z0-9]+", "-", short_name)
+    base = sanitized[:MAX_SERVICE_BASE].strip("-") or "node"
+    # Take the first free one of BASE, BASE-2, BASE-3 and so on.
     service = next(candidate for candidate in _numbered(base) if candidate.lower() not in taken)
     is_hostname = re.fullmatch(rf"{LABEL}(\.{LABEL})*", name) and len(name) <= MAX_HOSTNAME and not is_address
     hostname = name if is_hostname and name.lower() not in taken else service
@@ -241,6 +258,7 @@ def _update_id_references(
         if ids.get(old, old) != old:
             expression.set("value", ids[old])
             report.add("rule", expression.get("id", ""), old, ids[old])
+    # The value of a tie-breaker option is a list of node ids, or a word such as "lowest".
     for options in (corosync.quorum, corosync.quorum_device or {}):
         for key in options.keys() & {"auto_tie_breaker_node", "tie_breaker"}:
             options[key] = " ".join(ids.get(word, word) for word in options[key].split())

@@ -25,7 +25,7 @@ def require_free(directory: Path) -> None:
         used = any(directory.iterdir())
     except FileNotFoundError:
         used = directory.is_symlink()  # a dangling link
-    except OSError:
+    except OSError:  # e.g. a file, or a directory that cannot be read
         used = True
     if used:
         raise _exists_error(directory)
@@ -45,6 +45,7 @@ def write(directory: Path, files: Mapping[str, str], owner: tuple[int, int]) -> 
     target = directory.resolve()
     # An existing directory is filled in place: it may be a mount point or somebody's working directory.
     in_place = target.is_dir()
+    # The files are written to a temporary directory, and moved into place once all are complete.
     staging, to_roll_back = None, []
     try:
         staging = Path(tempfile.mkdtemp(prefix=".labctl-import-", dir=target if in_place else target.parent))

@@ -38,12 +38,15 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
     unwanted = set()
     for element in configuration.element.iter():
         element_name = element.get("uname") or element.get("id") or element.tag
-        if (text := element.get("description", "")) != (cleaned := without_passwords(text)):
+        description = element.get("description", "")
+        cleaned = without_passwords(description)
+        if cleaned != description:
             element.set("description", cleaned)
             report.add("password", f"{element_name}: description", "", REMOVED)
         for pair in element.iterfind("*/nvpair"):
             resolved_pair = configuration.resolved(pair)  # follows an id-ref
-            name, value = pair.get("name") or resolved_pair.get("name", ""), resolved_pair.get("value", "")
+            name = pair.get("name") or resolved_pair.get("name", "")
+            value = resolved_pair.get("value", "")
             # Keep the node attributes that decide placement. Their names may look like a secret only because
             # they contain a resource id, as in the promotion score master-token-db.
             decides_placement = element.tag == "node" and (
@@ -53,7 +56,7 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
             if value == CIBSECRET or (SECRET_NAME.search(name) and not decides_placement):
                 unwanted |= {pair, resolved_pair}
                 report.add("password", f"{element_name}: {name}")
-            elif value != (cleaned := without_passwords(value)) and not decides_placement:
+            elif not decides_placement and (cleaned := without_passwords(value)) != value:  # e.g. in a URL
                 resolved_pair.set("value", cleaned)
                 report.add("password", f"{element_name}: {name}", "", REMOVED)
     configuration.remove(unwanted)

@@ -25,7 +25,8 @@ def adapt(configuration: CibConfiguration, report: TwinReport) -> float | None:
     _drop(configuration, {WATCHDOG_TIMEOUT}, report)
     if is_true(values.get("have-watchdog")):
         _drop(configuration, {"have-watchdog"}, report)
-    return watchdog_timeout if watchdog_timeout or fences_by_watchdog_only else None
+    relies_on_watchdog = watchdog_timeout or fences_by_watchdog_only
+    return watchdog_timeout if relies_on_watchdog else None
 
 
 def _watchdog_seconds(timeout: str) -> float:
@@ -40,8 +41,9 @@ def _rename(configuration: CibConfiguration, report: TwinReport) -> None:
 
     The lab's Pacemaker may know only those. If both names are set, the newer name's value is kept.
     """
-    pairs = configuration.property_pairs(*OLD_NAMES)
-    _drop(configuration, {OLD_NAMES[pair.attrib["name"]] for pair in pairs}, report)
+    pairs = configuration.property_pairs(*OLD_NAMES)  # OLD_NAMES maps each newer name to the older one
+    superseded_names = {OLD_NAMES[pair.attrib["name"]] for pair in pairs}
+    _drop(configuration, superseded_names, report)
     for pair in pairs:
         name = pair.attrib["name"]
         pair.set("name", OLD_NAMES[name])

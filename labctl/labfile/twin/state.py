@@ -6,7 +6,7 @@ Failures, offline nodes and pending actions are left behind (Pacemaker Explained
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.labfile.twin import attributes, limits
@@ -47,32 +47,55 @@ def carry_over(
         new_state = _add_online_state(new_status, machine)
         old_state = old_states.get(machine.name.lower(), NodeRecord(ET.Element("node_state")))
         was_offline = bool(old_states) and not old_state.is_online  # a CIB may have no status at all
-        if machine.role == "member" and was_offline:
+        if machine.role == "member" and was_offline:  # it starts without attributes and resources
             report.add("status", machine.name, "offline", "online")
             offline.add(machine.name)
             continue
         old_attributes = _transient_attributes(old_state, globally_unique)
-        still_transient = {
-            name: value for name, value in old_attributes.items() if stays_transient(name, set_by_stubs)
-        }
-        to_make_permanent = {
-            name: value for name, value in old_attributes.items() if name not in still_transient
-        }
-        if still_transient:
-            transient = ET.SubElement(new_state, "transient_attributes", id=new_state.get("id", ""))
-            configuration.add_set(transient, PARAMETERS, f"status-{new_state.get('id')}", still_transient)
+        still_transient, to_make_permanent = {}, {}
+        for name, value in old_attributes.items():
+            if stays_transient(name, set_by_stubs):
+                still_transient[name] = value
+            else:
+                to_make_permanent[name] = value
+        _add_transient_attributes(configuration, new_state, still_transient)
         _make_permanent(configuration, to_make_permanent, new_state, machine, report)
-        history = ET.SubElement(ET.SubElement(new_state, "lrm", id=new_state.get("id", "")), "lrm_resources")
-        for resource in old_state.resources:
-            name = re.sub(r":[0-9]+$", "", resource.id)  # without a clone's instance number
-            if name in resources and (result := resource.last_result):  # empty unless it is running
-                instance = resource.id if name in globally_unique else name
-                configuration.agent(resources[name]).assign(_add_probe(history, instance, result))
+        _add_running_resources(configuration, old_state, new_state, resources, globally_unique)
     _warn_of_missing_attributes(configuration, offline, report)
     if granted := granted_tickets(status):
         tickets = ET.SubElement(new_status, "tickets")
         tickets.extend(ET.Element("ticket_state", id=ticket, granted="true") for ticket in granted)
     return new_status
+
+
+def _add_transient_attributes(
+    configuration: CibConfiguration, node_state: ET.Element, values: dict[str, str]
+) -> None:
+    if values:
+        transient = ET.SubElement(node_state, "transient_attributes", id=node_state.get("id", ""))
+        configuration.add_set(transient, PARAMETERS, f"status-{node_state.get('id')}", values)
+
+
+def _add_running_resources(
+    configuration: CibConfiguration,
+    old_state: NodeRecord,
+    new_state: ET.Element,
+    resources: Mapping[str, ET.Element],
+    globally_unique: set[str],
+) -> None:
+    """Record each resource that ran on a production node as running in the lab's node_state element.
+
+    resources: the configured resources, by id. The history of any other is dropped.
+    globally_unique: the primitives whose clone instances keep their numbers, e.g. ip:0 and ip:1.
+    """
+    lrm = ET.SubElement(new_state, "lrm", id=new_state.get("id", ""))
+    history = ET.SubElement(lrm, "lrm_resources")
+    for resource in old_state.resources:
+        name = re.sub(r":[0-9]+$", "", resource.id)  # without a clone's instance number
+        if name in resources and (result := resource.last_result):  # empty unless it is running
+            instance = resource.id if name in globally_unique else name
+            lrm_resource = _add_probe(history, instance, result)
+            configuration.agent(resources[name]).assign(lrm_resource)  # sets its class, provider and type
 
 
 def stays_transient(attribute: str, maintained: Collection[str]) -> bool:
@@ -137,6 +160,7 @@ def _make_permanent(
     if (node := configuration.nodes().get(machine.name)) is None:
         nodes = configuration.section("nodes")
         node = ET.SubElement(nodes, "node", id=machine.name, uname=machine.name, type="remote")
+    # Drop the node's permanent attributes of the same names, so that the transient values apply.
     for attribute_set in node.iterfind("instance_attributes"):
         attribute_set[:] = [pair for pair in attribute_set if pair.get("name") not in permanent]
     # limits.py recognizes the set by this id, and warns if a constraint tests one of its attributes.

@@ -242,14 +242,14 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
                 seconds=scaled(check.timeout, env.engine),
             )
             found = Joined("; ", [late, found] if found else [late])
+    where = [node, ": "] if len(check.on or ()) > 1 else []  # a single node only runs the test
     if check.found is not None:
         said = check.found.text
-        where = [node, ": "] if len(check.on or ()) > 1 else []  # a single node only runs the test
         return Joined("", [*where, said, *([" (", found, ")"] if found else [])])
     return (
         Text("`{run}` failed on {node}: {found}", run=short, node=node, found=found)
         if short
-        else Joined(": ", [node, found])
+        else Joined("", [*where, found])
     )
 
 

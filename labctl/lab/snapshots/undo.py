@@ -131,10 +131,10 @@ def _transaction_without_old_files(paths: LabPaths) -> ContentTransaction | None
 
 
 def record_power_off(paths: LabPaths) -> None:
-    """Let the lab's old files, which are kept in TREE, boot with the nodes' saved volatile state.
+    """Move power-off.json into TREE, the copy of the lab to which a failed command returns.
 
-    This moves power-off.json, the list of nodes that saved their state, into TREE. Until then it is kept
-    outside the lab's files, because it would be wrong for a lab that keeps running.
+    The file lists the nodes that have saved their /run and /tmp, so that their next boot restores these. It
+    joins the lab's files only once the nodes are really off. It is missing if the lab was not running.
     """
     with contextlib.suppress(FileNotFoundError):
         (paths.undo / paths.power_off.name).rename(paths.undo / TREE / paths.power_off.name)

@@ -174,12 +174,12 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
     building = [action for action in actions if action.do in BUILDING]
     _perform_by_node(building, lambda action: _build(action, context, join_files))
 
-    # A starting node waits only for the peers that already run corosync, or may do so but did not answer.
-    # Nodes that start together must not wait for each other: the early ones would fence the late ones.
+    # A node may boot only when its running cluster has noticed its loss. `peers` are the nodes to ask about
+    # that. Nodes that start now are left out: asking them would delay a node until they fence it as missing.
     peers = {name for name, member in members.items() if member.runs("corosync") or member.failure}
     # Updating the target disconnects its initiators, so the logins must come afterwards.
     deferred = {Do.LOG_IN} if Do.UPDATE_TARGET in wanted else set()
-    # The removals are done. CREATE_NODE stays in the list, because the new node has yet to be started.
+    # _build() has removed and created the nodes. CREATE_NODE stays, because that node has yet to be started.
     remaining = [action for action in actions if action.do is not Do.REMOVE_NODE]
     first_stage = [action for action in remaining if action.do not in deferred]
     second_stage = [action for action in remaining if action.do in deferred]

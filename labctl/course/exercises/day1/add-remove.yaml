@@ -26,6 +26,7 @@ tasks:
     ko: 네 노드가 모두 online이 되면 클러스터에서 node3을 제거하세요.
   - en: Add node3 again. Bring all four nodes online, and make the cluster start at boot on each of them.
     ko: node3을 다시 추가하세요. 네 노드를 모두 online으로 만들고, 각 노드가 부팅할 때 클러스터가 시작되게 하세요.
+    builds_on: [1, 2]
 hints:
   - en: pcs must know a node before it can add it. Run `pcs host auth` on node1.
     ko: 노드를 추가하기 전에 pcs가 그 노드를 알아야 합니다. node1에서 `pcs host auth` 명령을 실행하세요.
@@ -154,8 +155,8 @@ checks:
       ! nodelist | sed '/^'{node4.hostname}' /q' | grep -q {node3.hostname} && journalctl --no-pager -o cat -t corosync
     matches: 'Members\[4\]: 1 2 3 4$.*Members\[3\]: 1 2 4$'
     found:
-      en: node3 has not been removed from the four members yet; a node that is only stopped stays a member
-      ko: 네 구성원에서 아직 node3을 제거하지 않았습니다. 멈추기만 한 노드는 여전히 구성원입니다
+      en: node3 has not been removed from the four members yet
+      ko: 네 구성원에서 아직 node3을 제거하지 않았습니다
     requires: [joined]
     point:
       en: "Step 2: node3 is removed from the cluster"
@@ -167,11 +168,13 @@ checks:
     on: node1
     run: |
       {include:scripts/nodelist.sh}
-      nodelist | grep -q {node3.hostname} && journalctl --no-pager -o cat -t corosync
+      nodelist | grep -q {node3.hostname} ||
+        problem "corosync.conf does not list node3 by its full name" "corosync.conf에 node3의 전체 이름이 없습니다"
+      journalctl --no-pager -o cat -t corosync
     matches: 'Members\[4\]: 1 2 3 4$.*Members\[3\]: 1 2 4$.*Members\[4\]: 1 2 3 4$'
     found:
-      en: node3 has not been added again yet
-      ko: 아직 node3을 다시 추가하지 않았습니다
+      en: the cluster has not had the four members again since node3 was removed
+      ko: node3을 제거한 뒤 구성원이 다시 네 노드가 된 적이 없습니다
     requires: [left]
     point:
       en: "Step 3: node3 is added again, and the cluster has four members"
@@ -184,8 +187,8 @@ checks:
     xpath: /cib/configuration/nodes/node
     count: 4
     found:
-      en: "the configuration does not list exactly four nodes: one is missing, or a removed one is still there"
-      ko: 설정의 노드 목록이 네 개가 아닙니다. 빠진 노드가 있거나, 제거한 노드가 남아 있습니다
+      en: the number of nodes in the configuration is not four
+      ko: 설정의 노드 목록이 네 개가 아닙니다
     point:
       en: The configuration lists each of the four nodes once
       ko: 설정의 노드 목록에 네 노드가 한 번씩 있습니다
@@ -255,7 +258,7 @@ near_miss:
           pcs cluster start {node3.hostname} --wait={pace.start}
         timeout: 300
     fails: left
-    says: only stopped stays a member
+    says: has not been removed from the four members
   - why:
       en: node3 is removed before node4 is added, so node4 gets the node ID of node3.
       ko: node4를 추가하기 전에 node3을 제거해서 node4가 node3의 노드 ID를 받았습니다.

@@ -22,6 +22,7 @@ tasks:
       시작해 쿼럼을 갖추고, 부팅할 때도 시작되게 하세요.
   - en: Make corosync use only the internal network (`{subnet.internal}`).
     ko: corosync가 internal 네트워크(`{subnet.internal}`)만 사용하게 하세요.
+    builds_on: [1]
   - en: On the three nodes, set the password of `hacluster` to `{password.hacluster}`, and make `pcsd` start at boot.
     ko: 세 노드의 `hacluster` 암호를 `{password.hacluster}`로 설정하고, `pcsd`가 부팅 시 시작되게 하세요.
   - en: >-

@@ -29,14 +29,17 @@ tasks:
     ko: >-
       pcs에서 세 노드를 서로 인증하세요. 사용자는 `hacluster`이고, 노드는 전체 이름(`{node1.hostname}` 등)으로
       지정하세요. 한 노드에서만 하면 됩니다. 클러스터를 만들 때 다른 노드에도 복사됩니다.
+    builds_on: [1]
   - en: >-
       Create a cluster named `{cluster.name}` from node1, node2 and node3, by their full names, and start it on all
       three. It must have quorum.
     ko: >-
       node1, node2, node3으로 `{cluster.name}`이라는 클러스터를 만들고 세 노드에서 모두 시작하세요. 노드는 전체
       이름으로 지정하세요. 쿼럼이 있어야 합니다.
+    builds_on: [1]  # not 2, whose check passes only once the setup has copied the tokens
   - en: Make the cluster start automatically on each node after a reboot.
     ko: 노드를 재부팅하면 그 노드에서 클러스터가 자동으로 시작되게 하세요.
+    builds_on: [3]
 hints:
   - en: >-
       The order is: password, pcsd, `pcs host auth`, `pcs cluster setup`, `pcs cluster start`, `pcs cluster

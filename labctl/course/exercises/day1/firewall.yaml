@@ -27,6 +27,7 @@ tasks:
       인터페이스는 그 zone에 그대로 두세요.
   - en: Keep TCP port `8404`, which the cluster does not use, closed. Keep SSH allowed.
     ko: 클러스터가 쓰지 않는 TCP `8404` 포트는 닫힌 채로 두세요. SSH는 계속 허용하세요.
+    builds_on: [2]
 hints:
   - en: >-
       `firewall-cmd --get-services` lists the predefined services. `firewall-cmd --info-service=high-availability`
@@ -85,9 +86,6 @@ checks:
     task: 2
     script: scripts/firewall_allows.py high-availability
     contains: high-availability
-    found: &not-allowed
-      en: the default zone allows neither this service nor all of its ports
-      ko: 기본 영역이 이 서비스도, 이 서비스의 모든 포트도 허용하지 않습니다
     timeout: 30
     requires: [daemon]
     point:
@@ -99,7 +97,6 @@ checks:
     task: 2
     script: scripts/firewall_allows.py high-availability --permanent
     contains: high-availability
-    found: *not-allowed
     timeout: 30
     requires: [daemon]
     point:
@@ -110,14 +107,11 @@ checks:
     type: command
     task: 2
     run: |
-      firewall-cmd --get-active-zones |
-        awk -v own="$(firewall-cmd --get-default-zone)" '/^[^ ]/ { zone = $1 } /interfaces:/ && zone != own'
-    equals: ""
+      others=$(firewall-cmd --get-active-zones | awk -v own="$(firewall-cmd --get-default-zone)" '
+        /^[^ ]/ { zone = $1 } /interfaces:/ && zone != own { $1 = ""; printf "%s (%s)", $0, zone }')
+      [ -z "$others" ] || problem "an interface is in another zone:$others" "다른 zone에 속한 인터페이스가 있습니다:$others"
     timeout: 30
     requires: [daemon]
-    found:
-      en: an interface is in another zone, where the rules of the default zone do not apply
-      ko: 다른 zone에 속한 인터페이스가 있습니다. 거기에는 기본 zone의 규칙이 적용되지 않습니다
     point:
       en: All interfaces are in the default zone
       ko: 모든 인터페이스가 기본 zone에 있습니다
@@ -229,7 +223,7 @@ near_miss:
       - on: node2
         run: firewall-cmd --zone=trusted --change-interface={interface.storage}
     fails: zone
-    says: an interface is in another zone
+    says: (trusted)
   - why:
       en: The service `ssh` was removed from the zone, because the cluster does not need it.
       ko: 클러스터에 필요하지 않다는 이유로 zone에서 `ssh` 서비스를 뺐습니다.

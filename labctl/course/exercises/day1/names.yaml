@@ -47,6 +47,13 @@ hints:
   - en: Write the table on node4 and copy it to the other nodes with `scp`. The root password is `{password.root}`.
     ko: node4에서 표를 만들고 `scp` 명령으로 다른 노드에 복사하세요. root 암호는 `{password.root}`입니다.
     tasks: [2]
+  - en: >-
+      Keep the line `127.0.0.1 localhost`, which many services need. Do not put the name of a node into an IPv6 line,
+      because corosync prefers IPv6 addresses.
+    ko: >-
+      `127.0.0.1 localhost` 줄은 많은 서비스에 필요하므로 그대로 두세요. corosync는 IPv6 주소를 먼저 쓰므로 IPv6
+      줄에는 노드 이름을 적지 마세요.
+    checks: [localhost, other]
 nodes: [node1, node2, node3, node4]
 start: nodes
 prepare:
@@ -108,11 +115,11 @@ checks:
     type: command
     task: 1
     # hostname(5): comments and empty lines are ignored.
-    run: test "$(awk 'NF && $1 !~ /^#/ { print $1; exit }' /etc/hostname)" = "$(hostname)"
+    run: |
+      stored=$(awk 'NF && $1 !~ /^#/ { print $1; exit }' /etc/hostname)
+      [ "$stored" = "$(hostname)" ] ||
+        problem "/etc/hostname has ${stored:-no name}" "/etc/hostname에 저장된 이름: ${stored:-없음}"
     requires: [hostname]
-    found:
-      en: /etc/hostname has another name, which the node takes at the next boot
-      ko: /etc/hostname에 다른 이름이 있어, 다음 부팅 때 호스트 이름이 그 이름으로 바뀝니다
     point:
       en: The host name is stored for the next boot
       ko: 호스트 이름이 다음 부팅을 위해 저장되어 있습니다
@@ -120,13 +127,11 @@ checks:
   - id: other
     type: command
     task: 2
-    run: grep -iE '^\s*[^#[:space:]]*:[^#]*\s(node[1-4](\.example\.com)?|storage|cli)(\s|#|$)' /etc/hosts
-    rc: null
-    equals: ""
+    run: |
+      line=$(grep -m 1 -iE '^\s*[^#[:space:]]*:[^#]*\s(node[1-4](\.example\.com)?|storage|cli)(\s|#|$)' /etc/hosts)
+      [ -z "$line" ] ||
+        problem "an IPv6 line of /etc/hosts names a node: $line" "/etc/hosts의 IPv6 줄에 노드 이름이 있습니다: $line"
     requires: [table]
-    found:
-      en: an IPv6 line of /etc/hosts names a node, and corosync prefers IPv6 addresses
-      ko: /etc/hosts의 IPv6 줄에 노드 이름이 있습니다. corosync는 IPv6 주소를 먼저 씁니다
     point:
       en: No node name resolves to an IPv6 address
       ko: IPv6 주소로 해석되는 노드 이름이 없습니다
@@ -135,12 +140,12 @@ checks:
     type: command
     task: 2
     # Only the file: whether a name server or nss-myhostname would answer differs between labs.
-    run: getent --service=files hosts localhost
-    matches: '^(127\.|::1\s)'
+    run: |
+      entry=$(getent --service=files hosts localhost) ||
+        problem "/etc/hosts has no entry for localhost" "/etc/hosts에 localhost 항목이 없습니다"
+      grep -qE '^(127\.|::1\s)' <<<"$entry" ||
+        problem "/etc/hosts gives localhost the address ${entry%% *}" "/etc/hosts에 있는 localhost의 주소: ${entry%% *}"
     requires: [table]
-    found:
-      en: /etc/hosts lacks the line 127.0.0.1 localhost, which many services need
-      ko: /etc/hosts에 127.0.0.1 localhost 줄이 없습니다. 많은 서비스에 이 줄이 필요합니다
     point:
       en: localhost still resolves to the loopback address
       ko: localhost가 여전히 루프백 주소로 해석됩니다
@@ -179,7 +184,7 @@ near_miss:
     steps:
       - {on: node4, run: 'table=$(grep -v localhost /etc/hosts) && echo "$table" >/etc/hosts'}
     fails: localhost
-    says: lacks the line 127.0.0.1 localhost
+    says: has no entry for localhost
   - why:
       en: The table is written on node4 only and not copied to the other nodes.
       ko: 표를 node4에만 쓰고 복사하지 않았습니다.

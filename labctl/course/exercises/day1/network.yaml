@@ -42,8 +42,12 @@ hints:
   - en: "The settings are: `ipv4.method manual`, `ipv4.addresses`, `ipv4.never-default yes`, `autoconnect yes`."
     ko: 필요한 설정은 `ipv4.method manual`, `ipv4.addresses`, `ipv4.never-default yes`, `autoconnect yes`입니다.
     tasks: [1, 2, 3]
-  - en: "`nmcli connection up NAME` activates a profile. After a change to a profile, run it again."
-    ko: "`nmcli connection up 이름` 명령으로 프로필을 활성화합니다. 프로필을 바꾼 뒤에도 다시 실행해야 반영됩니다."
+  - en: >-
+      `nmcli connection up NAME` activates a profile. After a change to a profile, run it again. An entry that nmcli
+      lists although you did not create it only reflects an address set by hand, which is gone after a reboot.
+    ko: >-
+      `nmcli connection up 이름` 명령으로 프로필을 활성화합니다. 프로필을 바꾼 뒤에도 다시 실행해야 반영됩니다. 만들지
+      않았는데 nmcli에 보이는 항목은 손으로 설정한 주소를 표시한 것일 뿐이며, 재부팅하면 사라집니다.
     tasks: [1, 2, 3]
   - en: >-
       On node1: `nmcli connection add type ethernet con-name internal ifname {interface.internal} ipv4.method
@@ -158,18 +162,12 @@ checks:
     task: 3
     run: |
       for i in {interface.internal} {interface.storage}; do
-        [ -n "$(nmcli -g GENERAL.CON-UUID device show $i)" ] || exit 1
-        ! nmcli -g GENERAL.STATE device show $i | grep -q externally || exit 1
+        [ -n "$(nmcli -g GENERAL.CON-UUID device show $i)" ] ||
+          problem "no profile is active on $i" "$i 인터페이스에 활성화된 프로필이 없습니다"
+        ! nmcli -g GENERAL.STATE device show $i | grep -q externally ||
+          problem "$i was configured outside NetworkManager, not by a profile" \
+            "$i 인터페이스가 프로필이 아니라 NetworkManager 밖에서 설정되었습니다"
       done
-    found:
-      en: >-
-        an interface has its address, but none of your profiles is active on it (`nmcli connection up NAME`). If
-        nmcli lists {interface.internal} or {interface.storage} and you did not create that entry, it only
-        reflects an address set by hand, which is gone after a reboot
-      ko: >-
-        주소는 있지만 직접 만든 프로필이 활성화되지 않은 인터페이스가 있습니다(`nmcli connection up 이름`). 만들지
-        않았는데 nmcli에 보이는 {interface.internal}이나 {interface.storage} 항목은 손으로 설정한 주소를 표시한
-        것일 뿐이며, 재부팅하면 사라집니다
     requires: [addresses, storage]
     point:
       en: A profile is active on each interface
@@ -199,13 +197,11 @@ checks:
     run: |
       for i in {interface.internal} {interface.storage}; do
         uuid=$(nmcli -g GENERAL.CON-UUID device show $i)
-        nmcli -g UUID,FILENAME connection show | grep "^$uuid:" | cut -d: -f2
-      done | grep -c ^/etc/
-    rc: null
-    equals: "2"
-    found:
-      en: a profile is not stored in /etc/NetworkManager/system-connections
-      ko: /etc/NetworkManager/system-connections에 저장되지 않은 프로필이 있습니다
+        file=$(nmcli -g UUID,FILENAME connection show | grep "^$uuid:" | cut -d: -f2)
+        [[ $file = /etc/* ]] ||
+          problem "the profile of $i is not stored under /etc (its file: ${file:-none})" \
+            "$i 인터페이스의 프로필이 /etc 아래에 저장되어 있지 않습니다(파일: ${file:-없음})"
+      done
     requires: [profiles]
     point:
       en: Both profiles are stored on disk
@@ -214,11 +210,11 @@ checks:
   - id: route
     type: command
     task: 3
-    run: for i in {interface.internal} {interface.storage}; do ip -4 route show default dev $i; done
-    equals: ""
-    found:
-      en: the default route uses {interface.internal} or {interface.storage}
-      ko: 기본 경로가 {interface.internal} 또는 {interface.storage}로 나갑니다
+    run: |
+      routes=$(for i in {interface.internal} {interface.storage}; do ip -4 route show default dev $i; done) || exit
+      [ "$routes" ] || exit 0
+      routes=$(ip -4 route show default | xargs)
+      problem "the default routes are: $routes" "기본 경로: $routes"
     point:
       en: No default route uses either network
       ko: 기본 경로가 두 네트워크를 사용하지 않습니다

@@ -22,6 +22,7 @@ tasks:
     ko: >-
       랩을 이 스냅샷으로 되돌리세요. 효과를 확인하려면 먼저 node1의 `/root/notes.txt`를 지워 보세요. 되돌린 뒤에는
       파일이 다시 있어야 합니다.
+    builds_on: [1]
 hints:
   - en: Snapshots are made on the host by labctl, not inside the nodes. `labctl snapshot --help` lists the commands.
     ko: >-
@@ -98,15 +99,12 @@ checks:
     type: command
     task: 2
     on: node1
-    run: cat /root/notes.txt
+    run: |
+      cat /root/notes.txt || problem "/root/notes.txt is missing" "/root/notes.txt가 없습니다"
     contains: take a snapshot
     found:
-      en: >-
-        /root/notes.txt is missing or has changed. Was the snapshot taken before the file was deleted? If not,
-        start again: `labctl exercise day1/snapshot --reset`
-      ko: >-
-        /root/notes.txt가 없거나 처음과 다릅니다. 파일을 지우기 전에 스냅샷을 만들었는지 확인하세요. 아니라면 처음부터
-        다시 하세요: `labctl exercise day1/snapshot --reset`
+      en: /root/notes.txt does not have its original text
+      ko: /root/notes.txt의 내용이 처음과 다릅니다
     point:
       en: /root/notes.txt on node1 is the same as before the change
       ko: node1의 /root/notes.txt가 변경 전과 같습니다
@@ -133,7 +131,7 @@ near_miss:
       - {on: host, run: labctl snapshot create before-change}
       - {on: host, run: labctl snapshot restore before-change}
     fails: intact
-    says: before the file was deleted
+    says: /root/notes.txt is missing
 cleanup:
   - {on: host, run: labctl snapshot delete before-change}
 debrief:

@@ -74,10 +74,10 @@ checks:
       for key in /root/.ssh/* $(ssh -G node1 | sed -n 's|~|/root|; s/^identityfile //p'); do
         ssh-keygen -y -P '' -f "$key" >/dev/null 2>&1 && exit 0
       done
-      exit 1
-    found:
-      en: root has no key in /root/.ssh, or only one with a passphrase
-      ko: root 사용자의 키가 /root/.ssh에 없거나, 암호(passphrase)가 걸린 키뿐입니다
+      key=$(grep -ls 'PRIVATE KEY' /root/.ssh/* | head -n 1)
+      [ "$key" ] || problem "there is no private key in /root/.ssh" "/root/.ssh에 개인 키가 없습니다"
+      error=$(ssh-keygen -y -P '' -f "$key" 2>&1 | tail -n 1 | tr -d '\r')
+      problem "with an empty passphrase, ssh-keygen reports: $error" "빈 암호(passphrase)로 키를 읽을 때의 오류: $error"
     point:
       en: root on node4 has a key without a passphrase
       ko: node4의 root 사용자에게 암호(passphrase) 없는 키가 있습니다

@@ -115,7 +115,7 @@ checks:
     look: "labctl exec {node} -- chronyc -N sources -a"
   - id: restart
     type: again
-    task: 2
+    task: 1
     on: [node1, node2, node3]
     run: systemctl restart {unit.chrony}
     # Without iburst chronyd needs minutes for its first samples, so only its sources are judged.

@@ -46,3 +46,8 @@ ranges = listed(zone, "ports") + [
 ]
 if wanted in services or ports_of(wanted) <= expand(ranges).union(*map(ports_of, services)):
     sys.stdout.write(wanted)
+else:
+    allowed = ", ".join(services + ranges)
+    english = f"the default zone allows: {allowed or 'nothing'}"
+    korean = f"기본 zone에서 허용하는 항목: {allowed or '없음'}"
+    sys.exit(f"\x1e{english}\x1f{korean}\x1e")

@@ -4,6 +4,5 @@ sources=$(chronyc -c -N sources -a) || problem "chronyd is not responding" "chro
 [ "$sources" ] || problem "chronyd has no source" "chronyd에 소스가 없습니다"
 for name in $(cut -d, -f3 <<<"$sources" | sort -u); do
   [ "$(timeout {pace.watchdog} getent ahosts "$name" | cut -d' ' -f1 | sort -u)" = {node4.internal} ] ||
-    problem "chronyd also has the source $name (after a change to the file, restart chronyd)" \
-      "chronyd에 $name 소스가 남아 있습니다(파일을 바꾼 뒤에는 chronyd를 재시작하세요)"
+    problem "chronyd also has the source $name" "chronyd에 $name 소스가 남아 있습니다"
 done

@@ -20,6 +20,7 @@ tasks:
       하세요. 사용자는 `username`, 암호는 `password`입니다. 타깃의 설정도 저장하세요.
   - en: Log node1 and node2 in with this user and password, so that each has its three disks.
     ko: node1과 node2에서 이 사용자와 암호로 로그인해 각각 디스크 세 개를 연결하세요.
+    builds_on: [1]
 hints:
   - en: >-
       Set the password on both sides: on the target in the ACL of each node, and on each node in its record of the
@@ -136,12 +137,12 @@ checks:
     on: [node1, node2]
     run: |
       case $(hostname -s) in node1) name={node1.initiator};; *) name={node2.initiator};; esac
-      iscsi-inq -i $name iscsi://username%password@{node4.storage}/{target.name}/1
+      told=$(iscsi-inq -i $name iscsi://username%password@{node4.storage}/{target.name}/1 2>&1) ||
+        problem "a login with the user and the password of the task fails: ${told##*$'\n'}" \
+          "과제의 사용자와 암호로 로그인할 수 없습니다: ${told##*$'\n'}"
+      echo "$told"
     contains: DIRECT_ACCESS
     requires: [none]
-    found:
-      en: the target rejects this node with the user username and the password password
-      ko: 타깃이 사용자 username과 암호 password로 로그인하는 이 노드를 거부합니다
     point:
       en: The target accepts the right password
       ko: 올바른 암호로 타깃에 로그인할 수 있습니다
@@ -168,20 +169,15 @@ checks:
     task: 1
     on: node4
     run: |
-      targetcli iscsi/{target.name}/tpg1 get attribute authentication
+      {include:scripts/report.sh}
+      given=$(targetcli iscsi/{target.name}/tpg1 get attribute authentication)
+      grep -q 'authentication=1\b' <<<"$given" || report "the target has" "타깃의 속성" "$given"
       for name in {node1.initiator} {node2.initiator}; do
-        targetcli iscsi/{target.name}/tpg1/acls/$name get auth userid password
+        given=$(targetcli iscsi/{target.name}/tpg1/acls/$name get auth userid password)
+        grep -q 'userid=username\b' <<<"$given" && grep -q 'password=password\b' <<<"$given" ||
+          report "the ACL $name has" "ACL $name" "$given"
       done
-    rc: null
-    matches: 'authentication=1\b.*userid=username\b.*password=password\b.*userid=username\b.*password=password\b'
     requires: [right]
-    found:
-      en: >-
-        the attribute authentication is not 1, or an ACL lacks the user username with the password password; a
-        real target would accept a node without a password
-      ko: >-
-        authentication 속성이 1이 아니거나, 사용자 username과 암호 password가 없는 ACL이 있습니다. 실제 타깃이라면
-        암호 없는 로그인을 받아들입니다
     point:
       en: "The target requires CHAP: by its attribute authentication and in both ACLs"
       ko: 타깃이 authentication 속성과 두 ACL로 CHAP을 요구합니다
@@ -190,17 +186,9 @@ checks:
     type: command
     task: 1
     on: node4
-    script: scripts/saved_target.py {target.name}
-    matches: >-
-      ^acl {node1.initiator} luns=3 chap=username:password$.*^acl {node2.initiator} luns=3
-      chap=username:password$.*^attribute authentication=1$
+    script: scripts/saved_target.py {target.name} --acls {node1.initiator} {node2.initiator}
+      --chap username password --attribute authentication=1
     requires: [demanded]
-    found:
-      en: >-
-        the saved configuration lacks the password of an ACL or authentication=1, so after its next start the
-        target would not require CHAP
-      ko: >-
-        저장된 설정에 ACL의 암호나 authentication=1이 없습니다. 타깃이 다시 시작되면 CHAP을 요구하지 않습니다
     point:
       en: The target still requires CHAP after its next start
       ko: 타깃이 다시 시작된 뒤에도 CHAP을 요구합니다
@@ -209,12 +197,19 @@ checks:
     type: command
     task: 2
     on: [node1, node2]
-    run: iscsiadm -m session -P 3
+    run: |
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-node-functions.sh}
+      sessions=$(iscsiadm -m session -P 3)
+      [[ $sessions = *'Current Portal: '{node4.storage}:3260*'State: LOGGED_IN'* ]] || report_sessions
+      grep -qE '^\s*username: username(\s|$)' <<<"$sessions" ||
+        report "the CHAP user of the session is" "세션의 CHAP 사용자" "$(sed -n 's/^\s*username: //p' <<<"$sessions")"
+      echo "$sessions"
     rc: null
     matches: 'Current Portal: {node4.storage}:3260.*State: LOGGED_IN.*\n\s*username: username\s(.*Attached scsi disk \w+){3}'
     found:
-      en: there is no session with node4 that uses this user and has three disks
-      ko: 이 사용자로 로그인하고 디스크 세 개를 가진 node4와의 세션이 없습니다
+      en: no session with node4 that uses this user has three disks
+      ko: 이 사용자로 로그인한 node4와의 세션에 디스크 세 개가 없습니다
     point:
       en: The node is logged in with CHAP and has three disks
       ko: 노드가 CHAP으로 로그인하여 디스크 세 개를 사용합니다
@@ -250,7 +245,7 @@ near_miss:
       - on: node4
         run: targetcli iscsi/{target.name}/tpg1 set attribute authentication=0 && targetcli saveconfig
     fails: demanded
-    says: the attribute authentication is not 1
+    says: authentication=0
   - why:
       en: The attribute authentication was set only after the configuration was saved.
       ko: 설정을 저장한 뒤에야 authentication 속성을 설정했습니다.
@@ -261,7 +256,7 @@ near_miss:
           targetcli iscsi/{target.name}/tpg1 set attribute authentication=0 && targetcli saveconfig
           targetcli iscsi/{target.name}/tpg1 set attribute authentication=1
     fails: saved
-    says: authentication=1
+    says: "the saved configuration has: authentication=0"
   - why:
       en: On node2 the password is set only in iscsid.conf. The existing record does not contain it.
       ko: node2에서 암호를 iscsid.conf에만 설정했습니다. 이미 있던 레코드에는 암호가 없습니다.
@@ -274,7 +269,7 @@ near_miss:
           printf 'node.session.auth.%s\n' 'authmethod = CHAP' 'username = username' 'password = password' >>/etc/iscsi/iscsid.conf
           ! iscsiadm -m node --login
     fails: session
-    says: no session with node4
+    says: the node has no iSCSI session
   - why:
       en: The target requires the password, but its configuration was not saved.
       ko: 타깃이 암호를 요구하지만 설정을 저장하지 않았습니다.
@@ -286,7 +281,7 @@ near_miss:
           done
           targetcli iscsi/{target.name}/tpg1 set attribute authentication=1
     fails: saved
-    says: the saved configuration lacks the password
+    says: "has: userid=, password="
 debrief:
   remember:
     en: >-

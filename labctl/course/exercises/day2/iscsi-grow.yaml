@@ -22,6 +22,7 @@ tasks:
       `/var/lib/iscsi_disks/sde_disk.img`입니다. 타깃의 설정도 저장하세요.
   - en: Make node1 and node2 see the new disk in their current sessions, without logging in again.
     ko: node1과 node2가 다시 로그인하지 않고 지금의 세션에서 새 디스크를 볼 수 있게 하세요.
+    builds_on: [1]
 hints:
   - en: >-
       On node4, do the same as for the first three disks: create a backstore, then a LUN. All ACLs get it
@@ -94,13 +95,13 @@ checks:
     task: 1
     on: node4
     run: |
-      targetcli ls backstores/fileio 1 | grep -qE 'o- sde .*\[/+var/+lib/+iscsi_disks/+sde_disk.img ' &&
-        stat -c %s /var/lib/iscsi_disks/sde_disk.img
-    rc: null
-    equals: "2147483648"
-    found:
-      en: there is no backstore sde of 2 GiB in /var/lib/iscsi_disks/sde_disk.img
-      ko: /var/lib/iscsi_disks/sde_disk.img에 2GiB 백스토어 sde가 없습니다
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-backstores.sh}
+      stores=$(targetcli ls backstores/fileio 1)
+      grep -qE 'o- sde .*\[/+var/+lib/+iscsi_disks/+sde_disk.img ' <<<"$stores" || report_backstores "$stores"
+      file=/var/lib/iscsi_disks/sde_disk.img
+      size=$(stat -c %s $file) || problem "$file is missing" "$file 파일이 없습니다"
+      [ "$size" = 2147483648 ] || problem "$file has $size bytes" "$file 파일의 크기는 ${size}바이트입니다"
     point:
       en: The target has the disk sde of 2 GiB
       ko: 타깃에 2GiB 디스크 sde가 있습니다
@@ -109,11 +110,7 @@ checks:
     type: command
     task: 1
     on: node4
-    script: scripts/saved_target.py {target.name}
-    matches: '^acl {node1.initiator} luns=4 .*^acl {node2.initiator} luns=4 .*^lun sde '
-    found:
-      en: the saved configuration has no LUN for sde, or does not offer it to both nodes
-      ko: 저장된 설정에 sde의 LUN이 없거나, 두 노드 모두에 제공되지 않습니다
+    script: scripts/saved_target.py {target.name} --lun sde --acls {node1.initiator} {node2.initiator} --mapped 4
     point:
       en: The LUN is in the saved configuration
       ko: 저장된 설정에 LUN이 있습니다
@@ -123,14 +120,10 @@ checks:
     task: 2
     on: [node1, node2]
     run: |
-      for disk in $(iscsiadm -m session -P 3 | sed -n 's/.*Attached scsi disk \([a-z]*\).*/\1/p'); do
-        blockdev --getsize64 /dev/$disk
-      done | grep -c -x 2147483648
-    rc: null
-    equals: "4"
-    found:
-      en: this node does not see four disks of 2 GiB
-      ko: 이 노드에 2GiB 디스크 네 개가 보이지 않습니다
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-node-functions.sh}
+      sizes=$(disk_sizes)
+      [ "$(grep -c -x 2147483648 <<<"$sizes")" = 4 ] || report_sizes "$sizes"
     point:
       en: The node sees four disks
       ko: 노드에 디스크 네 개가 보입니다
@@ -139,14 +132,20 @@ checks:
     type: command
     task: 2
     on: [node1, node2]
-    run: iscsiadm -m session | cut -d' ' -f2 | diff - /var/lib/session-at-start
+    run: |
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-node-functions.sh}
+      iscsiadm -m session | cut -d' ' -f2 | diff - /var/lib/session-at-start && exit
+      # The original session is still open, beside another one.
+      iscsiadm -m session | grep -qFf /var/lib/session-at-start && report_sessions
+      exit 1
     found:
       en: >-
-        the node has logged in again, so this is not the original session, and that cannot be restored. Start
-        again: `labctl exercise day2/iscsi-grow --reset`
+        the original session has ended, and cannot be restored. Start again: `labctl exercise day2/iscsi-grow
+        --reset`
       ko: >-
-        노드가 다시 로그인해서 처음의 세션이 아닙니다. 처음의 세션은 되돌릴 수 없으므로 처음부터 다시 하세요:
-        `labctl exercise day2/iscsi-grow --reset`
+        처음의 세션이 끝났습니다. 이 세션은 되돌릴 수 없으므로 처음부터 다시 하세요: `labctl exercise day2/iscsi-grow
+        --reset`
     point:
       en: The node still uses its original session
       ko: 노드가 처음의 세션을 그대로 쓰고 있습니다
@@ -178,7 +177,7 @@ near_miss:
     steps:
       - {on: node2, run: "iscsiadm -m node -u; iscsiadm -m node -l"}
     fails: same
-    says: the node has logged in again
+    says: the original session has ended
 debrief:
   remember:
     en: A rescan shows new disks in an open session. Services on the other disks are not affected.

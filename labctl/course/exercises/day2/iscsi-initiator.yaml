@@ -27,6 +27,7 @@ tasks:
     ko: >-
       각 노드에서 `{node4.storage}`(storage 네트워크의 node4)의 `{target.name}` 타깃에 로그인해 2GiB 디스크 세 개를
       연결하세요.
+    builds_on: [1]
   - en: Make each node connect its disks again automatically after a reboot.
     ko: 재부팅하면 각 노드에 디스크가 자동으로 다시 연결되게 하세요.
 hints:
@@ -123,13 +124,11 @@ checks:
     type: command
     task: 2
     run: |
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-node-functions.sh}
       name={node1.initiator}
-      iscsiadm -m session -P 1 | grep -A 20 -F 'Current Portal: '{node4.storage}: | grep -A 9 -F "Initiatorname: ${name/node1/$(hostname -s)}" | grep -c LOGGED_IN
-    rc: null
-    equals: "1"
-    found:
-      en: no session with node4's storage address uses this node's initiator name
-      ko: 이 노드의 이니시에이터 이름으로 node4의 storage 주소에 연결된 세션이 없습니다
+      count=$(iscsiadm -m session -P 1 | grep -A 20 -F 'Current Portal: '{node4.storage}: | grep -A 9 -F "Initiatorname: ${name/node1/$(hostname -s)}" | grep -c LOGGED_IN)
+      [ "$count" = 1 ] || report_sessions
     point:
       en: The node is logged in with this name at node4's storage address
       ko: 노드가 이 이름으로 node4의 storage 주소에 로그인되어 있습니다
@@ -138,18 +137,14 @@ checks:
     type: command
     task: 2
     run: |
-      iscsiadm -m session -P 3 |
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-node-functions.sh}
+      sizes=$(iscsiadm -m session -P 3 |
         awk -v portal={node4.storage}: '/Current Portal:/ { mine = index($0, portal) }
           mine && /Attached scsi disk/ { print "/dev/" $4 }' |
-        xargs -r -n 1 blockdev --getsize64
-    equals: |
-      2147483648
-      2147483648
-      2147483648
+        xargs -r -n 1 blockdev --getsize64) || exit
+      [ "$(xargs <<<"$sizes")" = "2147483648 2147483648 2147483648" ] || report_sizes "$sizes"
     requires: [session]
-    found:
-      en: the session does not have three disks of 2 GiB
-      ko: 세션에 2GiB 디스크 세 개가 없습니다
     point:
       en: The node has three disks of 2 GiB
       ko: 노드에 2GiB 디스크 세 개가 있습니다
@@ -158,15 +153,14 @@ checks:
     type: command
     task: 3
     run: |
-      iscsiadm -m node -T {target.name} -p {node4.storage} |
-        grep -Eq '^node\.(conn\[0\]\.)?startup = automatic$' &&
-      systemctl is-enabled {unit.iscsi_login}
-    rc: null
-    matches: '^(enabled|static|indirect|alias|generated)'
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-node-functions.sh}
+      require_automatic {node4.storage}
+      unit={unit.iscsi_login}
+      state=$(systemctl is-enabled $unit)
+      [[ $state =~ ^(enabled|static|indirect|alias|generated) ]] ||
+        problem "$unit is ${state:-not installed}" "$unit 서비스의 상태: ${state:-설치되지 않음}"
     requires: [session]
-    found:
-      en: the record has node.startup = manual, or the service {unit.iscsi_login} is disabled
-      ko: "레코드가 node.startup = manual이거나 {unit.iscsi_login} 서비스가 disable되어 있습니다"
     point:
       en: The node logs in automatically at boot
       ko: 부팅할 때 노드가 자동으로 로그인합니다

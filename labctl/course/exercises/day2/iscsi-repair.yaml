@@ -28,6 +28,7 @@ tasks:
       Keep the target restricted to the initiators in its list (its ACLs), and make the corrected list survive a
       restart of the target's service.
     ko: 타깃이 계속 목록(ACL)에 있는 이니시에이터만 받아들이게 하고, 고친 목록이 타깃 서비스를 재시작해도 남게 하세요.
+    builds_on: [1]
 hints:
   - en: >-
       See the rejection yourself: run `iscsiadm -m node --login` on both nodes. Then compare the name that each
@@ -133,17 +134,17 @@ checks:
     run: |
       set -e -o pipefail
       disks=$(iscsiadm -m session -P 3 | sed -n 's/.*Attached scsi disk \([a-z]*\).*/\1/p')
-      test $(echo "$disks" | wc -l) -eq 3
+      count=$(wc -w <<<"$disks")
+      [ "$count" -eq 3 ] || problem "the number of the node's disks is $count" "노드의 디스크는 ${count}개입니다"
       for disk in $disks; do
         last=$(( $(blockdev --getsize64 /dev/$disk) / 4096 - 1 ))
-        dd if=/dev/$disk of=/run/last-block bs=4096 skip=$last count=1 iflag=direct status=none
-        dd if=/run/last-block of=/dev/$disk bs=4096 seek=$last count=1 oflag=direct conv=notrunc,fsync status=none
+        dd if=/dev/$disk of=/run/last-block bs=4096 skip=$last count=1 iflag=direct status=none ||
+          problem "/dev/$disk cannot be read" "/dev/$disk 디스크를 읽을 수 없습니다"
+        dd if=/run/last-block of=/dev/$disk bs=4096 seek=$last count=1 oflag=direct conv=notrunc,fsync status=none ||
+          problem "/dev/$disk cannot be written" "/dev/$disk 디스크에 쓸 수 없습니다"
       done
     timeout: 20
     requires: [session]
-    found:
-      en: the node does not have three disks, or one of them cannot be read and written
-      ko: 디스크가 세 개가 아니거나 읽고 쓸 수 없는 디스크가 있습니다
     point:
       en: The node has three disks and can read and write them
       ko: 노드에 디스크 세 개가 있고 읽고 쓸 수 있습니다
@@ -152,11 +153,11 @@ checks:
     type: command
     task: 3
     on: node4
-    run: targetcli iscsi/{target.name}/tpg1 get attribute generate_node_acls
-    contains: generate_node_acls=0
-    found:
-      en: the target accepts every initiator, whether it is in the list or not
-      ko: 타깃이 목록과 관계없이 모든 이니시에이터를 받아들입니다
+    run: |
+      given=$(targetcli iscsi/{target.name}/tpg1 get attribute generate_node_acls) || exit
+      [[ $given = *generate_node_acls=0* ]] ||
+        problem "the target accepts every initiator (generate_node_acls is not 0)" \
+          "타깃이 모든 이니시에이터를 받아들입니다(generate_node_acls가 0이 아닙니다)"
     point:
       en: The target accepts only initiators in its list
       ko: 목록에 있는 이니시에이터만 타깃에 로그인할 수 있습니다
@@ -165,11 +166,8 @@ checks:
     type: command
     task: 3
     on: node4
-    script: scripts/saved_target.py {target.name}
-    matches: '^acl {node1.initiator} luns=3 .*^acl {node2.initiator} luns=3 .*^attribute generate_node_acls=0$'
-    found:
-      en: the saved configuration lacks the right name of node1 or node2, or accepts every initiator
-      ko: 저장된 설정에 node1이나 node2의 올바른 이름이 없거나, 모든 이니시에이터를 받아들이게 되어 있습니다
+    script: scripts/saved_target.py {target.name} --acls {node1.initiator} {node2.initiator} --conceal
+      --attribute generate_node_acls=0
     point:
       en: The corrected list is saved
       ko: 고친 목록이 저장되어 있습니다
@@ -209,7 +207,7 @@ near_miss:
       - on: node4
         run: targetcli iscsi/{target.name}/tpg1/acls/ create {node2.initiator}
     fails: saved
-    says: lacks the right name
+    says: the saved list does not give each node its disks
 debrief:
   remember:
     en: >-

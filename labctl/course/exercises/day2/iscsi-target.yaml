@@ -143,12 +143,10 @@ checks:
         told=$(iscsi-ls -s -i $name iscsi://{node4.storage} 2>&1)
         case $told in *UNIT_ATTENTION*) ;; *) break;; esac
       done
-      grep -c DIRECT_ACCESS <<<"$told"
-    rc: null
-    equals: "3"
-    found:
-      en: with this node's initiator name, not exactly three disks are visible on node4
-      ko: 이 노드의 이니시에이터 이름으로는 node4의 디스크 세 개가 정확히 보이지 않습니다
+      count=$(grep -c DIRECT_ACCESS <<<"$told")
+      [ "$count" = 3 ] ||
+        problem "the number of disks on node4 that this node's initiator name can see is $count" \
+          "이 노드의 이니시에이터 이름으로 보이는 node4의 디스크는 ${count}개입니다"
     point:
       en: Each node's initiator name can see three disks
       ko: 각 노드의 이니시에이터 이름으로 디스크 세 개가 보입니다
@@ -158,8 +156,10 @@ checks:
     task: 1
     on: node1
     run: |
+      {include:scripts/report.sh}
       as="-i {node1.initiator}" at=iscsi://{node4.storage}
-      iscsi-ls $as $at | grep -qF {target.name} || { echo 'there is no target {target.name}'; exit 0; }
+      iscsi-ls $as $at | grep -qF {target.name} ||
+        report "the targets on node4 are" "node4의 타깃" "$(iscsi-ls $as $at | sed -n 's/^Target:\(\S*\).*/\1/p' | sort -u)"
       for lun in $(iscsi-ls -s $as $at | sed -n 's/^Lun:\([0-9]*\) .*DIRECT_ACCESS.*/\1/p'); do
         echo $(iscsi-inq $as $at/{target.name}/$lun | sed -n 's/^Product://p') $(iscsi-readcapacity16 -s $as $at/{target.name}/$lun)
       done
@@ -176,13 +176,12 @@ checks:
     type: command
     task: 1
     on: node4
-    run: targetcli ls backstores/fileio 1 | grep -cE 'o- sd[bcd] .*/var/lib/iscsi_disks/'
-    rc: null
-    equals: "3"
+    run: |
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-backstores.sh}
+      stores=$(targetcli ls backstores/fileio 1)
+      [ "$(grep -cE 'o- sd[bcd] .*/var/lib/iscsi_disks/' <<<"$stores")" = 3 ] || report_backstores "$stores"
     requires: [names]
-    found:
-      en: the file of a disk is not in /var/lib/iscsi_disks
-      ko: 파일이 /var/lib/iscsi_disks에 없는 디스크가 있습니다
     point:
       en: The files of the three disks are in /var/lib/iscsi_disks
       ko: 세 디스크의 파일이 /var/lib/iscsi_disks에 있습니다
@@ -194,20 +193,19 @@ checks:
     run: |
       others=$(targetcli ls iscsi/{target.name}/tpg1/acls 1 | sed -n 's/.*o- \(iqn[^ ]*\).*/\1/p' |
         grep -vxF -e {node1.initiator} -e {node2.initiator} -e {node3.initiator} -e {node4.initiator})
-      for name in iqn.2023-02.com.example:stranger $others; do
+      stranger=iqn.2023-02.com.example:stranger
+      for name in $stranger $others; do
         for _ in $(seq 8); do
           seen=$(iscsi-ls -s -i $name iscsi://{node4.storage} 2>&1)
           case $seen in *UNIT_ATTENTION*) ;; *) break;; esac
         done
-        echo "$seen"
+        [[ $seen = *DIRECT_ACCESS* ]] || continue
+        [ $name != $stranger ] ||
+          problem "an initiator without an ACL can see the disks" "ACL이 없는 이니시에이터에도 디스크가 보입니다"
+        problem "$name has an extra ACL and can see the disks" "$name 이니시에이터에도 ACL이 있어서 디스크가 보입니다"
       done
-    rc: null
-    lacks: DIRECT_ACCESS
     timeout: 30
     requires: [disks]
-    found:
-      en: an initiator without an ACL, or one with an extra ACL, can also see the disks
-      ko: ACL이 없는 이니시에이터나 ACL에 더 추가한 이니시에이터에도 디스크가 보입니다
     point:
       en: No other initiator sees a disk
       ko: 다른 이니시에이터에는 디스크가 보이지 않습니다
@@ -238,9 +236,6 @@ checks:
     undo: targetcli restoreconfig /run/labctl-proof/target.json clear_existing=true; rm -rf /run/labctl-proof
     checks: [disks, names, stranger]
     requires: [boot, names]
-    found:
-      en: the service of the target could not be restarted
-      ko: "타깃 서비스를 다시 시작할 수 없었습니다"
     point:
       en: The disks and ACLs are still there after a restart of the target's service
       ko: 타깃 서비스를 재시작해도 디스크와 ACL이 그대로입니다
@@ -266,7 +261,7 @@ near_miss:
     steps:
       - {on: node4, run: rm -f /etc/target/saveconfig.json /etc/rtslib-fb-target/saveconfig.json}
     fails: restart
-    says: not exactly three disks
+    says: the number of disks on node4
   - why:
       en: A fifth initiator has an ACL.
       ko: 다섯 번째 이니시에이터에도 ACL을 만들었습니다.
@@ -301,7 +296,7 @@ near_miss:
             targetcli iscsi/{target.name}/tpg1/acls/ create $name
           done
     fails: files
-    says: is not in /var/lib/iscsi_disks
+    says: sdb (/var/tmp/sdb.img)
   - why:
       en: Nothing is saved, and the service is enabled but not started.
       ko: 저장하지 않았고, 서비스를 enable만 하고 시작하지 않았습니다.
@@ -319,7 +314,7 @@ near_miss:
           done
           systemctl enable target 2>/dev/null || systemctl enable {unit.target}
     fails: restart
-    says: not exactly three disks
+    says: the number of disks on node4
 debrief:
   remember:
     en: >-

@@ -152,13 +152,14 @@ checks:
     timeout: 120
     requires: [sessions]
     run: |
+      {include:scripts/report.sh}
       {include:scripts/multipath-functions.sh}
       # multipathd may add a path after the boot has finished.
       if systemctl --quiet is-active {unit.multipath} && [ "$(cut -d. -f1 /proc/uptime)" -lt {pace.start} ]; then
         within {pace.grace} both_active
       fi
       dmsetup table shared 2>/dev/null | grep -qw multipath ||
-        problem "there is no multipath device named shared" "shared라는 multipath 장치가 없습니다"
+        report "the multipath devices are" "multipath 장치" "$(dmsetup table | sed -n 's/: .* multipath .*//p')"
       for portal in {node2.storage} {node2.internal}; do
         path_is A "$portal" || problem "it has no working path through $portal" "$portal 주소를 지나는 정상 경로가 없습니다"
       done
@@ -199,11 +200,9 @@ checks:
     timeout: 30
     requires: [sessions]
     run: |
-      for portal in {node2.storage} {node2.internal}; do
-        iscsiadm -m node -T {target.name} -p "$portal" | grep -qE '^node\.(conn\[0\]\.)?startup = automatic$' ||
-          problem "the record for $portal does not have node.startup = automatic" \
-            "$portal 주소의 레코드가 node.startup = automatic이 아닙니다"
-      done
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-node-functions.sh}
+      for portal in {node2.storage} {node2.internal}; do require_automatic $portal; done
     point:
       en: node1 logs in at both addresses at boot
       ko: 부팅할 때 node1이 두 주소로 로그인합니다
@@ -269,7 +268,7 @@ near_miss:
     steps:
       - {on: node1, run: "iscsiadm -m node -T {target.name} -p {node2.internal} -o update -n node.startup -v manual"}
     fails: startup
-    says: does not have node.startup = automatic
+    says: node.startup = manual
   - why:
       en: multipathd was started, but not enabled.
       ko: multipathd를 시작만 하고 enable하지 않았습니다.

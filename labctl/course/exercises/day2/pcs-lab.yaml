@@ -32,6 +32,7 @@ tasks:
     ko: >-
       클러스터의 세 구성원만 타깃에 로그인할 수 있게 하세요. 각 구성원에서 `{node4.storage}`에 로그인해 디스크 세 개를
       연결하고, 부팅할 때 자동으로 로그인하게 하세요.
+    builds_on: [2]
 hints:
   - en: >-
       Earlier exercises have shown every step: `cluster` (`host auth`, `setup`, `start`, `enable`), `iscsi-target` and
@@ -166,29 +167,15 @@ checks:
     task: 2
     on: node4
     run: |
-      cd /var/lib/iscsi_disks && stat -c '%n %s' file-block.raw nfs-block.raw gfs2-block.raw
-      targetcli ls backstores/fileio 1 | grep -o -E 'o- (file|nfs|gfs2)-block\b' | sort
-      python3 - {target.name} <<'END' | grep ^lun
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-backstores.sh}
+      {include:scripts/pcs-lab-check-disks.sh}
+      luns=$(for disk in file-block nfs-block gfs2-block; do echo $disk=$directory/$disk.raw; done)
+      python3 - {target.name} --only-luns $luns <<'END' || exit
       {include:scripts/saved_target.py}
       END
-      for unit in target {unit.target}; do systemctl is-enabled $unit 2>/dev/null; done | grep -x enabled | head -n 1
-    rc: null
-    equals: |
-      file-block.raw 2147483648
-      nfs-block.raw 2147483648
-      gfs2-block.raw 2147483648
-      o- file-block
-      o- gfs2-block
-      o- nfs-block
-      lun file-block /var/lib/iscsi_disks/file-block.raw
-      lun gfs2-block /var/lib/iscsi_disks/gfs2-block.raw
-      lun nfs-block /var/lib/iscsi_disks/nfs-block.raw
-      enabled
-    found:
-      en: >-
-        one of these is missing: a file, a backstore, a LUN with its file in the saved configuration, or the
-        start of the target's service at boot
-      ko: "다음 중 빠진 것이 있습니다: 파일, 백스토어, 저장된 설정의 LUN과 그 파일, 부팅할 때 타깃 서비스의 시작"
+      for unit in target {unit.target}; do systemctl is-enabled $unit 2>/dev/null; done | grep -qx enabled ||
+        problem "the service of the target does not start at boot" "부팅 시 타깃 서비스가 시작되지 않습니다"
     point:
       en: The target has the three disks, its configuration is saved, and it starts at boot
       ko: 타깃에 디스크 세 개가 있고, 설정이 저장되어 있으며, 부팅할 때 시작됩니다
@@ -198,22 +185,13 @@ checks:
     task: 3
     on: node4
     run: |
-      targetcli ls iscsi/{target.name}/tpg1/acls 1 | grep -o 'o- iqn[^ ]*' | sort
-      targetcli iscsi/{target.name}/tpg1 get attribute generate_node_acls
-    rc: null
-    equals: |
-      o- {node1.initiator}
-      o- {node3.initiator}
-      o- {node4.initiator}
-      generate_node_acls=0
+      {include:scripts/report.sh}
+      acls=$(targetcli ls iscsi/{target.name}/tpg1/acls 1 | grep -o 'o- iqn[^ ]*' | cut -c 4- | sort)
+      [ "$acls" = "$(printf '%s\n' {node1.initiator} {node3.initiator} {node4.initiator})" ] ||
+        report "the ACLs of the target are" "타깃의 ACL" "$acls"
+      given=$(targetcli iscsi/{target.name}/tpg1 get attribute generate_node_acls)
+      [[ $given = *generate_node_acls=0* ]] || report "the target has" "타깃의 속성" "$given"
     requires: [target]
-    found:
-      en: >-
-        there is no target {target.name}, a member cannot log in, or other initiators than the three members can
-        log in
-      ko: >-
-        {target.name} 타깃이 없거나, 로그인할 수 없는 구성원이 있거나, 세 구성원이 아닌 이니시에이터도 로그인할 수
-        있습니다
     point:
       en: Only the members can log in to the target
       ko: 구성원만 타깃에 로그인할 수 있습니다
@@ -222,14 +200,9 @@ checks:
     type: command
     task: 3
     on: node4
-    script: scripts/saved_target.py {target.name}
-    matches: >-
-      \Aacl {node1.initiator} luns=3 \S+\nacl {node3.initiator} luns=3 \S+\nacl {node4.initiator} luns=3
-      \S+\nattribute.*generate_node_acls=0$
+    script: scripts/saved_target.py {target.name} --acls {node1.initiator} {node3.initiator} {node4.initiator}
+      --only-acls --attribute generate_node_acls=0
     requires: [guests]
-    found:
-      en: the saved configuration does not have exactly the ACLs of the three members, with all disks
-      ko: 저장된 설정의 ACL이 모든 디스크를 가진 세 구성원의 것과 정확히 일치하지 않습니다
     point:
       en: After the next start of the target, still only the members can log in
       ko: 타깃이 다시 시작된 뒤에도 구성원만 로그인할 수 있습니다
@@ -238,19 +211,11 @@ checks:
     type: command
     task: 3
     run: |
-      iscsiadm -m session | grep -o -w -F {node4.storage}:3260
-      for disk in $(iscsiadm -m session -P 3 | sed -n 's/.*Attached scsi disk \([a-z]*\).*/\1/p'); do
-        blockdev --getsize64 /dev/$disk
-      done
-    rc: null
-    equals: |
-      {node4.storage}:3260
-      2147483648
-      2147483648
-      2147483648
-    found:
-      en: there is no session with node4's storage address that has three disks of 2 GiB
-      ko: 2GiB 디스크 세 개를 가진 node4 storage 주소와의 세션이 없습니다
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-node-functions.sh}
+      [ "$(iscsiadm -m session | grep -o -w -F {node4.storage}:3260)" = {node4.storage}:3260 ] || report_sessions
+      sizes=$(disk_sizes)
+      [ "$(xargs <<<"$sizes")" = "2147483648 2147483648 2147483648" ] || report_sizes "$sizes"
     point:
       en: The member has the three disks
       ko: 구성원에 디스크 세 개가 있습니다
@@ -258,12 +223,13 @@ checks:
   - id: login
     type: command
     task: 3
-    run: systemctl --quiet is-enabled {unit.iscsi_login} && iscsiadm -m node -T {target.name} -p {node4.storage}
-    rc: null
-    matches: '^node\.(conn\[0\]\.)?startup = automatic$'
-    found:
-      en: the record lacks node.startup = automatic, or the service {unit.iscsi_login} is disabled
-      ko: 레코드에 node.startup = automatic이 없거나 {unit.iscsi_login} 서비스가 disable되어 있습니다
+    run: |
+      {include:scripts/report.sh}
+      {include:scripts/iscsi-node-functions.sh}
+      require_automatic {node4.storage}
+      unit={unit.iscsi_login}
+      state=$(systemctl is-enabled $unit) ||
+        problem "$unit is ${state:-not installed}" "$unit 서비스의 상태: ${state:-설치되지 않음}"
     point:
       en: The member logs in at boot
       ko: 구성원이 부팅할 때 로그인합니다
@@ -305,7 +271,7 @@ near_miss:
     steps:
       - {on: node4, run: "targetcli iscsi/{target.name}/tpg1/acls/ create {node2.initiator}"}
     fails: guests
-    says: other initiators than the three members
+    says: node2.init
   - why:
       en: The extra ACL was saved, and then deleted only from the running target.
       ko: 불필요한 ACL을 저장한 뒤, 실행 중인 타깃에서만 지웠습니다.
@@ -317,7 +283,7 @@ near_miss:
           targetcli saveconfig
           targetcli iscsi/{target.name}/tpg1/acls/ delete {node2.initiator}
     fails: saved
-    says: exactly the ACLs of the three members
+    says: node2.init
   - why:
       en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
       ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.

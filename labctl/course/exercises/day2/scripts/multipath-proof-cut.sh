@@ -2,9 +2,12 @@
 limit={pace.start}
 rewrite() {
   timeout "$limit" dd if=/dev/mapper/shared of=/dev/mapper/shared bs=4096 count=1 iflag=direct oflag=direct \
-    conv=notrunc status=none ||
-    problem "the device failed or hung without the path through $portal" \
-      "$portal 주소의 경로가 끊기자 장치가 실패하거나 멈췄습니다"
+    conv=notrunc status=none && return
+  [ $? != 124 ] ||
+    problem "without the path through $portal, a request to the device hung for $limit s" \
+      "$portal 주소의 경로가 끊기자 장치에 대한 요청이 ${limit}초 동안 멈췄습니다"
+  problem "without the path through $portal, a request to the device failed" \
+    "$portal 주소의 경로가 끊기자 장치에 대한 요청이 실패했습니다"
 }
 has_failed() { rewrite; ! path_is A "$portal"; }
 for portal in {node2.storage} {node2.internal}; do

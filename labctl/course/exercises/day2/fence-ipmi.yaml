@@ -41,11 +41,12 @@ hints:
   - en: >-
       `pcs stonith create fence-node1 fence_ipmilan OPTION=VALUE …` creates a device. Set the options `ip`, `ipport`,
       `username`, `password` and `lanplus=1`. Set `pcmk_host_list` to the full name of the node that the device
-      fences.
+      fences; without it, the device applies to every node.
     ko: >-
       `pcs stonith create fence-node1 fence_ipmilan 옵션=값 …` 명령으로 장치를 만듭니다. `ip`, `ipport`, `username`,
       `password`, `lanplus=1` 옵션을 지정하세요. `pcmk_host_list`에는 장치가 펜싱할 노드의 전체 이름을 적습니다.
-    checks: [devices, started, proof]
+      이 옵션이 없으면 장치가 모든 노드에 적용됩니다.
+    checks: [devices, started, proof, apart]
   - en: >-
       `pcs constraint location fence-node1 avoids {node1.hostname}`, the same for the other devices, then `pcs
       property set stonith-enabled=true`.
@@ -127,16 +128,14 @@ checks:
   - id: apart
     type: command
     task: 2
-    run: stonith_admin --list "$(uname -n)" --output-as=xml
-    matches: 'count="0"'
+    run: |
+      answer=$(stonith_admin --list "$(uname -n)" --output-as=xml) || exit
+      [[ $answer != *'count="0"'* ]] || exit 0
+      device=$(sed -n 's/.*<item name="device">\(.*\)<.item>.*/\1/p' <<<"$answer" | head -n 1)
+      hosts=$(crm_resource --resource "$device" --get-parameter pcmk_host_list 2>/dev/null)
+      problem "$device can run on this node, and fence it (pcmk_host_list: ${hosts:-not set})" \
+        "$device 장치가 이 노드에서 실행될 수 있고 이 노드를 펜싱할 수 있습니다(pcmk_host_list: ${hosts:-없음})"
     requires: [devices]
-    found:
-      en: >-
-        a fence device can run on the node that it fences. Or a device has no pcmk_host_list, and so applies to
-        every node
-      ko: >-
-        펜스 장치가 자신이 펜싱할 노드에서 실행될 수 있습니다. 또는 pcmk_host_list가 없어서 장치가 모든 노드에
-        적용됩니다
     point:
       en: No fence device can run on the node that it fences
       ko: 펜스 장치가 자신이 펜싱할 노드에서 실행되지 않습니다
@@ -145,15 +144,13 @@ checks:
     type: command
     task: 3
     on: node1
+    # Without `problem`, so that the cause of a failed start is shown, too.
     run: |
       crm_mon -1 --inactive --output-as=xml | grep 'resource_agent="stonith:fence_ipmilan"' |
-        grep -vc 'role="Started".*failed="false"'
-    rc: 1
-    equals: "0"
+        grep -v 'role="Started".*failed="false"' |
+        sed 's/.* id="\([^"]*\)".* failed="true".*/\1: FAILED/; s/.* id="\([^"]*\)".* role="\([^"]*\)".*/\1: \2/'
+    equals: ""
     requires: [devices]
-    found:
-      en: a fence device is not started, or has failed
-      ko: 시작되지 않았거나 실패한 펜스 장치가 있습니다
     point:
       en: All fence devices are started
       ko: 모든 펜스 장치가 시작되었습니다
@@ -182,9 +179,6 @@ checks:
       {include:scripts/fence-ipmi-undo.sh}
     checks: [started, members]
     requires: [apart, enabled]
-    found:
-      en: fencing did not work as expected
-      ko: "펜싱이 제대로 이루어지지 않았습니다"
     point:
       en: >-
         The cluster switches a frozen node3 off and on, starts its resource on another node only after that, and

@@ -22,8 +22,10 @@ tasks:
       시작되었는지 확인하세요.
   - en: For every node, make the cluster try `kdump` first, and use the node's own BMC device only if `kdump` fails.
     ko: 모든 노드에 대해 클러스터가 `kdump`를 먼저 시도하고, `kdump`가 실패할 때만 그 노드의 BMC 장치를 쓰게 하세요.
+    builds_on: [1]
   - en: Have the cluster fence node3, and follow both attempts in the journal. Wait until node3 is online again.
     ko: 클러스터가 node3을 펜싱하게 하고, 두 번의 시도를 저널에서 확인하세요. node3이 다시 online이 될 때까지 기다리세요.
+    builds_on: [1, 2]
 hints:
   - en: >-
       `pcs stonith describe fence_kdump` lists the options. You need `timeout`, `pcmk_host_list` with the full names
@@ -114,19 +116,23 @@ checks:
     type: command
     task: 1
     run: |
+      {include:scripts/report.sh}
       {include:scripts/resources-of.sh}
       resources_of fence_kdump | grep -qx kdump ||
-        problem "there is no device kdump with the agent fence_kdump" "fence_kdump 에이전트를 쓰는 kdump 장치가 없습니다"
-      wait=$(crm_resource --resource kdump --get-parameter timeout 2>/dev/null)
+        report "the devices with the agent fence_kdump are" "fence_kdump 에이전트를 쓰는 장치" "$(resources_of fence_kdump)"
+      option() { crm_resource --resource kdump --get-parameter "$1" 2>/dev/null; }
+      wait=$(option timeout)
       [[ $wait =~ ^5s?$ ]] || problem "kdump has timeout=${wait:-60}" "kdump의 timeout 값: ${wait:-60}"
-      [ "$(crm_resource --resource kdump --locate --quiet 2>/dev/null)" ] ||
-        problem "kdump is not started; does it have pcmk_monitor_action=metadata?" \
-          "kdump가 시작되지 않았습니다. pcmk_monitor_action=metadata가 있는지 확인하세요"
+      [ "$(crm_resource --resource kdump --locate --quiet 2>/dev/null)" ] || exit 1
       for node in {node1.hostname} {node2.hostname} {node3.hostname} {node4.hostname}; do
         [ "$node" = "$(uname -n)" ] || stonith_admin --list "$node" --output-as=xml | grep -qF '>kdump<' ||
-          problem "this node cannot use kdump for $node" "이 노드는 $node 노드에 kdump를 쓸 수 없습니다"
+          report "this node cannot use kdump for $node; its pcmk_host_list is" \
+            "이 노드는 $node 노드에 kdump를 쓸 수 없습니다. pcmk_host_list" "$(option pcmk_host_list)"
       done
     timeout: 30
+    found:
+      en: kdump is not started
+      ko: kdump가 시작되지 않았습니다
     point:
       en: The device kdump is started, covers every node, and waits 5 seconds
       ko: kdump 장치가 시작되었고, 모든 노드를 대상으로 하며, 5초 동안 기다립니다
@@ -145,7 +151,9 @@ checks:
   - id: enabled
     type: command
     on: node1
-    run: crm_mon --output-as=xml --include=none,options
+    run: |
+      crm_mon --output-as=xml --include=none,options ||
+        problem "crm_mon gets no status of the cluster" "crm_mon이 클러스터 상태를 읽지 못합니다"
     contains: stonith-enabled="true"
     found:
       en: fencing is disabled (stonith-enabled is not true)
@@ -185,9 +193,6 @@ checks:
       {include:scripts/fence-ipmi-undo.sh}
     checks: [device, members]
     requires: [levels, enabled]
-    found:
-      en: fencing did not work as expected
-      ko: 펜싱이 제대로 이루어지지 않았습니다
     point:
       en: Although kdump fails, the cluster restarts a frozen node3, and moves its resource only after that
       ko: kdump가 실패해도 클러스터가 멈춘 node3을 재시작하고, 그 뒤에만 리소스를 옮깁니다

@@ -29,6 +29,7 @@ tasks:
     ko: >-
       모든 노드에서 sbd가 이 디스크를 감시하고 `/dev/watchdog` 워치독을 쓰게 하세요. 디스크는 정확히 이 이름으로
       지정하세요. sbd는 부팅할 때도 클러스터와 함께 시작되게 하세요.
+    builds_on: [1]
   - en: >-
       After a reset, a node must not join the cluster before its fencing is finished. So delay the start of sbd by
       more than the sum of corosync's token timeout, its consensus timeout and `msgwait`.
@@ -41,12 +42,14 @@ tasks:
     ko: >-
       디스크로 모든 노드를 펜싱하는 펜스 장치 `fence-sbd`(`fence_sbd` 에이전트)를 만드세요. 클러스터가 이 장치만
       쓰도록 BMC 장치의 펜싱 레벨은 지우세요.
+    builds_on: [1, 2]
   - en: >-
       Make sure that `stonith-timeout` is longer than `msgwait`. Leave `stonith-watchdog-timeout` unset or 0, because
       nodes are fenced by a message on the disk.
     ko: >-
       `stonith-timeout`은 `msgwait`보다 길게 잡으세요. 디스크의 메시지로 펜싱하므로 `stonith-watchdog-timeout`은
       설정하지 않거나 0으로 두세요.
+    builds_on: [2]
 hints:
   - en: >-
       In this order: create the header once, on one node. Edit `{path.sysconfig}/sbd` and enable the service on every
@@ -215,13 +218,12 @@ checks:
     type: command
     task: 1
     on: node4
-    run: sbd -d {disk.sdb} dump
-    rc: null
-    matches: '^Timeout \(watchdog\) *: {pace.watchdog}$'
+    run: |
+      given=$(sbd -d {disk.sdb} dump | sed -n 's/^Timeout (watchdog) *: //p')
+      [ "$given" ] || problem "sbd finds no header on the disk" "sbd가 디스크에서 헤더를 찾지 못합니다"
+      [ "$given" = {pace.watchdog} ] ||
+        problem "the header has a watchdog timeout of $given s" "헤더의 워치독 제한 시간은 ${given}초입니다"
     timeout: 60
-    found:
-      en: the disk has no SBD header with this watchdog timeout
-      ko: 디스크에 워치독 제한 시간이 이 값인 SBD 헤더가 없습니다
     point:
       en: The disk has an SBD header with the watchdog timeout given in the task
       ko: 디스크에 과제에 적힌 워치독 제한 시간의 SBD 헤더가 있습니다
@@ -230,13 +232,12 @@ checks:
     type: command
     task: 1
     on: node4
-    run: sbd -d {disk.sdb} dump
-    matches: '^Timeout \(msgwait\) *: {pace.msgwait}$'
+    run: |
+      header=$(sbd -d {disk.sdb} dump) || exit
+      given=$(sed -n 's/^Timeout (msgwait) *: //p' <<<"$header")
+      [ "$given" = {pace.msgwait} ] || problem "the header has a msgwait of $given s" "헤더의 msgwait는 ${given}초입니다"
     timeout: 60
     requires: [header]
-    found:
-      en: msgwait in the header is not the value given in the task, which is twice the watchdog timeout
-      ko: 헤더의 msgwait가 과제에 적힌 값(워치독 제한 시간의 두 배)이 아닙니다
     point:
       en: msgwait in the header is twice the watchdog timeout
       ko: 헤더의 msgwait가 워치독 제한 시간의 두 배입니다
@@ -255,15 +256,14 @@ checks:
     type: command
     task: 2
     run: |
-      pgrep -ax sbd | sed -n 's/^[0-9]* sbd: watcher: \(\/.*\) - slot.*/running: \1/p'
+      {include:scripts/report.sh}
       {include:scripts/sbd-setting.sh}
-      echo "configured: $(setting SBD_DEVICE)"
-    equals: "running: {disk.sdb}\nconfigured: {disk.sdb}"
+      watched=$(pgrep -ax sbd | sed -n 's/^[0-9]* sbd: watcher: \(\/.*\) - slot.*/\1/p')
+      [ "$watched" = {disk.sdb} ] || report "the running sbd watches" "실행 중인 sbd가 감시하는 디스크" "$watched"
+      given=$(setting SBD_DEVICE)
+      [ "$given" = {disk.sdb} ] || problem "the configuration of sbd has SBD_DEVICE=$given" "sbd의 설정: SBD_DEVICE=$given"
     timeout: 30
     requires: [daemon]
-    found:
-      en: sbd does not watch the disk given in the task, under exactly that name, now or after the next start
-      ko: sbd가 지금 또는 다음 시작 후에 과제에 적힌 이름의 디스크를 감시하지 않습니다
     point:
       en: sbd watches the disk given in the task on every node
       ko: 모든 노드에서 sbd가 과제에 적힌 디스크를 감시합니다
@@ -274,13 +274,14 @@ checks:
     run: |
       ms() { corosync-cmapctl -g runtime.config.totem.$1 | sed 's/.*= *//'; }
       {include:scripts/sbd-setting.sh}
-      given=$(seconds "$(setting SBD_DELAY_START)")
-      test "$given" -gt $((($(ms token) + $(ms consensus)) / 1000 + {pace.msgwait})) 2>/dev/null
+      delay=$(setting SBD_DELAY_START)
+      given=$(seconds "$delay")
+      [ "$given" ] || problem "SBD_DELAY_START=$delay is not a number of seconds" "SBD_DELAY_START=$delay 값이 초 단위 숫자가 아닙니다"
+      test "$given" -gt $((($(ms token) + $(ms consensus)) / 1000 + {pace.msgwait})) 2>/dev/null ||
+        problem "SBD_DELAY_START=$delay is not above the sum of token, consensus and msgwait" \
+          "SBD_DELAY_START=$delay 값이 token, consensus, msgwait를 더한 것보다 크지 않습니다"
     timeout: 30
     requires: [daemon]
-    found:
-      en: SBD_DELAY_START is not a number of seconds above the sum of token, consensus and msgwait
-      ko: SBD_DELAY_START가 token, consensus, msgwait를 더한 것보다 긴 초 단위 숫자가 아닙니다
     point:
       en: The start of sbd is delayed long enough
       ko: sbd의 시작이 충분히 늦춰집니다
@@ -326,6 +327,9 @@ checks:
     effective: true
     xpath: //primitive[@id='fence-sbd'][@type='fence_sbd']
     count: 1
+    found:
+      en: there is no fence-sbd with the agent fence_sbd
+      ko: fence_sbd 에이전트를 쓰는 fence-sbd가 없습니다
     point:
       en: The fence device fence-sbd uses fence_sbd
       ko: 펜스 장치 fence-sbd가 fence_sbd를 사용합니다
@@ -362,6 +366,9 @@ checks:
     task: 4
     xpath: //fencing-level[@devices!='fence-sbd']
     count: 0
+    found:
+      en: a fencing level uses another device
+      ko: 다른 장치를 쓰는 펜싱 레벨이 있습니다
     point:
       en: No fencing level uses another device
       ko: 다른 장치를 쓰는 펜싱 레벨이 없습니다
@@ -373,9 +380,6 @@ checks:
     script: scripts/fence_devices_check.py only fence-sbd
     timeout: 30
     requires: [levels]
-    found:
-      en: a node has no fencing level for fence-sbd, so its BMC device can also fence it (`pcs stonith level add`)
-      ko: fence-sbd의 펜싱 레벨이 없는 노드가 있어서 BMC 장치도 그 노드를 펜싱할 수 있습니다(`pcs stonith level add`)
     point:
       en: Only fence-sbd can fence a node
       ko: fence-sbd만 노드를 펜싱할 수 있습니다
@@ -385,15 +389,16 @@ checks:
     task: 4
     on: node4
     run: |
-      crm_mon -1 --inactive --output-as=xml | grep 'resource_agent="stonith:fence_sbd"' |
-        grep -c 'role="Started".*failed="false"'
-    rc: null
+      count=$(crm_mon -1 --inactive --output-as=xml | grep 'resource_agent="stonith:fence_sbd"' |
+        grep -c 'role="Started".*failed="false"')
+      [ "$count" -le 1 ] || problem "$count devices with the agent fence_sbd are started" "fence_sbd 장치 ${count}개가 시작되었습니다"
+      echo "$count"
     equals: "1"
     timeout: 30
     requires: [device]
     found:
-      en: fence-sbd is not started, or has failed
-      ko: fence-sbd가 시작되지 않았거나 실패했습니다
+      en: the state of fence-sbd is not Started
+      ko: fence-sbd의 상태가 Started가 아닙니다
     point:
       en: fence-sbd is started
       ko: fence-sbd가 시작되었습니다
@@ -405,11 +410,9 @@ checks:
     run: |
       {include:scripts/sbd-setting.sh}
       given=$(crm_attribute --name stonith-timeout --query --quiet --default 60s)
-      test "$(seconds "$given")" -gt {pace.msgwait}
+      [ "$given" ] || exit 1
+      test "$(seconds "$given")" -gt {pace.msgwait} || problem "stonith-timeout is $given" "stonith-timeout 값: $given"
     timeout: 30
-    found:
-      en: stonith-timeout is not longer than msgwait, so fencing would always fail
-      ko: "stonith-timeout이 msgwait보다 길지 않습니다. 펜싱이 항상 실패합니다"
     point:
       en: stonith-timeout is longer than msgwait
       ko: stonith-timeout이 msgwait보다 길게 설정되어 있습니다
@@ -420,6 +423,9 @@ checks:
     task: 5
     xpath: //crm_config//nvpair[@name='stonith-watchdog-timeout'][not(starts-with(@value, '0'))]
     count: 0
+    found:
+      en: stonith-watchdog-timeout is set to a value other than 0
+      ko: stonith-watchdog-timeout이 0이 아닌 값으로 설정되어 있습니다
     point:
       en: stonith-watchdog-timeout is unset or 0, so nodes are fenced through the disk
       ko: stonith-watchdog-timeout이 없거나 0이어서 디스크로 펜싱합니다
@@ -439,9 +445,6 @@ checks:
     script: scripts/fence-sbd-proof-pill.sh
     checks: [daemon, slots, watchdog, started, members]
     requires: [disk, levels, alone, patience, by-disk]
-    found:
-      en: fencing through the disk did not work as expected
-      ko: 디스크를 통한 펜싱이 제대로 이루어지지 않았습니다
     point:
       en: A message in its slot resets node3, and node3 rejoins the cluster
       ko: 슬롯의 메시지를 읽은 node3 노드가 리셋되고 다시 클러스터에 들어옵니다
@@ -456,9 +459,6 @@ checks:
       sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.msgwait} root@{node1.internal} "pkill -CONT -x sbd; pkill -CONT -x corosync"
     checks: [daemon, slots, watchdog, started, members]
     requires: [disk, levels, alone, patience, by-disk, pill]
-    found:
-      en: a node that hangs was not handled as expected
-      ko: 멈춘 노드의 처리가 제대로 이루어지지 않았습니다
     point:
       en: >-
         When sbd and corosync hang on node1, the watchdog resets it before the others take over, and node1 rejoins
@@ -490,7 +490,7 @@ near_miss:
       - on: node3
         run: sed -i 's,^SBD_DEVICE=.*,SBD_DEVICE='{disk.sdc}',' {path.sysconfig}/sbd
     fails: watches
-    says: does not watch the disk given in the task
+    says: has SBD_DEVICE=
   - why:
       en: sbd is running on node2, but not enabled. After a reboot the node would join the cluster without sbd.
       ko: node2에서 sbd가 실행 중이지만 enable하지 않았습니다. 재부팅하면 sbd 없이 클러스터에 참여합니다.
@@ -510,7 +510,7 @@ near_miss:
         run: sbd -d {disk.sdb} -1 {pace.watchdog} -4 {pace.watchdog} create
         timeout: 300
     fails: msgwait
-    says: which is twice the watchdog timeout
+    says: the header has a msgwait of
 debrief:
   remember:
     en: >-

@@ -29,6 +29,7 @@ tasks:
     ko: >-
       디스크에 노드마다 키가 하나씩 있고 `Write Exclusive, registrants only` 예약이 있으며, 모든 노드가 디스크에 쓸 수
       있게 하세요.
+    builds_on: [1, 2]
 hints:
   - en: >-
       Use the disk's name in `/dev/disk/by-id`: only this one is the same on every node. The device needs the option
@@ -161,9 +162,6 @@ checks:
     script: scripts/fence_devices_check.py only scsi-shooter
     timeout: 30
     requires: [levels]
-    found:
-      en: a node has no fencing level for scsi-shooter, so its BMC device can also fence it (`pcs stonith level add`)
-      ko: scsi-shooter의 펜싱 레벨이 없는 노드가 있어서 BMC 장치도 그 노드를 펜싱할 수 있습니다(`pcs stonith level add`)
     point:
       en: Only scsi-shooter can fence a node
       ko: scsi-shooter만 노드를 펜싱할 수 있습니다
@@ -172,9 +170,9 @@ checks:
     type: command
     task: 3
     on: node4
-    run: sg_persist -n -i -k -d {disk.sdb} | grep -c '^ *0x'
-    rc: null
-    equals: "{cluster.size}"
+    run: |
+      echo "keys: $(sg_persist -n -i -k -d {disk.sdb} | grep -c '^ *0x')"
+    equals: "keys: {cluster.size}"
     timeout: 60
     point:
       en: Every node has a key on the disk
@@ -194,11 +192,10 @@ checks:
   - id: write
     type: command
     task: 3
-    run: dd if={disk.sdb} of={disk.sdb} bs=512 count=1 iflag=direct oflag=direct conv=notrunc status=none
+    run: |
+      error=$(dd if={disk.sdb} of={disk.sdb} bs=512 count=1 iflag=direct oflag=direct conv=notrunc status=none 2>&1) ||
+        problem "a write from this node fails: ${error##*: }" "이 노드의 쓰기가 실패합니다: ${error##*: }"
     timeout: 60
-    found:
-      en: the disk rejects writes from this node
-      ko: 디스크가 이 노드의 쓰기를 거부합니다
     requires: [keys]
     point:
       en: Every member can write to the disk
@@ -223,8 +220,8 @@ checks:
     checks: [device, reservation]
     requires: [disk, levels, alone, keys, write]
     found:
-      en: node3 was fenced, but could still write, or it was reset instead. Can a BMC device still fence it?
-      ko: node3 노드를 펜싱했지만 계속 쓸 수 있었거나, 대신 리셋되었습니다. BMC 장치가 아직 펜싱할 수 있는지 확인하세요
+      en: no write of node3 was rejected during the test
+      ko: 테스트하는 동안 거부된 node3의 쓰기가 없습니다
     point:
       en: After node3 is fenced, the disk rejects its writes
       ko: node3 노드를 펜싱하면 디스크가 node3의 쓰기를 거부합니다

@@ -27,8 +27,10 @@ tasks:
       이 파일에 node4용 펜스 장치 `fence-node4`를 추가하고 펜싱을 켜세요. 장치는 node4에서 실행되지 않아야 합니다.
       에이전트는 `fence_ipmilan`, BMC 주소는 `{bmc.address}`, 포트는 `{node4.bmc_port}`, 사용자는 `{bmc.user}`, 암호는
       `{bmc.password}`이고 `lanplus`를 씁니다.
+    builds_on: [1]
   - en: Apply the file. At the end, the file and the cluster must have the same configuration.
     ko: 파일을 적용하세요. 마지막에는 파일과 클러스터의 설정이 같아야 합니다.
+    builds_on: [1, 2]
 hints:
   - en: >-
       Three steps: copy the configuration (`pcs cluster cib FILE`), change the copy (`pcs -f FILE …`), apply it
@@ -103,18 +105,8 @@ checks:
     task: 1
     on: node1
     run: |
-      CIB_file=/root/stonith_cfg cibadmin --query --xpath "/cib/configuration[count(nodes/node) >= 4]/resources\
-        [primitive[@id='fence-node1'] and primitive[@id='fence-node2'] and primitive[@id='fence-node3']]" || exit
-      scores=$(crm_simulate --show-scores --xml-file /root/stonith_cfg)
-      for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
-        device=fence-${node%%.*}
-        grep -qF "$device allocation score on $node: -INFINITY" <<<"$scores" ||
-          problem "the file lacks the constraint that keeps $device away from $node" \
-            "$device 장치가 $node 노드에서 실행되지 않게 하는 제약 조건이 파일에 없습니다"
-      done
-    found:
-      en: /root/stonith_cfg is missing, is not a valid CIB, or lacks the nodes or the existing fence devices
-      ko: /root/stonith_cfg가 없거나, 올바른 CIB가 아니거나, 노드나 기존 펜스 장치가 빠져 있습니다
+      {include:scripts/report.sh}
+      {include:scripts/stonith-file-check-copy.sh}
     point:
       en: /root/stonith_cfg contains the whole configuration of the cluster
       ko: /root/stonith_cfg에 클러스터의 전체 설정이 있습니다
@@ -133,12 +125,15 @@ checks:
     task: 3
     on: node1
     run: |
-      stonith_admin --list {node4.hostname} | grep -x fence-node4
-      crm_mon -1 --output-as=xml | grep 'id="fence-node4"'
-    matches: '^fence-node4$.*role="Started"'
+      {include:scripts/report.sh}
+      crm_mon -1 --output-as=xml | grep 'id="fence-node4"' | grep -q 'role="Started"' || exit 1
+      stonith_admin --list {node4.hostname} | grep -qx fence-node4 ||
+        report "the running cluster cannot use fence-node4 for node4; its pcmk_host_list is" \
+          "실행 중인 클러스터가 node4에 fence-node4를 쓸 수 없습니다. pcmk_host_list" \
+          "$(crm_resource --resource fence-node4 --get-parameter pcmk_host_list)"
     found:
-      en: in the running cluster, fence-node4 is not started, or does not fence node4
-      ko: 실행 중인 클러스터에서 fence-node4가 시작되지 않았거나 node4를 펜싱하지 않습니다
+      en: in the running cluster, fence-node4 is not started
+      ko: 실행 중인 클러스터에서 fence-node4가 시작되지 않았습니다
     point:
       en: In the running cluster, fence-node4 is started
       ko: 실행 중인 클러스터에서 fence-node4가 시작되었습니다
@@ -171,9 +166,6 @@ checks:
     task: 3
     on: node1
     script: scripts/same_configuration.py /root/stonith_cfg
-    found:
-      en: the configuration in /root/stonith_cfg differs from that of the cluster
-      ko: /root/stonith_cfg의 설정과 클러스터의 설정이 다릅니다
     point:
       en: The file and the cluster have the same configuration
       ko: 파일과 클러스터의 설정이 같습니다

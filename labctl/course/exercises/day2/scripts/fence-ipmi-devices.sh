@@ -2,18 +2,26 @@
 # Every device that they would use must be right: Pacemaker may pick any of them.
 devices() { stonith_admin --list "$1" --output-as=xml | sed -n 's/.*<item name="device">\(.*\)<.item>.*/\1/p'; }
 option() { crm_resource --resource "$device" --get-parameter "$1" 2>/dev/null; }
+no_device() {
+  local lists
+  lists=$(cibadmin --query --xpath "//nvpair[@name='pcmk_host_list' or @name='pcmk_host_map']" 2>/dev/null |
+    sed -n 's/.* value="\([^"]*\)".*/\1/p' | xargs)
+  ! tr ',;:=' ' ' <<<" $lists " | grep -qiF " $node " ||
+    problem "this node cannot use the device that lists $node" "이 노드는 $node 노드를 맡은 장치를 쓸 수 없습니다"
+  problem "$name: no fence device has $node in its pcmk_host_list${lists:+ (the lists have: $lists)}" \
+    "$name: pcmk_host_list에 $node 이름이 있는 펜스 장치가 없습니다${lists:+(목록에 있는 이름: $lists)}"
+}
 for pair; do
   node=${pair%/*} name=${pair%%.*} port=${pair#*/}
   test "$node" != "$(uname -n)" || continue
   found=$(devices "$node")
-  test -n "$found" ||
-    problem "$name: no enabled fence device has $node in its pcmk_host_list" \
-      "$name: pcmk_host_list에 $node 이름이 있는 활성 펜스 장치가 없습니다"
+  test -n "$found" || no_device
   for device in $found; do
     definition=$(crm_resource --resource "$device" --query-xml 2>/dev/null)  # with its template
+    given=$(sed -n 's/.*<primitive.* type="\([^"]*\)".*/\1/p' <<<"$definition" | head -n 1)
     grep -q '<primitive.* type="fence_ipmilan"' <<<"$definition" ||
-      problem "$name: its device $device does not use the agent fence_ipmilan" \
-        "$name: 이 노드의 $device 장치가 fence_ipmilan 에이전트를 쓰지 않습니다"
+      problem "$name: its device $device uses the agent $given, not fence_ipmilan" \
+        "$name: 이 노드의 $device 장치가 fence_ipmilan이 아니라 $given 에이전트를 씁니다"
     given=$(option ipport)
     test "$given" = "$port" ||
       problem "$name: the device $device would fence it with ipport=${given:-623}, but its BMC has the port $port" \

@@ -27,8 +27,7 @@ test "$booted" -le "$fenced" ||
 progress "waiting for $victim to rejoin the cluster" "$victim 노드가 클러스터에 다시 들어오기를 기다리는 중"
 until crm_mon -1 --output-as=xml | grep "<node name=\"$victim\"" | grep 'online="true"' | grep -q 'pending="false"'; do
   ! late $((5 * {pace.operation})) ||
-    problem "$victim did not come back into the cluster; it may have been back before its fencing had ended" \
-      "$victim 노드가 클러스터로 돌아오지 않았습니다. 펜싱이 끝나기 전에 돌아왔을 수도 있습니다"
+    problem "$victim did not come back into the cluster" "$victim 노드가 클러스터로 돌아오지 않았습니다"
   sleep 1
 done
 crm_resource --wait --timeout {pace.operation}

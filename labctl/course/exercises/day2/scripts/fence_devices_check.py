@@ -59,17 +59,31 @@ def only(wanted):
         devices = {name for level in levels for name in level.get("devices").split(",")}
         if not levels:
             devices = {name for name in DEVICES if node in (hosts_of(name) or {node})}
-        if devices - {wanted}:
-            sys.exit(1)
+        if others := ", ".join(sorted(devices - {wanted})):
+            name = node.partition(".")[0]
+            if levels:
+                problem(f"the levels of {name} have {others}", f"{name}의 레벨에 있는 다른 장치: {others}")
+            problem(
+                f"{name} has no fencing level, and can be fenced by {others}",
+                f"{name}에 펜싱 레벨이 없고, 다른 장치({others})로 이 노드를 펜싱할 수 있습니다",
+            )
 
 
-def is_bmc(device, node, port):
-    return (
-        DEVICES.get(device) == "fence_ipmilan"
-        and parameter(device, "ipport") == port
-        and parameter(device, "pcmk_reboot_action") in ("", "reboot")
-        and node in (hosts_of(device) or {node})
-    )
+def check_bmc(device, node, port):
+    """Fails unless the device of a node's second level restarts it through the BMC at this port."""
+    name = node.partition(".")[0]
+    english, korean = f"{device} in the second level of {name}", f"{name}의 두 번째 레벨에 있는 {device} 장치"
+    if device not in DEVICES:
+        problem(f"{english} is not an enabled fence device", f"{korean}가 활성 펜스 장치가 아닙니다")
+    if DEVICES[device] != "fence_ipmilan":
+        problem(f"{english} uses the agent {DEVICES[device]}", f"{korean}의 에이전트: {DEVICES[device]}")
+    hosts = hosts_of(device)
+    if hosts and node not in hosts:
+        listed = ", ".join(sorted(hosts))
+        problem(f"{english} is only for {listed}", f"{korean}의 대상: {listed}")
+    for option, allowed in (("ipport", [port]), ("pcmk_reboot_action", ["", "reboot"])):
+        if (value := parameter(device, option)) not in allowed:
+            problem(f"{english} has {option}={value}", f"{korean}의 설정: {option}={value}")
 
 
 def kdump_first(*pairs):
@@ -97,7 +111,8 @@ def check_levels(node, port):
                 f"{name}에는 자기 이름으로 된 레벨이 있어서 패턴이나 속성의 레벨은 적용되지 않습니다",
             )
         if "kdump" not in first:
-            problem(f"the first level of {name} does not have kdump", f"{name}의 첫 레벨에 kdump가 없습니다")
+            listed = ", ".join(sorted(first))
+            problem(f"the first level of {name} has {listed}", f"{name}의 첫 레벨에 있는 장치: {listed}")
         if len(first) > 1:
             problem(
                 f"{name} has another device in the same level as kdump, so both would have to succeed",
@@ -105,11 +120,8 @@ def check_levels(node, port):
             )
         if not later:
             problem(f"{name} has no level after kdump", f"{name}에 kdump 다음 레벨이 없습니다")
-        if not all(is_bmc(device, node, port) for device in later[0]):
-            problem(
-                f"the second level of {name} is not an enabled device that restarts it through its own BMC",
-                f"{name}의 두 번째 레벨이 자기 BMC로 노드를 재시작하는 활성 장치가 아닙니다",
-            )
+        for device in sorted(later[0]):
+            check_bmc(device, node, port)
 
 
 CIB = Tree.fromstring(output("cibadmin", "--query"))

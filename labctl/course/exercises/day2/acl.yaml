@@ -20,12 +20,14 @@ tasks:
     ko: node4에 로그인 셸이 없는 사용자 `rouser`를 만들고 `haclient` 그룹에 넣으세요.
   - en: Create an ACL role `read-only` that can read the whole CIB, give it to `rouser`, and enable ACLs.
     ko: CIB 전체를 읽을 수 있는 ACL 역할 `read-only`를 만들어 `rouser`에게 주고, ACL을 켜세요.
+    builds_on: [1]
   - en: >-
       Practice without instructions: create a second user, `cluster-monitor`, with the password `readworld`. Let it
       read the whole CIB, but change nothing.
     ko: >-
       단계별 안내 없이 연습하세요. 두 번째 사용자 `cluster-monitor`를 암호 `readworld`로 만드세요. CIB 전체를 읽을 수
       있지만 아무것도 바꿀 수 없게 하세요.
+    builds_on: [2]
 hints:
   - en: >-
       A user must exist twice: in the system (`useradd`) and in the ACLs of the cluster (`pcs acl`). Both use the
@@ -40,11 +42,11 @@ hints:
       create rouser read-only` 명령으로 사용자에게 줍니다.
     checks: [role, read, practice]
   - en: >-
-      ACLs take effect only after `pcs acl enable`. Test them as that user: `runuser -u rouser -- cibadmin
-      --query`.
+      ACLs take effect only after `pcs acl enable`; until then, every member of `haclient` can change everything. Test
+      them as that user: `runuser -u rouser -- cibadmin --query`.
     ko: >-
-      ACL은 `pcs acl enable` 명령을 실행해야 적용됩니다. `runuser -u rouser -- cibadmin --query` 명령으로 그
-      사용자가 되어 테스트해 보세요.
+      ACL은 `pcs acl enable` 명령을 실행해야 적용됩니다. 그 전에는 `haclient` 그룹의 누구나 모든 것을 바꿀 수
+      있습니다. `runuser -u rouser -- cibadmin --query` 명령으로 그 사용자가 되어 테스트해 보세요.
     checks: [enabled, write]
 nodes: [node4]
 start: cluster
@@ -102,11 +104,7 @@ checks:
     type: command
     task: 2
     on: node4
-    run: |
-      test "$(runuser -u rouser -- cibadmin --query | grep -c ' id="')" = "$(cibadmin --query | grep -c ' id="')"
-    found:
-      en: node4 has no user rouser, or rouser cannot read the whole CIB
-      ko: node4에 rouser가 없거나 CIB 전체를 읽지 못합니다
+    script: scripts/acl-check-read.sh rouser
     point:
       en: rouser can read the whole CIB
       ko: rouser가 CIB 전체를 읽을 수 있습니다
@@ -115,11 +113,7 @@ checks:
     type: command
     task: 3
     on: node4
-    run: |
-      test "$(runuser -u cluster-monitor -- cibadmin --query | grep -c ' id="')" = "$(cibadmin --query | grep -c ' id="')"
-    found:
-      en: node4 has no user cluster-monitor, or cluster-monitor cannot read the whole CIB
-      ko: node4에 cluster-monitor가 없거나 CIB 전체를 읽지 못합니다
+    script: scripts/acl-check-read.sh cluster-monitor
     point:
       en: cluster-monitor can read the whole CIB
       ko: cluster-monitor가 CIB 전체를 읽을 수 있습니다
@@ -128,11 +122,12 @@ checks:
     type: command
     task: 1
     on: node4
-    run: getent passwd rouser && id --groups --name rouser
-    matches: '/(nologin|false)$.*(^| )haclient( |$)'
-    found:
-      en: node4 has no user rouser, or rouser has a login shell or is not in the group haclient
-      ko: node4에 rouser가 없거나, 로그인 셸이 있거나, haclient 그룹에 속하지 않습니다
+    run: |
+      entry=$(getent passwd rouser) || problem "there is no user rouser" "rouser 사용자가 없습니다"
+      [[ $entry =~ /(nologin|false)$ ]] ||
+        problem "the login shell of rouser is ${entry##*:}" "rouser의 로그인 셸: ${entry##*:}"
+      groups=$(id --groups --name rouser) || exit
+      [[ " $groups " = *" haclient "* ]] || problem "the groups of rouser are: $groups" "rouser의 그룹: $groups"
     point:
       en: rouser has no login shell and is in the group haclient
       ko: rouser는 로그인 셸이 없고 haclient 그룹에 속합니다
@@ -152,16 +147,8 @@ checks:
     task: 2
     on: node4
     run: |
-      # An entry's name is its id unless it has the attribute name: Pacemaker Explained, "ACL Targets and Groups".
-      called() { printf "(@name='%s' or not(@name) and @id='%s')" "$1" "$1"; }
-      holders="self::acl_target and $(called rouser)"
-      for group in haclient $(id --groups --name rouser 2>/dev/null); do
-        holders+=" or self::acl_group and $(called "$group")"
-      done
-      cibadmin --query --xpath "//acls[acl_role[@id='read-only']/acl_permission[@kind='read']]/*[$holders]/role[@id='read-only']"
-    found:
-      en: neither rouser nor any of its groups has this role, or the role has no read permission
-      ko: rouser에도 그 사용자의 그룹에도 이 역할이 없거나, 역할에 읽기 권한이 없습니다
+      {include:scripts/report.sh}
+      {include:scripts/acl-check-role.sh}
     point:
       en: rouser has the role read-only
       ko: rouser에게 read-only 역할이 있습니다
@@ -170,11 +157,10 @@ checks:
     type: command
     task: 2
     on: node4
-    run: crm_attribute --name enable-acl --query --quiet --default false
-    matches: '(?i)^(true|on|yes|y|1)$'
-    found:
-      en: ACLs are disabled, so every member of haclient can change everything
-      ko: ACL이 꺼져 있어서 haclient 그룹의 누구나 모든 것을 바꿀 수 있습니다
+    run: |
+      given=$(crm_attribute --name enable-acl --query --quiet --default false) || exit
+      grep -qixE 'true|on|yes|y|1' <<<"$given" ||
+        problem "ACLs are disabled (enable-acl=$given)" "ACL이 꺼져 있습니다(enable-acl=$given)"
     point:
       en: ACLs are enabled
       ko: ACL이 켜져 있습니다
@@ -194,9 +180,6 @@ checks:
       done
     undo: crm_attribute --name labctl-proof --delete
     checks: [read, practice, role]
-    found:
-      en: one of the two users was able to change the configuration
-      ko: "두 사용자 중 하나가 설정을 바꿀 수 있었습니다"
     point:
       en: Neither user can change anything
       ko: 두 사용자 모두 아무것도 바꿀 수 없습니다

@@ -23,6 +23,7 @@ tasks:
       수 있습니다. 지금은 `rouser`가 pcs로 클러스터 상태를 조회하면 암호를 묻습니다. 암호 없이 되게 하세요.
   - en: Give `rouser` its own token, not a token of `hacluster`.
     ko: "`rouser`가 `hacluster`의 토큰이 아니라 자신의 토큰을 쓰게 하세요."
+    builds_on: [1]
   - en: Do not let `rouser` change the configuration, and do not give it a login shell.
     ko: "`rouser`에게 설정을 바꿀 권한이나 로그인 셸은 주지 마세요."
 hints:
@@ -35,7 +36,7 @@ hints:
     tasks: [1, 2]
   - en: "`rouser` has no login shell. As root, start a shell for that user with `su -s /bin/bash - rouser`."
     ko: "`rouser`에게는 로그인 셸이 없습니다. root로 `su -s /bin/bash - rouser` 명령을 실행하면 그 사용자의 셸이 열립니다."
-    tasks: [1]
+    tasks: [1, 3]
   - en: >-
       As `rouser`, run `/usr/sbin/pcs client local-auth -u rouser`, then `/usr/sbin/pcs status`. The full path is
       needed on Debian, where `/usr/sbin` is not in the `PATH` of normal users.
@@ -88,8 +89,8 @@ checks:
     matches: "Cluster name: {cluster.name}.*Online: \\["
     timeout: 60
     found:
-      en: rouser cannot run `pcs status` on node4 without a password
-      ko: node4에서 rouser가 `pcs status` 명령을 암호 없이 실행할 수 없습니다
+      en: run as rouser without a password, `pcs status` does not show the cluster's status
+      ko: rouser가 암호 없이 `pcs status` 명령을 실행하면 클러스터 상태가 나오지 않습니다
     point:
       en: rouser can run `pcs status` without a password
       ko: rouser가 암호 없이 `pcs status` 명령을 실행할 수 있습니다
@@ -99,9 +100,6 @@ checks:
     task: 2
     on: node4
     script: scripts/client_auth_check_token.py
-    found:
-      en: rouser has no pcsd token, or it is another user's
-      ko: rouser에게 pcsd 토큰이 없거나 다른 사용자의 토큰입니다
     point:
       en: rouser has its own token
       ko: rouser에게 자신의 토큰이 있습니다
@@ -110,11 +108,10 @@ checks:
     type: command
     task: 3
     on: node4
-    run: getent passwd rouser
-    matches: /(nologin|false)$
-    found:
-      en: rouser has a login shell; `su -s /bin/bash - rouser` works without one
-      ko: rouser에게 로그인 셸이 있습니다. `su -s /bin/bash - rouser` 명령은 로그인 셸이 없어도 됩니다
+    run: |
+      entry=$(getent passwd rouser) || problem "there is no user rouser" "rouser 사용자가 없습니다"
+      [[ $entry =~ /(nologin|false)$ ]] ||
+        problem "the login shell of rouser is ${entry##*:}" "rouser의 로그인 셸: ${entry##*:}"
     point:
       en: rouser still has no login shell
       ko: rouser에게 여전히 로그인 셸이 없습니다
@@ -133,9 +130,6 @@ checks:
     undo: crm_attribute --name labctl-proof --delete
     checks: [own]
     requires: [status]
-    found:
-      en: rouser was able to change the configuration
-      ko: "rouser가 설정을 바꿀 수 있었습니다"
     point:
       en: rouser cannot change the configuration
       ko: rouser는 설정을 바꿀 수 없습니다
@@ -167,7 +161,7 @@ near_miss:
       - on: node4
         run: su -s /bin/bash - rouser -c "/usr/sbin/pcs client local-auth -u hacluster -p "{password.hacluster}
     fails: own
-    says: or it is another user's
+    says: belongs to hacluster
   - why:
       en: rouser was given a login shell, because `su - rouser` failed without one.
       ko: "`su - rouser` 명령이 실패해서 rouser에게 로그인 셸을 주었습니다."
@@ -175,7 +169,7 @@ near_miss:
     steps:
       - {on: node4, run: usermod --shell /bin/bash rouser}
     fails: shell
-    says: rouser has a login shell
+    says: the login shell of rouser is /bin/bash
 debrief:
   remember:
     en: A token is as good as a password. Anyone who can read the token file has the rights of its user.

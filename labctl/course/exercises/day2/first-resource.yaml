@@ -26,6 +26,7 @@ tasks:
     ko: >-
       `vip`를 node3(클러스터에서의 이름은 `{node3.hostname}`)으로 옮기세요. 옮긴 뒤에도 네 노드 어디에서나 실행될 수
       있어야 합니다.
+    builds_on: [1]
   - en: >-
       While `vip` is running on node3, make node3 fail: reset it immediately, without a shutdown. Watch the cluster
       fence node3 and start `vip` on another node, and leave `vip` there. Wait until all four nodes are online again.
@@ -33,6 +34,7 @@ tasks:
       `vip`가 node3에서 실행 중일 때 node3에 장애를 일으키세요. 정상 종료하지 말고 즉시 리셋하세요. 클러스터가 node3을
       펜싱하고 `vip`를 다른 노드에서 시작하는 것을 지켜보세요. `vip`는 그 노드에 그대로 두고, 네 노드가 모두 다시
       online이 될 때까지 기다리세요.
+    builds_on: [1, 2]
 hints:
   - en: "`pcs resource describe ocf:heartbeat:IPaddr2` lists the options. Only `ip` is required."
     ko: "`pcs resource describe ocf:heartbeat:IPaddr2` 명령으로 옵션을 볼 수 있습니다. `ip`만 반드시 필요합니다."
@@ -54,11 +56,13 @@ hints:
     tasks: [2]
   - en: >-
       To reset node3, run `systemctl reboot --force --force` on it, or `labctl power cycle node3` outside the
-      nodes. Watch the failover with `crm_mon` on node1; Ctrl-C ends it.
+      nodes. Watch the failover with `crm_mon` on node1; Ctrl-C ends it. A node that shuts down normally is not
+      fenced. If `vip` was not on node3, or has moved back there, repeat the failure.
     ko: >-
       node3에서 `systemctl reboot --force --force` 명령을 실행하거나, 노드 밖에서 `labctl power
       cycle node3` 명령을 실행하면 리셋됩니다. node1에서 `crm_mon` 명령으로 페일오버를 지켜보세요. Ctrl-C로
-      끝냅니다.
+      끝냅니다. 정상적으로 종료된 노드는 펜싱되지 않습니다. `vip`가 node3에 없었거나 다시 node3으로 돌아갔다면 장애를
+      다시 일으키세요.
     tasks: [3]
 notes:
   - text:
@@ -187,9 +191,6 @@ checks:
     requires: [address]
     happened:
       - {event: fenced, node: node3}
-    found:
-      en: "node3 was not fenced: it has not failed yet, or it was shut down normally"
-      ko: node3이 펜싱되지 않았습니다. 아직 장애가 없었거나 정상적으로 종료되었습니다
     point:
       en: node3 failed and was fenced
       ko: node3에 장애가 나서 펜싱되었습니다
@@ -203,9 +204,6 @@ checks:
       - {event: started, resource: vip, node: [node1, node2, node4]}
     never:
       - {event: started, resource: vip, node: node3}
-    found:
-      en: vip was not running on node3 when node3 failed, or it has moved back there; repeat the failure
-      ko: node3에 장애가 났을 때 vip가 거기에서 실행 중이 아니었거나, 다시 node3으로 돌아갔습니다. 장애를 다시 일으키세요
     point:
       en: After the fencing, the cluster started vip on another node, and it has stayed there
       ko: 펜싱 후에 클러스터가 vip를 다른 노드에서 시작했고, 거기에 머물러 있습니다
@@ -268,7 +266,7 @@ near_miss:
     steps:
       - {on: node1, run: "pcs constraint location vip prefers {node3.hostname}", settle: true}
     fails: elsewhere
-    says: it has moved back there
+    says: vip started on node3
   - why:
       en: Fencing was disabled, as many guides suggest for a test.
       ko: 많은 안내서가 테스트용으로 권하는 것처럼 펜싱을 껐습니다.
@@ -301,7 +299,7 @@ near_miss:
           crm_standby --node {node3.hostname} --delete
         settle: true
     fails: fenced
-    says: node3 was not fenced
+    says: no fencing of node3
 debrief:
   remember:
     en: >-

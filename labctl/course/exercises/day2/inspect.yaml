@@ -23,6 +23,7 @@ tasks:
       씁니다. 채점할 때의 클러스터 상태와 비교합니다.
   - en: Find the ID of node4 in corosync (`node_id`), and the address that node4 uses on link 0 (`ring0`).
     ko: corosync에서 node4의 번호(`node_id`)와 node4가 링크 0에서 쓰는 주소(`ring0`)를 찾으세요.
+    builds_on: [1]
   - en: >-
       Find the address of the member with ID 3 on link 0 (`member3`), and the time in milliseconds after which
       corosync treats the token as lost (`token`). The token is a message that circulates among the nodes; if it does
@@ -30,14 +31,18 @@ tasks:
     ko: >-
       3번 구성원의 링크 0 주소(`member3`)와 corosync가 토큰을 잃었다고 판단하기까지의 밀리초 단위 시간(`token`)을
       찾으세요. 토큰은 노드에서 노드로 도는 메시지이며, 돌아오지 않으면 어느 노드에 장애가 난 것입니다.
+    builds_on: [1]
   - en: >-
       Find the number of votes that the cluster expects (`expected`), and the number of votes needed for quorum
       (`quorum`).
     ko: 예상 투표수(`expected`)와 쿼럼에 필요한 투표수(`quorum`)를 찾으세요.
+    builds_on: [1]
   - en: Find the full name of the DC, the node on which Pacemaker makes the decisions for the whole cluster (`dc`).
     ko: 클러스터 전체의 결정을 맡은 노드인 DC의 전체 이름(`dc`)을 찾으세요.
+    builds_on: [1]
   - en: Find the ID of the member that last left the cluster (`left`). It is already back, so look in the log.
     ko: 마지막으로 클러스터에서 나갔던 구성원의 번호(`left`)를 찾으세요. 이미 돌아왔으므로 로그에만 남아 있습니다.
+    builds_on: [1]
 hints:
   - en: "`corosync-cfgtool -s`, `corosync-quorumtool -s` and `crmadmin --dc_lookup` answer half of the questions."
     ko: "`corosync-cfgtool -s`, `corosync-quorumtool -s`, `crmadmin --dc_lookup` 명령으로 절반은 답할 수 있습니다."
@@ -122,10 +127,11 @@ checks:
     on: node4
     run: |
       {include:scripts/inspect-answer.sh}
-      for name in node_id ring0 member3 token expected quorum dc left; do test -n "$(answer $name)" || exit 1; done
-    found:
-      en: /root/answers.txt on node4 is missing, or lacks the line name=value for a question
-      ko: node4에 /root/answers.txt가 없거나, 이름=값 줄이 없는 질문이 있습니다
+      test -e /root/answers.txt || problem "/root/answers.txt is missing" "/root/answers.txt가 없습니다"
+      missing=$(for name in node_id ring0 member3 token expected quorum dc left; do
+        test -n "$(answer $name)" || printf ' %s' $name
+      done)
+      test -z "$missing" || problem "there is no answer for:$missing" "답이 없는 항목:$missing"
     point:
       en: /root/answers.txt has an answer to each of the eight questions
       ko: /root/answers.txt에 여덟 질문의 답이 모두 있습니다
@@ -139,10 +145,9 @@ checks:
       live=$(corosync-cfgtool -s)
       id=$(sed -n 's/^Local node ID \([0-9]*\),.*/\1/p' <<<"$live")
       ring0=$(sed -n 's/^[[:space:]]*addr[[:space:]]*= //p' <<<"$live" | head -n 1)
-      test -n "$id" && test "$(answer node_id)" = "$id" && test "$(answer ring0)" = "$ring0"
-    found:
-      en: node_id= or ring0= in /root/answers.txt differs from the output of corosync-cfgtool
-      ko: /root/answers.txt의 node_id= 또는 ring0=이 corosync-cfgtool의 출력과 다릅니다
+      test -n "$id" || unknown corosync-cfgtool
+      test "$(answer node_id)" = "$id" || wrong node_id corosync-cfgtool
+      test "$(answer ring0)" = "$ring0" || wrong ring0 corosync-cfgtool
     point:
       en: The number of node4 and its address on link 0 are right
       ko: node4의 번호와 링크 0의 주소가 맞습니다
@@ -155,10 +160,9 @@ checks:
       {include:scripts/inspect-answer.sh}
       ip=$(corosync-cmapctl -g runtime.members.3.ip | sed 's/.* r(0) ip(\([^)]*\)).*/\1/')
       token=$(corosync-cmapctl -g runtime.config.totem.token | sed 's/.* = //')
-      test -n "$token" && test "$(answer member3)" = "$ip" && test "$(answer token | sed 's/ms$//I')" = "$token"
-    found:
-      en: member3= or token= in /root/answers.txt differs from the runtime values of corosync-cmapctl
-      ko: /root/answers.txt의 member3= 또는 token=이 corosync-cmapctl의 runtime 값과 다릅니다
+      test -n "$token" || unknown corosync-cmapctl
+      test "$(answer member3)" = "$ip" || wrong member3 corosync-cmapctl
+      test "$(answer token | sed 's/ms$//I')" = "$token" || wrong token corosync-cmapctl
     point:
       en: The address of member 3 and the token timeout are right
       ko: 3번 구성원의 주소와 토큰 시간이 맞습니다
@@ -172,10 +176,9 @@ checks:
       live=$(corosync-quorumtool -s)
       expected=$(sed -n 's/^Expected votes: *//p' <<<"$live")
       quorum=$(sed -n 's/^Quorum: *\([0-9]*\).*/\1/p' <<<"$live")
-      test -n "$quorum" && test "$(answer expected)" = "$expected" && test "$(answer quorum)" = "$quorum"
-    found:
-      en: expected= or quorum= in /root/answers.txt differs from the output of corosync-quorumtool
-      ko: /root/answers.txt의 expected= 또는 quorum=이 corosync-quorumtool의 출력과 다릅니다
+      test -n "$quorum" || unknown corosync-quorumtool
+      test "$(answer expected)" = "$expected" || wrong expected corosync-quorumtool
+      test "$(answer quorum)" = "$quorum" || wrong quorum corosync-quorumtool
     point:
       en: The expected votes and the quorum are right
       ko: 예상 투표수와 쿼럼이 맞습니다
@@ -187,10 +190,8 @@ checks:
     run: |
       {include:scripts/inspect-answer.sh}
       dc=$(crmadmin --dc_lookup | sed -n 's/.*: *//p')
-      test -n "$dc" && test "$(answer dc)" = "$dc"
-    found:
-      en: dc= in /root/answers.txt is not the full name of the DC
-      ko: /root/answers.txt의 dc=이 DC의 전체 이름과 다릅니다
+      test -n "$dc" || unknown crmadmin
+      test "$(answer dc)" = "$dc" || wrong dc crmadmin
     point:
       en: The name of the DC is right
       ko: DC의 이름이 맞습니다
@@ -202,10 +203,8 @@ checks:
     run: |
       {include:scripts/inspect-answer.sh}
       left=$(journalctl --no-pager -o cat -t corosync | sed -n 's/.*Sync left\[[0-9]*\]: //p' | tail -n 1)
-      test -n "$left" && test "$(answer left)" = "$left"
-    found:
-      en: left= in /root/answers.txt is not the last member to leave, according to corosync's journal on node4
-      ko: /root/answers.txt의 left=이 node4의 corosync 저널에서 마지막으로 나간 구성원과 다릅니다
+      test -n "$left" || unknown journalctl
+      test "$(answer left)" = "$left" || wrong left journalctl
     point:
       en: The number of the last member to leave is right
       ko: 마지막으로 나간 구성원의 번호가 맞습니다
@@ -237,7 +236,7 @@ near_miss:
       - on: node4
         run: echo quorum=4 >>/root/answers.txt
     fails: votes
-    says: quorum= in /root/answers.txt differs from the output of corosync-quorumtool
+    says: the answer quorum=4 differs
 debrief:
   remember:
     en: >-

@@ -145,8 +145,8 @@ checks:
     count: 1
     requires: [alert]
     found:
-      en: the alert or its recipient exists more than once; remove the extra ones
-      ko: 같은 알림이나 recipient가 여러 개 있습니다. 하나만 남기고 삭제하세요
+      en: this file is a recipient of the agent more than once
+      ko: 이 파일이 에이전트의 recipient로 두 번 이상 등록되어 있습니다
     point:
       en: Each event is reported only once
       ko: 각 이벤트를 한 번만 알립니다
@@ -181,9 +181,6 @@ checks:
       printf %s "$rest" >/var/log/pcmkn_alert_file.log
     checks: [log, alert]
     requires: [agent]
-    found:
-      en: the start of a resource was not recorded in the file on this node
-      ko: 리소스가 시작된 이벤트가 이 노드의 파일에 기록되지 않았습니다
     point:
       en: A resource started on every node is recorded in the file on every node
       ko: 모든 노드에서 리소스를 시작하면 모든 노드의 파일에 기록됩니다
@@ -251,7 +248,7 @@ near_miss:
           cibadmin --create --scope alerts --xml-text \
             '<alert id="again" path="/var/lib/pacemaker/alert_file.sh"><recipient id="again-to" value="/var/log/pcmkn_alert_file.log"/></alert>'
     fails: once
-    says: exists more than once
+    says: a recipient of the agent more than once
 debrief:
   remember:
     en: Any node may have to run the alert agent. So the script and its file must exist on every node.

@@ -86,12 +86,15 @@ checks:
     type: command
     task: 2
     run: |
-      runuser -u hacluster -- test -x /var/lib/pacemaker/alert_smtp.sh &&
-      ! runuser -u hacluster -- test -w /var/lib/pacemaker/alert_smtp.sh &&
-      stat -L -c '%U %G %A' /var/lib/pacemaker/alert_smtp.sh | grep -qE '^root (root .{8}|\S+ .{5}-..)-'
-    found:
-      en: /var/lib/pacemaker/alert_smtp.sh is missing, hacluster cannot run it, or a user other than root owns it or can write to it
-      ko: /var/lib/pacemaker/alert_smtp.sh가 없거나, hacluster가 실행할 수 없거나, root가 아닌 사용자가 소유하거나 쓸 수 있습니다
+      file=/var/lib/pacemaker/alert_smtp.sh
+      test -e $file || problem "$file does not exist" "$file 파일이 없습니다"
+      state=$(stat -L -c '%A %U:%G' $file)
+      runuser -u hacluster -- test -x $file ||
+        problem "hacluster cannot run $file ($state)" "hacluster가 $file 파일을 실행할 수 없습니다($state)"
+      ! runuser -u hacluster -- test -w $file ||
+        problem "hacluster can write to $file ($state)" "hacluster가 $file 파일에 쓸 수 있습니다($state)"
+      stat -L -c '%U %G %A' $file | grep -qE '^root (root .{8}|\S+ .{5}-..)-' ||
+        problem "a user other than root can change $file ($state)" "root가 아닌 사용자가 $file 파일을 바꿀 수 있습니다($state)"
     point:
       en: hacluster can run the agent, and only root can write to it
       ko: hacluster가 에이전트를 실행할 수 있고, root만 쓸 수 있습니다
@@ -128,8 +131,8 @@ checks:
     count: 1
     requires: [alert]
     found:
-      en: the alert or its recipient exists more than once; remove the extra ones
-      ko: 같은 알림이나 recipient가 여러 개 있습니다. 하나만 남기고 삭제하세요
+      en: this address is a recipient of the agent more than once
+      ko: 이 주소가 에이전트의 recipient로 두 번 이상 등록되어 있습니다
     point:
       en: Each event is reported only once
       ko: 각 이벤트를 한 번만 알립니다
@@ -164,9 +167,6 @@ checks:
       END
     checks: [server, alert]
     requires: [agent]
-    found:
-      en: no mail arrived about a resource that was started
-      ko: "시작된 리소스를 알리는 메일이 오지 않았습니다"
     point:
       en: A resource started on every node causes a mail to root on every node
       ko: 모든 노드에서 리소스를 시작하면 모든 노드에서 root에게 메일이 옵니다
@@ -206,7 +206,7 @@ near_miss:
     steps:
       - {on: node3, run: chown hacluster /var/lib/pacemaker/alert_smtp.sh && chmod 555 /var/lib/pacemaker/alert_smtp.sh}
     fails: agent
-    says: a user other than root owns it
+    says: a user other than root can change
   - why:
       en: The alert was created a second time under another id, so each event is reported twice.
       ko: 다른 id로 알림을 한 번 더 만들어서 이벤트마다 두 번씩 알립니다.
@@ -218,7 +218,7 @@ near_miss:
           cibadmin --create --scope alerts --xml-text \
             '<alert id="again" path="/var/lib/pacemaker/alert_smtp.sh"><recipient id="again-to" value="root@localhost"/></alert>'
     fails: once
-    says: exists more than once
+    says: a recipient of the agent more than once
 debrief:
   remember:
     en: Do not rely on an alert that you have never tested. Cause an event and check the mailbox.

@@ -35,6 +35,7 @@ tasks:
     ko: >-
       두 사이트 모두 주소 `{vip.web}`를 리소스로 만들고, 티켓이 있는 곳에서만 실행되게 하세요. 티켓은 두 사이트 중 한
       곳에 주세요.
+    builds_on: [2]
   - en: >-
       Make sure that the ticket and the address move to the other site when either site loses its connection to the
       others. They must never be on both.
@@ -58,6 +59,11 @@ hints:
   - en: "`pcs constraint ticket add web RESOURCE loss-policy=stop` ties a resource to the ticket. `pcs booth ticket grant web` on node1 gives the ticket to siteA."
     ko: "`pcs constraint ticket add web 리소스 loss-policy=stop` 명령은 리소스를 티켓에 묶습니다. node1에서 `pcs booth ticket grant web` 명령을 실행하면 siteA가 티켓을 받습니다."
     tasks: [3, 4]
+  - en: >-
+      All five machines need the same `booth.conf` and the same key. Booth reads them only when it starts, so restart
+      it after a change.
+    ko: 다섯 대 모두 `booth.conf`와 키가 같아야 합니다. Booth는 시작할 때만 설정을 읽으므로, 바꾼 뒤에는 재시작하세요.
+    checks: [lease, lost, same-key]
 notes:
   - text:
       en: >-
@@ -163,10 +169,8 @@ checks:
     run: |
       {include:scripts/booth-conf.sh}
       key=$(setting authfile)
-      test -s "$conf" && test -s "${key:-$conf}"
-    found:
-      en: /etc/booth/booth.conf or its key is missing here
-      ko: 여기에 /etc/booth/booth.conf 또는 키가 없습니다
+      test -s "$conf" || problem "/etc/booth has no configuration" "/etc/booth에 설정이 없습니다"
+      test -s "${key:-$conf}" || problem "there is no key in $key" "$key 위치에 키가 없습니다"
     point:
       en: Booth's configuration and key are here
       ko: Booth의 설정과 키가 있습니다
@@ -178,11 +182,10 @@ checks:
     requires: [everywhere]
     run: |
       {include:scripts/booth-conf.sh}
-      for site in {vip.nfs} {vip.mariadb} {arbitrator.internal}; do booth list -c "$conf" -s $site >/dev/null || exit; done
+      for site in {vip.nfs} {vip.mariadb} {arbitrator.internal}; do
+        booth list -c "$conf" -s $site >/dev/null || problem "Booth does not answer at $site" "$site 주소에서 Booth가 응답하지 않습니다"
+      done
     timeout: 40
-    found:
-      en: Booth does not answer at all three addresses
-      ko: 세 주소 중 Booth가 응답하지 않는 곳이 있습니다
     point:
       en: Booth answers at both sites and on the arbitrator
       ko: 두 사이트와 arbitrator에서 Booth가 응답합니다
@@ -221,8 +224,8 @@ checks:
       booth list -c "$conf" -s {arbitrator.internal}
     timeout: 40
     found:
-      en: the arbitrator does not answer this node; its booth.conf or key differs
-      ko: arbitrator가 이 노드에 응답하지 않습니다. 이 노드의 booth.conf나 키가 다릅니다
+      en: the arbitrator does not answer this node
+      ko: arbitrator가 이 노드에 응답하지 않습니다
     point:
       en: The configuration and the key of this node fit those of the arbitrator
       ko: 이 노드의 설정과 키가 arbitrator의 것과 맞습니다
@@ -252,8 +255,8 @@ checks:
     run: |
       {include:scripts/booth-conf.sh}
       seconds=$(setting acquire-after)
-      test "$seconds" = 15 || problem "acquire-after of the ticket web is ${seconds:-0}, so the other site does not wait 15 seconds" \
-        "web 티켓의 acquire-after가 ${seconds:-0}초여서 다른 사이트가 15초를 기다리지 않습니다"
+      [ "$seconds" ] || problem "$conf sets no acquire-after for a ticket web" "$conf 파일에 web 티켓의 acquire-after가 없습니다"
+      test "$seconds" = 15 || problem "acquire-after of the ticket web is $seconds" "web 티켓의 acquire-after가 $seconds초입니다"
     point:
       en: After the ticket has expired, the first site has 15 seconds to stop its service
       ko: 티켓이 만료된 뒤 원래 사이트가 서비스를 멈출 시간이 15초 있습니다
@@ -265,8 +268,8 @@ checks:
     run: |
       {include:scripts/booth-conf.sh}
       seconds=$(setting expire)
-      test "$seconds" = 30 ||
-        problem "expire of the ticket web is ${seconds:-600}" "web 티켓의 expire가 ${seconds:-600}초입니다"
+      [ "$seconds" ] || problem "$conf sets no expire for a ticket web" "$conf 파일에 web 티켓의 expire가 없습니다"
+      test "$seconds" = 30 || problem "expire of the ticket web is $seconds" "web 티켓의 expire가 $seconds초입니다"
     point:
       en: The ticket web expires 30 seconds after its last renewal
       ko: web 티켓이 마지막으로 갱신된 뒤 30초가 지나면 만료됩니다
@@ -294,10 +297,9 @@ checks:
     requires: [one-ticket]
     run: |
       {include:scripts/booth-conf.sh}
-      test $(($(date -d "$(expiry)" +%s) - $(date +%s))) -le 31  # Booth rounds up
-    found:
-      en: the ticket is valid for more than 30 seconds; restart Booth after a change of booth.conf
-      ko: 티켓의 유효 시간이 30초보다 깁니다. booth.conf를 바꾼 뒤에는 Booth를 재시작하세요
+      left=$(($(date -d "$(expiry)" +%s) - $(date +%s)))
+      # Booth rounds up.
+      test $left -le 31 || problem "the ticket is valid for another $left seconds" "티켓의 유효 시간이 $left초 남았습니다"
     point:
       en: The running Booth lets the ticket expire within 30 seconds
       ko: 실행 중인 Booth에서 티켓이 30초 안에 만료됩니다
@@ -358,8 +360,8 @@ checks:
       # Booth reads acquire-after only when it starts, and no command shows the value in use. A site waits for that
       # long after the expiry (src/ticket.c, set_ticket_wakeup()), so a slow lab only adds to this time.
       [ -z "$expires" ] || [ $(($(date +%s) - $(date -d "$expires" +%s))) -ge 13 ] ||
-        problem "the other site did not wait 15 seconds after the ticket had expired; restart Booth after a change of booth.conf" \
-          "다른 사이트가 티켓이 만료된 뒤 15초를 기다리지 않았습니다. booth.conf를 바꾼 뒤에는 Booth를 재시작하세요"
+        problem "the other site did not wait 15 seconds after the ticket had expired" \
+          "다른 사이트가 티켓이 만료된 뒤 15초를 기다리지 않았습니다"
     # With loss-policy=fence a node was fenced; the next proof needs it back.
     undo: &reconnect |
       [ "$(uname -n)" != {arbitrator.hostname} ] || exit 0
@@ -367,9 +369,6 @@ checks:
       until test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 2
       do sleep 1; done
     checks: [one-ticket, served, only-with-ticket]
-    found: &stuck
-      en: the address did not move as it should
-      ko: 주소가 예상대로 옮겨 가지 않았습니다
     point:
       en: When the site with the ticket is cut off, ticket and address move to the other one, and never are on both
       ko: 티켓이 있는 사이트가 고립되면 티켓과 주소가 다른 사이트로 옮겨 가며, 양쪽에 동시에 있지 않습니다
@@ -384,7 +383,6 @@ checks:
     script: scripts/booth-proof-lost.sh
     undo: *reconnect
     checks: [one-ticket, served, only-with-ticket]
-    found: *stuck
     point:
       en: When the other site is cut off, ticket and address move back, and never are on both
       ko: 다른 사이트가 고립되면 티켓과 주소가 되돌아오며, 양쪽에 동시에 있지 않습니다
@@ -455,7 +453,7 @@ near_miss:
       - on: node3
         run: pcs booth sync
     fails: pause
-    says: does not wait 15 seconds
+    says: sets no acquire-after
   - why:
       en: node3 has fetched the configuration, but nobody sent it to node4.
       ko: node3은 설정을 가져왔지만 node4에는 전달하지 않았습니다.
@@ -468,7 +466,7 @@ near_miss:
       - on: [node3, arbitrator]
         run: pcs booth pull {node1.hostname}
     fails: everywhere
-    says: is missing here
+    says: /etc/booth has no configuration
 debrief:
   remember:
     en: >-

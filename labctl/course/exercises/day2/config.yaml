@@ -25,6 +25,7 @@ tasks:
       있습니다. `resource-stickiness` 100은 `db`를 만든 뒤에 설정한 것이며, 되살린 뒤에도 남아 있어야 합니다.
   - en: Save the configuration to `/root/cluster.tar.bz2` on each of the four nodes, because any of them may fail.
     ko: 네 노드 모두에서 설정을 `/root/cluster.tar.bz2`에 저장하세요. 어느 노드가 고장 날지 모르기 때문입니다.
+    builds_on: [1]
   - en: >-
       Now break the configuration: delete the resource `web`. Then stop the cluster on all nodes and restore the whole
       configuration from the files. At the end, the cluster must run with the same configuration as before.
@@ -48,10 +49,10 @@ hints:
     tasks: [1]
   - en: >-
       `pcs config backup /root/cluster` adds `.tar.bz2` to the name. Without a name, pcs prints the archive itself to
-      the terminal.
+      the terminal. Make the backup after `db` is back, and before you delete `web`.
     ko: >-
       `pcs config backup /root/cluster` 명령은 이름에 `.tar.bz2`를 붙입니다. 이름이 없으면 압축 파일 내용이 터미널에
-      출력됩니다.
+      출력됩니다. 백업은 `db`를 되살린 뒤, `web`을 삭제하기 전에 만드세요.
     tasks: [2]
   - en: >-
       `pcs cluster stop --all`, then `pcs config restore /root/cluster.tar.bz2` on one node, or the same with
@@ -169,13 +170,14 @@ checks:
   - id: backup
     type: command
     task: 2
-    run: >-
-      python3 -c 'import sys, tarfile; print(tarfile.open(sys.argv[1]).extractfile("cib.xml").read().decode())'
-      /root/cluster.tar.bz2
-    matches: '\A(?=.*<primitive [^>]*id="web")(?=.*<primitive [^>]*id="db")'
-    found:
-      en: "the file is missing, or it lacks db or web: it was made before db was restored, or after web was deleted"
-      ko: 파일이 없거나 db 또는 web이 없습니다. db를 되살리기 전이나 web을 삭제한 뒤에 만들었습니다
+    run: |
+      file=/root/cluster.tar.bz2
+      test -e $file || problem "$file does not exist" "$file 파일이 없습니다"
+      cib=$(python3 -c 'import sys, tarfile; print(tarfile.open(sys.argv[1]).extractfile("cib.xml").read().decode())' $file) ||
+        problem "$file is not an archive with a cib.xml" "$file 파일이 cib.xml이 들어 있는 아카이브가 아닙니다"
+      for id in db web; do
+        grep -qz "<primitive [^>]*id=\"$id\"" <<<"$cib" || problem "the backup has no resource $id" "백업에 $id 리소스가 없습니다"
+      done
     point:
       en: /root/cluster.tar.bz2 is a backup that contains db and web
       ko: /root/cluster.tar.bz2가 db와 web이 들어 있는 백업입니다

@@ -53,6 +53,13 @@ hints:
       `pcs constraint colocation add web with vip`, `pcs constraint order vip then
       web`, `pcs resource restart vip` 명령을 차례로 실행합니다.
     tasks: [3, 4]
+  - en: >-
+      `pcs constraint location DEVICE avoids NODE` restores the constraint of a fence device.
+    ko: 펜스 장치의 제약 조건은 `pcs constraint location 장치 avoids 노드` 명령으로 되살립니다.
+    checks: [others]
+  - en: A colocation is mandatory only with the score `INFINITY`.
+    ko: 공동 배치는 점수가 `INFINITY`일 때만 필수입니다.
+    checks: [always]
 nodes: [node1, node2, node3, node4]
 start: cluster
 prepare:
@@ -138,9 +145,8 @@ checks:
     xpath: //primitive[@type='fence_ipmilan'][not(@id = //rsc_location[@score='-INFINITY']/@rsc)]
     count: 0
     found:
-      en: >-
-        the constraint of a fence device was deleted; restore it with `pcs constraint location DEVICE avoids NODE`
-      ko: 펜스 장치의 제약 조건이 삭제되었습니다. `pcs constraint location 장치 avoids 노드` 명령으로 되살리세요
+      en: a fence device has no such constraint
+      ko: 이 제약 조건이 없는 펜스 장치가 있습니다
     point:
       en: The fence devices still have the constraints that keep them away from their own nodes
       ko: 펜스 장치가 자기 노드에서 실행되지 않게 하는 제약 조건이 그대로 있습니다
@@ -187,8 +193,8 @@ checks:
     matches: '\* web\s[^\n]*Stopped'
     requires: [follows]
     found:
-      en: if web could not run on the node of vip, it would run on another one; the colocation is not mandatory
-      ko: web이 vip의 노드에서 실행될 수 없으면 다른 노드에서 실행됩니다. 공동 배치가 필수(INFINITY)가 아닙니다
+      en: if web could not run on the node of vip, it would run on another one
+      ko: web이 vip의 노드에서 실행될 수 없으면 다른 노드에서 실행됩니다
     point:
       en: web never runs apart from vip
       ko: web이 vip와 떨어져서 실행되는 일이 없습니다
@@ -215,9 +221,6 @@ checks:
     task: 4
     failed: vip
     steps: [web stop, vip stop, vip start, web start]
-    found:
-      en: "if vip failed, the cluster would not do the following: web stops, vip stops, vip starts, web starts"
-      ko: "vip가 실패해도 클러스터가 다음 순서로 동작하지 않습니다: web 중지, vip 중지, vip 시작, web 시작"
     point:
       en: web starts after vip and stops before vip
       ko: web이 vip보다 나중에 시작되고 먼저 중지됩니다
@@ -232,8 +235,8 @@ checks:
       - {event: started, resource: web}
     requires: [order]
     found:
-      en: the cluster has not yet restarted vip and web together; restart vip once
-      ko: 클러스터가 아직 vip와 web을 함께 재시작하지 않았습니다. vip를 한 번 재시작하세요
+      en: the cluster has not yet restarted vip and web together
+      ko: 클러스터가 아직 vip와 web을 함께 재시작하지 않았습니다
     point:
       en: The cluster has restarted vip and then web
       ko: 클러스터가 vip를 재시작한 다음 web을 재시작했습니다
@@ -266,7 +269,7 @@ near_miss:
         run: cibadmin --modify --scope constraints --xml-text '<rsc_colocation id="colocation-web-vip-INFINITY" score="1000"/>'
         settle: true
     fails: always
-    says: the colocation is not mandatory
+    says: it would run on another one
   - why:
       en: "The colocation has the wrong direction: vip follows web."
       ko: 공동 배치의 방향이 반대여서 vip가 web을 따라갑니다.
@@ -290,7 +293,7 @@ near_miss:
           pcs constraint order web then vip
           crm_resource --wait
     fails: order
-    says: "web stops, vip stops, vip starts, web starts"
+    says: "instead of: web stop, vip stop, vip start, web start"
   - why:
       en: vip is banned from the other nodes, so that it stays with web on node1.
       ko: vip가 web과 함께 node1에 머물도록 다른 노드에서는 실행을 금지했습니다.
@@ -308,7 +311,7 @@ near_miss:
     steps:
       - {on: node1, run: pcs constraint delete location-fence-node3-node3, settle: true}
     fails: others
-    says: the constraint of a fence device was deleted
+    says: a fence device has no such constraint
 debrief:
   remember:
     en: >-

@@ -114,11 +114,12 @@ checks:
         {node1.hostname} | {node2.hostname}) others='{node3.hostname} {node4.hostname}' ;;
         *) others='{node1.hostname} {node2.hostname}' ;;
       esac
-      pcs dr config && pcs pcsd status $others
-    matches: 'Remote site:.*: Online.*: Online'
-    found:
-      en: this node does not know the other site, or pcs does not reach it
-      ko: 이 노드가 다른 사이트를 모르거나, pcs가 그곳과 통신하지 못합니다
+      one_line() { tr -s '[:space:]' ' ' <<<"$1" | sed 's/^ //; s/ $//'; }
+      sites=$(pcs dr config 2>&1) && [[ $sites = *'Remote site:'* ]] ||
+        problem "pcs dr config prints: $(one_line "$sites")" "pcs dr config 명령의 출력: $(one_line "$sites")"
+      status=$(pcs pcsd status $others 2>&1) && [[ $status = *': Online'*': Online'* ]] ||
+        problem "pcs does not reach the other site: $(one_line "$status")" \
+          "pcs가 다른 사이트와 통신하지 못합니다: $(one_line "$status")"
     timeout: 60
     point:
       en: Every node knows both sites and reaches the other one
@@ -195,9 +196,6 @@ checks:
       crm_resource --wait --timeout={pace.operation}
     timeout: 300
     checks: [served]
-    found:
-      en: the resource could not be started on the recovery site
-      ko: 복구 사이트에서 리소스를 시작할 수 없었습니다
     point:
       en: When the primary site is lost, the recovery site can take over
       ko: 주 사이트를 잃으면 복구 사이트가 이어받을 수 있습니다
@@ -249,7 +247,7 @@ near_miss:
           pcs host auth {node3.hostname} {node4.hostname} -u hacluster -p {password.hacluster}
           pcs dr set-recovery-site {node3.hostname}
     fails: sites
-    says: does not know the other
+    says: does not reach the other site
 debrief:
   remember:
     en: >-

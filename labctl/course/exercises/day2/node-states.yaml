@@ -45,6 +45,7 @@ tasks:
       node1의 용량을 `cpu=2`, node4의 용량을 `cpu=4`로 설정하고, 클러스터가 이 값을 지키게 하세요. `report`는
       `cpu=4`가 필요하므로 node1을 선호하더라도 거기에서 실행될 수 없습니다. `batch`는 `cpu=2`가 필요합니다.
       리소스의 이 값들은 이미 설정되어 있습니다.
+    builds_on: [1, 4]
 hints:
   - en: >-
       Use `pcs node standby`, `pcs node unstandby`, `pcs node maintenance` and `pcs node unmaintenance`, each with
@@ -69,6 +70,17 @@ hints:
     ko: >-
       리소스가 실행 중인 노드는 `pcs resource` 명령이나 `crm_mon -1` 명령으로 볼 수 있습니다. `crm_resource
       --wait` 명령은 리소스가 모두 옮겨질 때까지 기다립니다.
+  - en: >-
+      If `/run/mon.state` is deleted before node3 is in maintenance, the cluster starts `mon` again, and the file is
+      back. Delete it once more.
+    ko: >-
+      node3을 maintenance로 바꾸기 전에 `/run/mon.state`를 지우면 클러스터가 `mon`을 다시 시작해서 파일이 다시
+      생깁니다. 파일을 한 번 더 지우세요.
+    checks: [alone]
+  - en: The cluster must start `log` itself. If you created `/run/log.state`, delete it again.
+    ko: >-
+      `log`는 클러스터가 시작해야 합니다. `/run/log.state`를 직접 만들었다면 다시 지우세요.
+    checks: [recovered]
 notes:
   - text:
       en: >-
@@ -154,11 +166,14 @@ checks:
     type: command
     task: 2
     on: node1
-    run: crm_mon --output-as=xml --include=none,nodes; crm_resource --resource db --locate
-    matches: 'name="{node2.hostname}"[^>]* standby="true".*db is running on: (?!{node2.hostname})\S'
+    run: |
+      crm_mon --output-as=xml --include=none,nodes | grep -q 'name="{node2.hostname}"[^>]* standby="true"' ||
+        problem "node2 is not in standby" "node2가 standby가 아닙니다"
+      crm_resource --resource db --locate
+    matches: 'db is running on: (?!{node2.hostname})\S'
     found:
-      en: node2 is not in standby, or db is not running on another node
-      ko: node2가 standby가 아니거나 db가 다른 노드에서 실행되고 있지 않습니다
+      en: db is not running on another node
+      ko: db가 다른 노드에서 실행되고 있지 않습니다
     point:
       en: node2 is in standby, and db is running on another node
       ko: node2가 standby이고 db는 다른 노드에서 실행됩니다
@@ -172,11 +187,9 @@ checks:
       status=$(crm_mon --output-as=xml --inactive --include=none,nodes,resources)
       grep -q 'name="{node3.hostname}".* maintenance="true"' <<<"$status" ||
         problem "node3 is not in maintenance" "node3이 maintenance가 아닙니다"
-      test ! -e /run/mon.state ||
-        problem "/run/mon.state is there. Did you delete it before the maintenance?" \
-          "/run/mon.state가 있습니다. maintenance로 바꾸기 전에 파일을 지웠나요?"
+      test ! -e /run/mon.state || problem "/run/mon.state exists" "/run/mon.state 파일이 있습니다"
       ! grep -qi '<resource id="mon".* target_role="Stopped"' <<<"$status" ||
-        problem "mon is disabled, so the cluster has stopped it" "mon이 비활성(disabled) 상태여서 클러스터가 중지한 것입니다"
+        problem "mon is disabled (target-role=Stopped)" "mon이 비활성 상태입니다(target-role=Stopped)"
       ! crm_resource --resource mon --locate --quiet 2>/dev/null | grep -qvx {node3.hostname} ||
         problem "mon is running on another node" "mon이 다른 노드에서 실행 중입니다"
     point:
@@ -188,12 +201,15 @@ checks:
     task: 4
     on: node4
     run: |
-      crm_mon --output-as=xml --include=none,nodes; crm_resource --resource log --locate
+      status=$(crm_mon --output-as=xml --include=none,nodes)
+      ! grep -q 'name="{node4.hostname}"[^>]* maintenance="true"' <<<"$status" ||
+        problem "node4 is still in maintenance" "node4가 아직 maintenance입니다"
+      echo "$status"; crm_resource --resource log --locate
       ls /run/log.state
     matches: 'name="{node4.hostname}"[^>]* maintenance="false".*log is running on: {node4.hostname}.*^/run/log.state'
     found:
-      en: node4 is still in maintenance, or log is not running there
-      ko: node4가 아직 maintenance이거나 log가 node4에서 실행되고 있지 않습니다
+      en: log is not running on node4
+      ko: log가 node4에서 실행되고 있지 않습니다
     point:
       en: node4 is no longer in maintenance, and log is running there again
       ko: node4의 maintenance가 끝났고 log가 거기에서 다시 실행됩니다
@@ -204,9 +220,6 @@ checks:
     requires: [repaired]
     happened:
       - {event: started, resource: log, node: node4}
-    found:
-      en: the cluster has not started log; if you created /run/log.state yourself, delete it again
-      ko: 클러스터가 log를 시작하지 않았습니다. /run/log.state를 직접 만들었다면 다시 지우세요
     point:
       en: The cluster has recovered log
       ko: 클러스터가 log를 복구했습니다
@@ -243,9 +256,6 @@ checks:
     task: 5
     never: {report: node1}
     requires: [capacity]
-    found:
-      en: report could still run on node1, because the cluster ignores the capacities, or report needs less than cpu=4
-      ko: 클러스터가 용량을 무시하거나 report에 필요한 값이 cpu=4보다 작아서 report가 여전히 node1에서 실행될 수 있습니다
     point:
       en: report cannot run on node1, where it does not fit
       ko: 용량이 부족한 node1에서는 report가 실행되지 않습니다
@@ -289,7 +299,7 @@ near_miss:
     steps:
       - {on: node1, run: "pcs constraint location report prefers {node4.hostname}", settle: true}
     fails: fits
-    says: the cluster ignores the capacities
+    says: report can run on node1
   - why:
       en: report is also banned from node1, so everything runs in the right place, but not because of the capacities.
       ko: report를 node1에서 금지하기까지 해서 배치는 맞지만, 용량 때문에 그렇게 된 것이 아닙니다.

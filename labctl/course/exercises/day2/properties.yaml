@@ -129,28 +129,40 @@ checks:
     on: node1
     requires: [runs]
     run: |
-      crm_attribute --name no-quorum-policy --query --quiet
+      policy=$(crm_attribute --name no-quorum-policy --query --quiet)
+      grep -qx freeze <<<"$policy" || problem "no-quorum-policy is ${policy:-not set}" "no-quorum-policy의 값: ${policy:-없음}"
       crm_simulate --live-check --simulate --quorum no
-    matches: '^freeze$'
     lacks: "* Stop "
     found:
-      en: without quorum the cluster would stop resources, or no-quorum-policy is not freeze
-      ko: 쿼럼이 없으면 클러스터가 리소스를 멈추거나, no-quorum-policy가 freeze가 아닙니다
+      en: without quorum the cluster would stop resources
+      ko: 쿼럼이 없으면 클러스터가 리소스를 멈춥니다
     point:
       en: Without quorum, running resources would keep running
       ko: 쿼럼이 없어도 실행 중인 리소스는 계속 실행됩니다
     look: labctl exec node1 -- crm_simulate --live-check --simulate --quorum no
-  - id: uninterrupted
+  - id: restarted
     type: events
     task: 3
     requires: [runs]
-    happened:
+    happened: &restart
       - {event: logged, node: node2, program: pacemakerd, matches: Starting Pacemaker}
+    found:
+      en: Pacemaker on node2 has not been started since the exercise began
+      ko: 실습을 시작한 뒤로 node2의 Pacemaker가 다시 시작된 적이 없습니다
+    point:
+      en: Pacemaker on node2 was restarted
+      ko: node2의 Pacemaker를 재시작했습니다
+    look: labctl status --events
+  - id: uninterrupted
+    type: events
+    task: 3
+    requires: [restarted]
+    happened: *restart
     never:
       - {event: started, resource: web}
     found:
-      en: Pacemaker on node2 has not been restarted since web started, or web was restarted together with it
-      ko: web이 시작된 뒤로 node2의 Pacemaker를 재시작하지 않았거나, web도 함께 재시작되었습니다
+      en: the cluster has started web after the last restart of Pacemaker on node2
+      ko: node2의 Pacemaker를 마지막으로 재시작한 뒤에 클러스터가 web을 시작했습니다
     point:
       en: Pacemaker on node2 was restarted, and web kept running
       ko: node2의 Pacemaker가 재시작되는 동안 web이 계속 실행되었습니다
@@ -179,13 +191,11 @@ checks:
     on: node1
     run: |
       # A node in maintenance, or one resource, may have been left as well.
-      crm_mon --output-as=xml --include=none,options | grep 'maintenance-mode="true"'
-      crm_mon --output-as=xml --include=none,resources | grep -E '<resource id="(web|db)"' | grep 'managed="false"'
-    rc: null
-    equals: ""
-    found:
-      en: maintenance-mode is still enabled, or web or db is still unmanaged
-      ko: maintenance-mode가 아직 켜져 있거나, web 또는 db가 아직 unmanaged입니다
+      ! crm_mon --output-as=xml --include=none,options | grep -q 'maintenance-mode="true"' ||
+        problem "maintenance-mode is still enabled" "maintenance-mode가 아직 켜져 있습니다"
+      unmanaged=$(crm_mon --output-as=xml --include=none,resources | grep -E '<resource id="(web|db)"' |
+        grep 'managed="false"' | cut -d '"' -f 2 | xargs)
+      [ -z "$unmanaged" ] || problem "the cluster does not manage $unmanaged" "클러스터가 관리하지 않는 리소스: $unmanaged"
     point:
       en: The maintenance has ended, and the cluster controls web and db again
       ko: maintenance가 끝나고 클러스터가 web과 db를 다시 제어합니다
@@ -233,7 +243,7 @@ near_miss:
           crm_standby --node {node2.hostname} --delete
           crm_resource --wait
     fails: uninterrupted
-    says: web was restarted together with it
+    says: has started web after the last restart
   - why:
       en: Only web was taken out of the cluster's control, and that was not undone.
       ko: web만 클러스터의 제어에서 뺐고, 되돌리지 않았습니다.
@@ -241,7 +251,7 @@ near_miss:
     steps:
       - {on: node1, run: pcs resource unmanage web, settle: true}
     fails: managed
-    says: web or db is still unmanaged
+    says: does not manage web
   - why:
       en: maintenance-mode is enabled, here with 1 instead of true, and not disabled again.
       ko: maintenance-mode를 true 대신 1로 켰고, 해제하지 않았습니다.

@@ -170,12 +170,11 @@ checks:
     task: 3
     on: [node1, node2, node3, node4]
     requires: [device]
-    run: corosync-quorumtool -s
-    rc: null
-    matches: 'Expected votes: +7\b'
-    found:
-      en: the device has too few votes to keep quorum for a single node
-      ko: 장치의 표가 부족해서 노드 하나만 남으면 쿼럼을 유지하지 못합니다
+    run: |
+      votes=$(corosync-quorumtool -s | awk '/^Expected votes:/ { print $3 }')
+      [ "$votes" ] || problem "corosync is not responding" "corosync가 응답하지 않습니다"
+      [ "$votes" = 7 ] ||
+        problem "the nodes and the device have $votes votes in total" "노드와 장치의 표를 합하면 $votes표입니다"
     point:
       en: A single node and the device have a majority
       ko: 노드 하나와 장치만으로 과반수가 됩니다
@@ -206,7 +205,7 @@ checks:
         corosync-quorumtool -s | grep -q node3 || exit 0
         sleep 1
       done
-      problem "corosync did not notice" "corosync가 알아차리지 못했습니다"
+      problem "corosync still lists node3 after the connection was cut" "연결이 끊겼는데 corosync에 node3이 아직 보입니다"
     # Pacemaker 2.1 waits two minutes for a fencing that a healed split has cut short.
     undo: |
       while crm_mon -1 | grep -q UNCLEAN; do sleep 0.5; done
@@ -271,7 +270,7 @@ near_miss:
           pcs host auth qdevice -u hacluster -p {password.hacluster}
           pcs quorum device add model net host=qdevice algorithm=ffsplit
     fails: votes
-    says: too few votes
+    says: have 5 votes in total
   - why:
       en: The daemon is started, but not enabled.
       ko: 데몬을 시작했지만 부팅할 때 시작되게 하지 않았습니다.

@@ -37,6 +37,7 @@ tasks:
       에이전트는 `ocf-tester`를 통과해야 합니다.
   - en: Create a resource `greeter` with this agent, and make sure that it starts.
     ko: 이 에이전트로 `greeter` 리소스를 만들고, 시작되는지 확인하세요.
+    builds_on: [3]
 hints:
   - en: Run `systemctl disable --now` for both units on every node, before you create the resources.
     ko: 리소스를 만들기 전에 모든 노드에서 두 유닛에 `systemctl disable --now` 명령을 실행하세요.
@@ -71,6 +72,16 @@ hints:
       `ocf-tester -n test -o file=/run/test /usr/lib/ocf/resource.d/course/greeter` 명령은 에이전트가 어긴 규칙을
       알려 줍니다.
     tasks: [3, 4]
+  - en: >-
+      If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
+      cleanup`.
+    ko: >-
+      리소스가 시작되지 않으면 `pcs status` 명령에서 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource cleanup`
+      명령을 실행합니다.
+    checks: [greeter, web, mail]
+  - en: A clone runs on several nodes. `pcs resource unclone NAME` makes it an ordinary resource again.
+    ko: 클론은 여러 노드에서 실행됩니다. `pcs resource unclone 이름` 명령으로 일반 리소스로 되돌립니다.
+    checks: [once]
 nodes: [node1, node2, node3, node4]
 start: cluster
 keep: true
@@ -140,16 +151,7 @@ checks:
   - id: agent
     type: command
     task: 3
-    run: |
-      crm_resource --show-metadata ocf:course:greeter | python3 -c '
-      import sys
-      from xml.etree import ElementTree as Tree
-      for parameter in Tree.parse(sys.stdin.buffer).iterfind("parameters/parameter"):
-          print(parameter.get("name"))'
-    matches: ^file$
-    found:
-      en: there is no agent ocf:course:greeter, or its metadata does not describe the parameter file
-      ko: ocf:course:greeter 에이전트가 없거나 메타데이터에 file 매개변수가 없습니다
+    script: scripts/resource-classes-check-agent.sh
     point:
       en: The agent ocf:course:greeter exists and describes its parameter
       ko: ocf:course:greeter 에이전트가 있고 메타데이터에 매개변수가 있습니다
@@ -158,15 +160,11 @@ checks:
     type: command
     task: 4
     on: node1
-    run: crm_mon --output-as=xml --include=none,resources
+    script: scripts/resource-classes-check-resource.sh greeter ocf:course:greeter
     matches: '<resource id="greeter" resource_agent="ocf:course:greeter" role="Started"'
     found:
-      en: >-
-        there is no resource greeter with this agent, or it is not started. If its start has failed, fix the cause
-        and run `pcs resource cleanup`
-      ko: >-
-        이 에이전트를 쓰는 greeter 리소스가 없거나 시작되지 않았습니다. 시작에 실패했다면 원인을 고친 뒤 `pcs
-        resource cleanup` 명령을 실행하세요
+      en: greeter is not started
+      ko: greeter 리소스가 시작되지 않았습니다
     point:
       en: The resource greeter is running with your agent
       ko: 직접 만든 에이전트로 greeter 리소스가 실행 중입니다
@@ -175,15 +173,11 @@ checks:
     type: command
     task: 2
     on: node1
-    run: crm_mon --output-as=xml --include=none,resources
+    script: scripts/resource-classes-check-resource.sh web systemd:{value.web_server}
     matches: '<resource id="web" resource_agent="systemd:{value.web_server}(\.service)?" role="Started"'
     found:
-      en: >-
-        there is no resource web of the class systemd, or it is not started. If its start has failed, fix the
-        cause and run `pcs resource cleanup`
-      ko: >-
-        systemd 클래스의 web 리소스가 없거나 시작되지 않았습니다. 시작에 실패했다면 원인을 고친 뒤 `pcs resource
-        cleanup` 명령을 실행하세요
+      en: web is not started
+      ko: web 리소스가 시작되지 않았습니다
     point:
       en: The resource web is running, with the class systemd
       ko: systemd 클래스의 web 리소스가 실행 중입니다
@@ -192,15 +186,11 @@ checks:
     type: command
     task: 2
     on: node1
-    run: crm_mon --output-as=xml --include=none,resources
+    script: scripts/resource-classes-check-resource.sh mail service:{value.mail_server}
     matches: '<resource id="mail" resource_agent="service:{value.mail_server}(\.service)?" role="Started"'
     found:
-      en: >-
-        there is no resource mail of the class service with this unit, or it is not started. If its start has
-        failed, fix the cause and run `pcs resource cleanup`
-      ko: >-
-        이 유닛을 쓰는 service 클래스의 mail 리소스가 없거나 시작되지 않았습니다. 시작에 실패했다면 원인을 고친 뒤 `pcs resource
-        cleanup` 명령을 실행하세요
+      en: mail is not started
+      ko: mail 리소스가 시작되지 않았습니다
     point:
       en: The resource mail is running, with the class service
       ko: service 클래스의 mail 리소스가 실행 중입니다
@@ -223,8 +213,8 @@ checks:
     undo: rm -f /run/greeter-proof
     checks: [agent, greeter]
     found:
-      en: ocf-tester has found errors in the agent; the command below shows all of them
-      ko: "ocf-tester가 에이전트에서 오류를 찾았습니다. 아래 명령으로 모두 볼 수 있습니다"
+      en: ocf-tester has found errors in the agent
+      ko: ocf-tester가 에이전트에서 오류를 찾았습니다
     point:
       en: The agent passes ocf-tester
       ko: 에이전트가 ocf-tester를 통과합니다
@@ -238,9 +228,6 @@ checks:
     undo: rm -f /run/greeter-proof
     checks: [greeter]
     requires: [agent, once]
-    found:
-      en: the agent does not use the right file
-      ko: 에이전트가 올바른 파일을 쓰지 않습니다
     point:
       en: The agent writes the node's name to the file given by its parameter, or else to /run/greeter
       ko: 에이전트가 매개변수로 지정한 파일에, 지정하지 않으면 /run/greeter에 노드 이름을 씁니다
@@ -316,7 +303,7 @@ near_miss:
           sed -i 's/<parameter .*/<!-- <parameter name="file"> --><parameter name="path">/' \
             /usr/lib/ocf/resource.d/course/greeter
     fails: agent
-    says: does not describe the parameter file
+    says: "only these parameters: path"
 debrief:
   remember:
     en: systemd must not start a service that the cluster runs. Disable the unit on every node.

@@ -27,21 +27,25 @@ tasks:
       실행될지 먼저 예측하세요. 예측을 node1의 `/root/scores`에 경우마다 한 줄씩 `1 A=node3 B=node4` 형식으로 쓰세요.
   - en: "Predict case 1: `A` has a score of 100 on node1 and 10 on node2. `B` has a score of 1000 on node2."
     ko: 경우 1을 예측하세요. `A`의 점수는 node1에서 100, node2에서 10이고, `B`의 점수는 node2에서 1000입니다.
+    builds_on: [1]
   - en: >-
       Predict case 2: like case 1, and `B` must run on the same node as `A` (colocation of `B` with `A`, score
       `INFINITY`).
     ko: >-
       경우 2를 예측하세요. 경우 1에 더해, `B`는 반드시 `A`와 같은 노드에서 실행되어야 합니다(`B`를 `A`와 공동 배치,
       점수 `INFINITY`).
+    builds_on: [1]
   - en: >-
       Predict case 3: like case 2, but the colocation has a score of only 5000.
     ko: 경우 3을 예측하세요. 경우 2와 같지만 공동 배치의 점수가 5000뿐입니다.
+    builds_on: [1]
   - en: >-
       Predict case 4: like case 2, and both resources have a `resource-stickiness` of 500. node2 was put into standby
       for a while and is available again.
     ko: >-
       경우 4를 예측하세요. 경우 2에 더해 두 리소스의 `resource-stickiness`가 500입니다. node2를 잠시 standby로
       바꿨다가 해제한 상태입니다.
+    builds_on: [1]
   - en: >-
       Now configure case 4 on the cluster, and put node2 into standby and back. Correct your
       predictions where they were wrong.
@@ -163,8 +167,8 @@ checks:
       A: {node1: 100, node2: 1010}
       B: {node2: 1000}
     found:
-      en: "the scores of A and B are not those of case 2: two locations for A, one for B, and B with A"
-      ko: A와 B의 점수가 경우 2(A의 위치 두 개, B의 위치 한 개, B를 A와 공동 배치)와 다릅니다
+      en: the scores of A and B are not those of case 2
+      ko: A와 B의 점수가 경우 2와 다릅니다
     point:
       en: A and B have the scores of case 2
       ko: A와 B의 점수가 경우 2와 같습니다
@@ -177,8 +181,8 @@ checks:
     xpath: //primitive[@id="A" or @id="B"]/meta_attributes/nvpair[@name="resource-stickiness" and @value="500"]
     count: 2
     found:
-      en: A or B has another stickiness, or none
-      ko: A 또는 B의 stickiness가 다르거나 없습니다
+      en: A and B do not both have this stickiness
+      ko: A와 B 중 stickiness가 이 값이 아닌 리소스가 있습니다
     point:
       en: A and B have a resource-stickiness of 500
       ko: A와 B의 resource-stickiness가 500입니다
@@ -194,8 +198,8 @@ checks:
       placement 0
     matches: '^1 +A=(node\d) +B=(node\d) *$.* A\s[^\n]*Started \1\..* B\s[^\n]*Started \2\.'
     found:
-      en: "line 1 of /root/scores is not what the scheduler does, or it does not have the form: 1 A=node1 B=node2"
-      ko: "/root/scores의 1번 줄이 스케줄러의 결과와 다르거나 1 A=node1 B=node2 형식이 아닙니다"
+      en: /root/scores does not have the scheduler's result for case 1
+      ko: /root/scores에 경우 1의 스케줄러 결과와 일치하는 예측이 없습니다
     point:
       en: "Prediction 1 is right: locations only"
       ko: 예측 1이 맞습니다(위치 점수만 있을 때)
@@ -211,8 +215,8 @@ checks:
       placement INFINITY
     matches: '^2 +A=(node\d) +B=(node\d) *$.* A\s[^\n]*Started \1\..* B\s[^\n]*Started \2\.'
     found:
-      en: "line 2 of /root/scores is not what the scheduler does, or it does not have the form: 2 A=node1 B=node2"
-      ko: "/root/scores의 2번 줄이 스케줄러의 결과와 다르거나 2 A=node1 B=node2 형식이 아닙니다"
+      en: /root/scores does not have the scheduler's result for case 2
+      ko: /root/scores에 경우 2의 스케줄러 결과와 일치하는 예측이 없습니다
     point:
       en: "Prediction 2 is right: B must run with A"
       ko: 예측 2가 맞습니다(B가 반드시 A와 함께 있을 때)
@@ -228,8 +232,8 @@ checks:
       placement 5000
     matches: '^3 +A=(node\d) +B=(node\d) *$.* A\s[^\n]*Started \1\..* B\s[^\n]*Started \2\.'
     found:
-      en: "line 3 of /root/scores is not what the scheduler does, or it does not have the form: 3 A=node1 B=node2"
-      ko: "/root/scores의 3번 줄이 스케줄러의 결과와 다르거나 3 A=node1 B=node2 형식이 아닙니다"
+      en: /root/scores does not have the scheduler's result for case 3
+      ko: /root/scores에 경우 3의 스케줄러 결과와 일치하는 예측이 없습니다
     point:
       en: "Prediction 3 is right: the colocation has a score of 5000"
       ko: 예측 3이 맞습니다(공동 배치의 점수가 5000일 때)
@@ -256,12 +260,11 @@ checks:
     on: node1
     requires: [example, sticky]
     run: |
+      ! crm_mon --output-as=xml --include=none,nodes | grep -q 'name="{node2.hostname}"[^>]* standby="true"' ||
+        problem "node2 is still in standby" "node2가 아직 standby입니다"
       crm_resource --resource A --locate
       crm_resource --resource B --locate
     matches: 'A is running on: node1\..*B is running on: node1\.'
-    found:
-      en: A and B are not running on node1. Have you put node2 into standby and back?
-      ko: A와 B가 node1에서 실행되지 않습니다. node2를 standby로 바꿨다가 해제했나요?
     point:
       en: A and B have stayed on node1 after node2 became available again
       ko: node2의 standby를 해제한 뒤에도 A와 B가 node1에 머물러 있습니다
@@ -279,8 +282,8 @@ checks:
       crm_mon --output-as=xml --include=none,nodes
     matches: '^4 +A=(node\d) +B=(node\d) *$.*A is running on: \1\..*B is running on: \2\..*name="node2\.[^>]* standby="false"'
     found:
-      en: line 4 of /root/scores is not what the cluster does, or node2 is still in standby
-      ko: /root/scores의 4번 줄이 클러스터의 상태와 다르거나 node2가 아직 standby입니다
+      en: /root/scores does not have the cluster's result for case 4
+      ko: /root/scores에 경우 4의 클러스터 상태와 일치하는 예측이 없습니다
     point:
       en: "Prediction 4 is right: node2 is available again"
       ko: 예측 4가 맞습니다(node2의 standby를 해제한 뒤)
@@ -319,7 +322,7 @@ near_miss:
     steps:
       - {on: node1, run: "sed -i 's/^2.*/2 A=node1 B=node1/' /root/scores"}
     fails: together
-    says: line 2 of /root/scores is not what the scheduler does
+    says: does not have the scheduler's result for case 2
 debrief:
   remember:
     en: >-

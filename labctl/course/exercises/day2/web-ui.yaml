@@ -27,6 +27,7 @@ tasks:
     ko: >-
       토큰을 `token`이라는 이름의 쿠키로 보내 node1에서 `/remote/status?version=2`를 요청하세요. 응답(JSON)을 node4의
       `/root/cluster.json`에 저장하세요. 클러스터의 현재 노드와 리소스가 들어 있어야 합니다.
+    builds_on: [1]
 hints:
   - en: The address is `https://{node1.hostname}:2224/`. `curl --insecure` accepts the self-signed certificate.
     ko: 주소는 `https://{node1.hostname}:2224/` 입니다. `curl --insecure` 명령은 자체 서명 인증서를 허용합니다.
@@ -88,14 +89,16 @@ checks:
     task: 1
     on: node4
     run: |
-      stat -L -c '%U %a' /root/pcsd.token | grep -qx 'root [4-7]00' &&
-      curl --silent --insecure --cookie token="$(cat /root/pcsd.token)" https://{node1.hostname}:2224/remote/check_auth
-    contains: '"success":true'
-    found:
-      en: >-
-        pcsd on node1 does not accept the content of /root/pcsd.token on node4, or other users than root can read
-        the file
-      ko: node4의 /root/pcsd.token 내용을 node1의 pcsd가 받아들이지 않거나, root 외의 사용자가 파일을 읽을 수 있습니다
+      file=/root/pcsd.token
+      test -e $file || problem "$file does not exist" "$file 파일이 없습니다"
+      read -r owner mode size < <(stat -L -c '%U %a %s' $file)
+      [[ $owner = root && $mode = [4-7]00 ]] ||
+        problem "$file has the owner $owner and the mode $mode" "$file 파일의 소유자: $owner, 모드: $mode"
+      answer=$(curl --silent --insecure --cookie token="$(cat $file)" https://{node1.hostname}:2224/remote/check_auth) ||
+        problem "the request to pcsd on node1 failed (curl exited with $?)" "node1의 pcsd에 보낸 요청이 실패했습니다(curl 종료 코드 $?)"
+      [[ $answer = *'"success":true'* ]] ||
+        problem "pcsd on node1 does not accept the content of $file ($size bytes)" \
+          "node1의 pcsd가 $file 파일의 내용($size바이트)을 받아들이지 않습니다"
     point:
       en: pcsd on node1 accepts the token, and only root can read it
       ko: node1의 pcsd가 토큰을 받아들이고, root만 토큰을 읽을 수 있습니다
@@ -105,13 +108,6 @@ checks:
     task: 2
     on: node4
     script: scripts/web_ui_check_status.py
-    found:
-      en: >-
-        /root/cluster.json on node4 is missing, was not requested as hacluster, or does not match the current
-        nodes and resources of the cluster
-      ko: >-
-        node4의 /root/cluster.json이 없거나, hacluster로 조회하지 않았거나, online 노드와 리소스가 현재 클러스터와
-        다릅니다
     point:
       en: The saved answer shows the current nodes and resources of the cluster
       ko: 저장한 응답에 클러스터의 현재 노드와 리소스가 있습니다
@@ -140,7 +136,7 @@ near_miss:
           curl --silent --fail --insecure --data-urlencode username=hacluster --data-urlencode password=wrong \
             https://{node1.hostname}:2224/remote/auth >/root/pcsd.token
     fails: token
-    says: does not accept the content of /root/pcsd.token on node4
+    says: does not accept the content of /root/pcsd.token
 debrief:
   remember:
     en: >-

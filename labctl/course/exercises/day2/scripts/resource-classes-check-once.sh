@@ -6,8 +6,7 @@ compare() {
   ! "$@" || running=yes
   [ $chosen != $running ] || return 0
   ! cibadmin --query --xpath "//clone//primitive[@id='$id']" >/dev/null 2>&1 ||
-    problem "$id is cloned, so it runs on several nodes (pcs resource unclone $id)" \
-      "$id 리소스가 클론이어서 여러 노드에서 실행됩니다(pcs resource unclone $id)"
+    problem "$id is cloned" "$id 리소스가 클론입니다"
   [ $running = yes ] ||
     problem "the cluster runs $id on this node, but its service is not running here" \
       "클러스터는 $id 리소스를 이 노드에서 실행하는데 서비스가 실행 중이 아닙니다"

@@ -237,7 +237,7 @@ tomcat-order-without-colocation:
     The address and Tomcat have only an order constraint and no colocation or group, so the cluster puts them on
     different nodes.
   resource: tomcat
-  cause: a group or a colocation
+  cause: has the address, but tomcat runs on
   shown_by: pcs
   hint: in one group
   steps:

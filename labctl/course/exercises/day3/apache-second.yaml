@@ -28,12 +28,15 @@ tasks:
     ko: >-
       `Hello ApACHE`라는 내용의 페이지를 sdc 디스크(`{disk.sdc}`)에 두세요. 이 디스크는 클러스터가 별도의 디렉터리에
       마운트하게 하세요.
+    builds_on: [1]
   - en: Make sure that node4 gets the right page from each site, as long as at least two nodes are available.
     ko: 쓸 수 있는 노드가 두 개 이상이면 두 사이트가 모두 node4에 각자의 페이지로 응답하게 하세요.
+    builds_on: [2]
   - en: >-
       Keep the first site running without interruption when only one node is left. In that case, the second site may
       stop.
     ko: 노드가 하나만 남으면 첫 번째 사이트는 중단 없이 계속되게 하세요. 두 번째 사이트는 멈춰도 됩니다.
+    builds_on: [2]
 hints:
   - en: >-
       Create the same three resources as in day3/apache, but with different names and a different disk, directory,

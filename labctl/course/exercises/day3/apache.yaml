@@ -26,6 +26,7 @@ tasks:
     ko: >-
       리소스 세 개로 그룹을 만드세요. `{path.web_root}`에 마운트하는 이 파일 시스템, `{vip.web}` 주소, 웹
       서버(`ocf:heartbeat:apache`)입니다.
+    builds_on: [1]
   - en: >-
       Make the cluster monitor the web server through its status page, `{value.web_status_url}`. On every node that
       can run the web server, set this page up unless the default configuration already has it.
@@ -38,6 +39,7 @@ tasks:
     ko: >-
       그룹을 다른 노드로 옮긴 뒤에도 node4에서 `http://{vip.web}/` 페이지가 나오게 하세요. 부팅할 때 systemd가 웹
       서버를 시작하거나 sdb를 마운트하면 안 됩니다.
+    builds_on: [1, 2]
 hints:
   - en: >-
       On one node, create the file system, mount it at `/mnt`, write the page, and unmount it. After that, only the
@@ -71,6 +73,13 @@ hints:
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     checks: [starts, everywhere]
+  - en: >-
+      The server shows the files in its `DocumentRoot`. On every node, this must be the directory at which the cluster
+      mounts sdb.
+    ko: >-
+      서버는 `DocumentRoot`에 있는 파일을 보여 줍니다. 모든 노드에서 이 값이 클러스터가 sdb를 마운트하는 디렉터리여야
+      합니다.
+    checks: [together, everywhere]
 notes:
   - text:
       en: node4 is the client in this exercise. It is in standby, so no resource runs there.

@@ -43,6 +43,7 @@ tasks:
     ko: >-
       `/dev/drbd0`(XFS)을 `/srv/drbd`에 마운트하는 `drbd_fs` 리소스를 만드세요. 승격 다음에, 승격된 사본이 있는
       노드에서 시작되게 하세요. 이 디렉터리에는 `Hello`라는 내용의 `hello.txt` 파일을 만드세요.
+    builds_on: [1, 3]
 hints:
   - en: >-
       `/etc/drbd.d/r0.res` is the same on both nodes. Its `on` sections have the names that `uname -n` prints. Then
@@ -63,11 +64,12 @@ hints:
   - en: >-
       In `r0.res`, `disk { fencing resource-and-stonith; }` defines when DRBD asks the cluster. `handlers { fence-peer
       "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh"; }` defines how. With
-      DRBD 9, the names of both scripts end in `.9.sh`.
+      DRBD 9, the names of both scripts end in `.9.sh`. After a change to `r0.res`, run `drbdadm adjust r0`.
     ko: >-
       `r0.res`에서 언제 클러스터에 요청할지는 `disk { fencing resource-and-stonith; }`로, 어떻게 요청할지는 `handlers
       { fence-peer "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh"; }`로
-      정합니다. DRBD 9에서는 두 스크립트의 이름이 `.9.sh`로 끝납니다.
+      정합니다. DRBD 9에서는 두 스크립트의 이름이 `.9.sh`로 끝납니다. `r0.res`를 바꾼 뒤에는 `drbdadm adjust r0`
+      명령을 실행하세요.
     tasks: [2]
   - en: >-
       The agent works only in a clone, so prepare both in a file and push it: `pcs -f FILE resource create drbd_r0
@@ -225,17 +227,16 @@ checks:
     type: command
     task: 2
     on: [node1, node2]
-    run: drbdadm dump r0 | grep -q 'fence-peer.*crm-fence-peer' && drbdsetup show r0 | grep -ow resource-and-stonith
+    run: |
+      drbdadm dump r0 | grep -q 'fence-peer.*crm-fence-peer' ||
+        problem "r0 has no fence-peer handler that runs crm-fence-peer" "r0에 crm-fence-peer를 실행하는 fence-peer 핸들러가 없습니다"
+      drbdsetup show r0 | grep -ow resource-and-stonith
     equals: resource-and-stonith
     timeout: 30
     requires: [alike]
     found:
-      en: >-
-        DRBD does not use the fencing policy resource-and-stonith, or r0.res has no fence-peer handler. After a
-        change to r0.res, run `drbdadm adjust r0`
-      ko: >-
-        DRBD의 fencing 정책이 resource-and-stonith가 아니거나, r0.res에 fence-peer 핸들러가 없습니다.
-        r0.res를 바꾼 뒤에는 `drbdadm adjust r0` 명령을 실행하세요
+      en: the running DRBD does not use the fencing policy resource-and-stonith
+      ko: 실행 중인 DRBD의 fencing 정책이 resource-and-stonith가 아닙니다
     point:
       en: DRBD asks the cluster when it loses the connection to the other copy
       ko: DRBD가 다른 사본과의 연결이 끊기면 클러스터에 요청합니다
@@ -280,8 +281,8 @@ checks:
       //primitive[@id='drbd_fs'][.//nvpair[@name='directory'][@value='/srv/drbd' or @value='/srv/drbd/']]
       //nvpair[@name='fstype'][@value='xfs']
     found:
-      en: drbd_fs has another directory or file system type
-      ko: drbd_fs의 디렉터리나 파일 시스템 종류가 다릅니다
+      en: drbd_fs is not configured to mount XFS at /srv/drbd
+      ko: drbd_fs가 /srv/drbd에 XFS를 마운트하도록 설정되어 있지 않습니다
     point:
       en: drbd_fs mounts an XFS file system at /srv/drbd
       ko: drbd_fs가 XFS 파일 시스템을 /srv/drbd에 마운트합니다
@@ -302,7 +303,7 @@ checks:
     look: "labctl exec node1 -- pcs constraint config"
   - id: one
     type: command
-    task: 3
+    task: 4
     on: [node1, node2]
     run: |
       roles=$(drbdadm role r0)
@@ -345,12 +346,9 @@ checks:
     on: [node1, node2]
     run: |
       for unit in drbd.service drbd@r0.target; do
-        [ "$(systemctl is-enabled $unit)" != enabled ] || exit 1
+        [ "$(systemctl is-enabled $unit)" != enabled ] || problem "$unit is enabled" "$unit 유닛이 활성화되어 있습니다"
       done
     timeout: 30
-    found:
-      en: systemd starts DRBD at boot, without the cluster
-      ko: 부팅할 때 클러스터와 상관없이 systemd가 DRBD를 시작합니다
     point:
       en: Only the cluster starts DRBD
       ko: DRBD는 클러스터만 시작합니다
@@ -405,7 +403,7 @@ near_miss:
         run: systemctl enable drbd.service
         timeout: 180
     fails: boot
-    says: systemd starts DRBD at boot
+    says: drbd.service is enabled
   - why:
       en: The colocation is with the clone, but not with its promoted copy.
       ko: 승격된 사본이 아니라 클론 전체와 공동 배치했습니다.

@@ -140,10 +140,11 @@ checks:
     type: command
     task: 2
     on: [node1, node2, node3]
-    run: '[ "$(blockdev --getsize64 /dev/vg_gfs2/lv_gfs2)" -ge 1610612736 ]'
-    found:
-      en: on this node, the volume is smaller than 1.5 GiB
-      ko: 이 노드가 보는 볼륨이 1.5GiB보다 작습니다
+    run: |
+      size=$(blockdev --getsize64 /dev/vg_gfs2/lv_gfs2) ||
+        problem "the volume is not active on this node" "이 노드에서 볼륨이 활성화되지 않았습니다"
+      [ "$size" -ge 1610612736 ] ||
+        problem "on this node, the volume has $((size / 1048576)) MiB" "이 노드가 보는 볼륨의 크기: $((size / 1048576)) MiB"
     point:
       en: The volume has 1.5 GiB on all nodes that use it
       ko: 볼륨을 쓰는 모든 노드에서 볼륨 크기가 1.5GiB로 보입니다

@@ -35,6 +35,7 @@ tasks:
     ko: >-
       클러스터가 `shared_vg` 그룹의 클론으로 모든 노드의 `/gfs2-share`에 파일 시스템을 마운트하게 하세요. 노드마다
       거기에 파일을 하나씩 만드세요. 파일의 이름과 내용은 그 노드의 전체 호스트 이름입니다.
+    builds_on: [1, 3]
 hints:
   - en: >-
       Start with the lock services: create `ocf:pacemaker:controld` and `ocf:heartbeat:lvmlockd` in one group, and
@@ -202,7 +203,7 @@ checks:
     look: "labctl exec node4 -- pcs resource config"
   - id: active
     type: command
-    task: 2
+    task: 4
     run: '[ -b /dev/vg_gfs2/lv_gfs2 ]'
     found:
       en: the volume is not active on this node
@@ -275,9 +276,6 @@ checks:
     task: 4
     stopped: controld
     where: {LVM-activate: nowhere}
-    found:
-      en: without the locks, the cluster would still activate the volume
-      ko: 잠금이 없어도 클러스터가 볼륨을 활성화합니다
     point:
       en: The volume and the file system start only with the locks
       ko: 볼륨과 파일 시스템이 잠금이 있을 때만 시작됩니다

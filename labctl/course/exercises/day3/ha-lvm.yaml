@@ -27,6 +27,7 @@ tasks:
     ko: >-
       `{disk.sdb}` 디스크에 볼륨 그룹 `vg_ha_lvm`을 만들고, 전체 공간을 쓰는 볼륨 `lv_ha_lvm`을 만드세요. 이 볼륨에
       XFS 파일 시스템을 만드세요.
+    builds_on: [1]
   - en: >-
       Create a resource group `ha_lvm_group` that activates the volume group (with `system_id`) and mounts the file
       system at `/home/lvm_directory`. Make sure that no node does either at boot, without the cluster. In this
@@ -41,6 +42,7 @@ tasks:
     ko: >-
       연습: node3에서 `{disk.sdc}` 디스크, `ha_lvm_vg_sdc` 볼륨 그룹, `ha_lvm_lv_sdc` 볼륨으로 똑같이 해 보세요. 이
       볼륨을 `/home/lvm_sdc`에 마운트하고 node3을 선호하는 리소스 그룹 `ha_lvm_sdc`를 만드세요.
+    builds_on: [1]
 hints:
   - en: >-
       In `/etc/lvm/lvm.conf`, set `system_id_source = "uname"` before you create the volume group. `vgs -o+systemid`
@@ -81,6 +83,9 @@ hints:
       노드마다 따로 있고, `vgcreate` 명령은 실행한 노드에만 디스크를 추가합니다. 그러므로 모든 노드에서 두 디스크에
       대해 `lvm lvmdevices --adddev 디스크` 명령을 실행하세요. 목록은 `lvm lvmdevices` 명령으로 볼 수 있습니다.
     checks: [devices-file]
+  - en: Run `vgchange --setautoactivation n VOLUME_GROUP` on the node that owns the volume group.
+    ko: 볼륨 그룹을 소유한 노드에서 `vgchange --setautoactivation n 볼륨그룹` 명령을 실행하세요.
+    checks: [autoactivation]
 needs: [block, lvm]
 nodes: [node1, node2, node3, node4]
 fewer_nodes: {node4: node3}
@@ -302,8 +307,8 @@ checks:
       {node3.hostname}
     timeout: 30
     found:
-      en: the volume is not mounted on node3, or not by the group ha_lvm_sdc
-      ko: 볼륨이 node3에 마운트되지 않았거나, ha_lvm_sdc 그룹이 마운트한 것이 아닙니다
+      en: the group ha_lvm_sdc has not mounted ha_lvm_vg_sdc/ha_lvm_lv_sdc at /home/lvm_sdc on node3
+      ko: ha_lvm_sdc 그룹이 node3의 /home/lvm_sdc에 ha_lvm_vg_sdc/ha_lvm_lv_sdc 볼륨을 마운트하지 않았습니다
     point:
       en: "Practice: the second volume is mounted on node3"
       ko: "연습: 두 번째 볼륨이 node3에 마운트되어 있습니다"

@@ -25,8 +25,10 @@ tasks:
       하지는 마세요. 쿼럼이 없으면 실행 중인 리소스를 유지하고 새로 시작하지 않도록(`freeze`) 설정하세요.
   - en: Create a shared volume group `vg_shared` on the disk `{disk.sdb}`, with a volume `lv_shared` of 1 GiB.
     ko: "`{disk.sdb}` 디스크에 공유 볼륨 그룹 `vg_shared`를 만들고, 그 안에 1GiB 볼륨 `lv_shared`를 만드세요."
+    builds_on: [1, 2]
   - en: Make the cluster activate `lv_shared` on all nodes in shared mode, after the group `locking` has started.
     ko: "`locking` 그룹이 시작된 다음에 클러스터가 `lv_shared`를 모든 노드에서 공유 모드로 활성화하게 하세요."
+    builds_on: [1, 2, 3]
 hints:
   - en: >-
       In `/etc/lvm/lvm.conf`, set `use_lvmlockd = 1`. Run the daemons as resources: first `ocf:pacemaker:controld`,
@@ -233,9 +235,6 @@ checks:
     task: 4
     stopped: controld
     where: {LVM-activate: nowhere}
-    found:
-      en: without the locks, the cluster would still activate the volume
-      ko: 잠금이 없어도 클러스터가 볼륨을 활성화합니다
     point:
       en: The volume starts only with the locks
       ko: 볼륨이 잠금이 있을 때만 시작됩니다

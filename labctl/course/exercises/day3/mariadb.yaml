@@ -30,6 +30,7 @@ tasks:
       `course` 데이터베이스와 `visits` 테이블을 만드세요. 테이블에는 `id`(자동 증가)와 `note` 열이 있습니다. 사용자
       `course`를 암호 `course`로 만드세요. 이 사용자가 어느 서버에서든 이 데이터베이스에서 모든 작업을 할 수 있게
       하세요.
+    builds_on: [1]
   - en: >-
       Make sure that all committed rows are still there after the server's node is fenced. Do not let systemd
       start the server or mount sdb at boot.
@@ -214,8 +215,8 @@ checks:
     requires: [group]
     xpath: //group/primitive[@type='Filesystem']/following-sibling::primitive[starts-with(@type, 'mariadb')]
     found:
-      en: the server comes first in the group, so it opens a database on the node's own disk
-      ko: 그룹에서 서버가 앞에 있어서 노드 자체 디스크의 데이터베이스를 엽니다
+      en: the server comes before its file system in the group
+      ko: 그룹에서 서버가 파일 시스템보다 앞에 있습니다
     point:
       en: The server starts after the file system with its data
       ko: 서버가 데이터가 있는 파일 시스템보다 나중에 시작됩니다
@@ -232,27 +233,6 @@ checks:
       en: The cluster can start the server
       ko: 클러스터가 서버를 시작할 수 있습니다
     look: labctl exec node1 -- pcs status --full
-  - id: sql
-    type: command
-    task: 3
-    on: node4
-    run: mariadb --connect-timeout={pace.watchdog} -h {vip.mariadb} -ucourse -pcourse -N -e 'SELECT COUNT(id) >= 0 FROM visits' course
-    equals: "1"
-    requires: [address]
-    point:
-      en: From node4, the user course can read the table visits
-      ko: node4에서 course 사용자가 visits 테이블을 읽을 수 있습니다
-    look: labctl exec node4 -- mariadb -h {vip.mariadb} -ucourse -pcourse -e 'SELECT * FROM visits' course
-  - id: schema
-    type: command
-    task: 3
-    on: node4
-    requires: [sql]
-    script: scripts/mariadb-check-schema.sh
-    point:
-      en: visits has the columns id (auto-increment) and note, and course has all privileges from any machine
-      ko: visits에 id(자동 증가)와 note 열이 있고, course 사용자는 어느 서버에서든 모든 권한이 있습니다
-    look: labctl exec node4 -- mariadb -h {vip.mariadb} -ucourse -pcourse -e 'DESCRIBE visits; SHOW GRANTS' course
   - id: together
     type: command
     task: 1
@@ -285,14 +265,36 @@ checks:
     on: [node1, node2, node3]
     run: |
       found=$(ss -Hltn 'sport = :3306' | awk '{ print $4 }' | xargs)
-      [ -z "$found" ] || [ "$found" = {vip.mariadb}:3306 ] ||
-        problem "the server listens on $found; each node has its own setting of bind-address" \
-          "서버가 $found에서 접속을 받습니다. bind-address는 노드마다 따로 설정합니다"
+      [ -z "$found" ] || [ "$found" = {vip.mariadb}:3306 ] && exit
+      option=$(my_print_defaults --mysqld | sed -n 's/^--bind.address/bind-address/p' | tail -n 1)
+      problem "the server listens on $found, and the configuration of this node results in ${option:-no bind-address}" \
+        "서버가 $found에서 접속을 받습니다. 이 노드의 최종 설정: ${option:-bind-address 없음}"
     requires: [together]
     point:
       en: The server listens only on {vip.mariadb}
       ko: 서버가 {vip.mariadb} 주소에서만 접속을 받습니다
     look: labctl exec {node} -- ss -ltn
+  - id: sql
+    type: command
+    task: 3
+    on: node4
+    run: mariadb --connect-timeout={pace.watchdog} -h {vip.mariadb} -ucourse -pcourse -N -e 'SELECT COUNT(id) >= 0 FROM visits' course
+    equals: "1"
+    requires: [listens]
+    point:
+      en: From node4, the user course can read the table visits
+      ko: node4에서 course 사용자가 visits 테이블을 읽을 수 있습니다
+    look: labctl exec node4 -- mariadb -h {vip.mariadb} -ucourse -pcourse -e 'SELECT * FROM visits' course
+  - id: schema
+    type: command
+    task: 3
+    on: node4
+    requires: [sql]
+    script: scripts/mariadb-check-schema.sh
+    point:
+      en: visits has the columns id (auto-increment) and note, and course has all privileges from any machine
+      ko: visits에 id(자동 증가)와 note 열이 있고, course 사용자는 어느 서버에서든 모든 권한이 있습니다
+    look: labctl exec node4 -- mariadb -h {vip.mariadb} -ucourse -pcourse -e 'DESCRIBE visits; SHOW GRANTS' course
   # Only one node is fenced, but each has its own settings.
   - id: durable
     type: command
@@ -467,8 +469,8 @@ near_miss:
         run: |
           pcs resource delete mariadb_fs
           crm_resource --wait --timeout={pace.operation}
-    fails: sql
-    says: is not allowed to connect
+    fails: group
+    says: no group has all three resources
   - why:
       en: Fencing was disabled, as many guides suggest for a test.
       ko: 많은 안내서가 테스트용으로 권하는 것처럼 펜싱을 껐습니다.

@@ -31,6 +31,7 @@ tasks:
       `/nfs-share/nfs_iscsi`에 저장하는 NFS 서버를 실행해야 합니다. `/nfs-share/nfs_root`(fsid 0)와
       `/nfs-share/nfs_root/nfs_share02`(fsid 1)를 `{subnet.internal}`에 export하게 하세요. 부팅할 때 노드가 클러스터
       없이 볼륨을 활성화하거나 마운트하거나 서버를 시작하면 안 됩니다.
+    builds_on: [1]
   - en: Make all nodes resolve the name `nfs` to `{vip.nfs}`.
     ko: 모든 노드에서 `nfs`라는 이름이 `{vip.nfs}`로 해석되게 하세요.
   - en: >-
@@ -39,6 +40,7 @@ tasks:
     ko: >-
       그룹의 마지막 두 리소스로 `{vip.nfs}` 주소와 `nfsnotify`를 추가하세요. `nfsnotify`에는 `nfs`라는 이름이
       필요합니다. 그룹이 node4에서는 실행되지 않게 하세요.
+    builds_on: [1, 2, 3]
   - en: "node4 is the client: mount `{vip.nfs}:/nfs_share02` there at `/mnt/test_nfs`."
     ko: node4 노드는 클라이언트입니다. node4에서 `{vip.nfs}:/nfs_share02`를 `/mnt/test_nfs`에 마운트하세요.
 hints:
@@ -255,8 +257,8 @@ checks:
       [starts-with(primitive[last() - 1]/@type, 'IPaddr')]
     count: 1
     found:
-      en: nfs_iscsi_group lacks one of its resources, or does not have the exports before the address
-      ko: nfs_iscsi_group에 빠진 리소스가 있거나, export가 주소보다 앞에 있지 않습니다
+      en: there is no group nfs_iscsi_group with these resources in this order
+      ko: 이 리소스들이 이 순서로 들어 있는 nfs_iscsi_group 그룹이 없습니다
     point:
       en: "The order of the group is: volume, file system, server, exports, address, nfsnotify"
       ko: 그룹에 볼륨, 파일 시스템, 서버, export, 주소, nfsnotify가 이 순서로 있습니다
@@ -296,8 +298,8 @@ checks:
       [nvpair[@name='directory'][@value='/nfs-share/nfs_root/nfs_share02' or @value='/nfs-share/nfs_root/nfs_share02/']]
       [contains(nvpair[@name='clientspec']/@value, concat(substring-before('{subnet.internal}', '/'), '/'))]]
     found:
-      en: an export is missing, or has another directory, fsid or clientspec
-      ko: export가 없거나 directory, fsid, clientspec 중 하나가 다릅니다
+      en: the group does not have both exports with this directory, fsid and clientspec
+      ko: 그룹에 directory, fsid, clientspec이 모두 맞는 export 두 개가 갖춰져 있지 않습니다
     point:
       en: nfs_root (fsid 0) and nfs_share02 (fsid 1) are exported to {subnet.internal}
       ko: nfs_root(fsid 0)와 nfs_share02(fsid 1)를 {subnet.internal}에 export합니다
@@ -327,10 +329,8 @@ checks:
     matches: 'resource_agent="ocf:heartbeat:nfsnotify" role="Started"'
     requires: [order]
     found:
-      en: nfsnotify is not started. Does every node have a name for its address? Then run `pcs resource cleanup`
-      ko: >-
-        nfsnotify가 시작되지 않았습니다. 모든 노드에 그 주소의 이름이 있는지 확인한 뒤 `pcs resource cleanup`
-        명령을 실행하세요
+      en: nfsnotify is not started
+      ko: nfsnotify가 시작되지 않았습니다
     point:
       en: nfsnotify is running
       ko: nfsnotify가 실행 중입니다
@@ -467,7 +467,7 @@ near_miss:
         run: pcs resource group add nfs_iscsi_group nfs_vip --after nfs_daemon --wait
         timeout: 600
     fails: order
-    says: the exports before the address
+    says: with these resources in this order
 cleanup:
   - on: node4
     run: umount -f -l /mnt/test_nfs

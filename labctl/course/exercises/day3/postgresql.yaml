@@ -24,6 +24,7 @@ tasks:
       Keep the configuration of the server on the same disk. Make the server listen only on the address
       `{vip.mariadb}`, port `5432`.
     ko: 서버의 설정도 같은 디스크에 두세요. 서버가 `{vip.mariadb}` 주소의 `5432` 포트에서만 접속을 받게 하세요.
+    builds_on: [1]
   - en: >-
       Create the user `course` with the password `course`, and the database `course`, owned by this user. In the
       database, create a table `visits` with the columns `id` (auto-increment) and `note`. Let the user log in from
@@ -32,6 +33,7 @@ tasks:
       사용자 `course`를 암호 `course`로 만들고, 이 사용자가 소유한 `course` 데이터베이스를 만드세요. 데이터베이스에는
       `id`(자동 증가)와 `note` 열이 있는 `visits` 테이블을 만드세요. 이 사용자가 `{subnet.internal}`에서 암호로
       로그인할 수 있게 하세요.
+    builds_on: [1, 2]
   - en: >-
       Make sure that all committed rows are still there after the server's node is fenced. Do not let systemd
       start the server or mount sdb at boot.
@@ -48,10 +50,10 @@ hints:
     checks: [xfs, mounts, starts]
   - en: >-
       `initdb` has created two configuration files next to the data. Set `listen_addresses` in `postgresql.conf`. In
-      `pg_hba.conf`, define who can log in from where.
+      `pg_hba.conf`, define who can log in from where. The method `trust` asks for no password.
     ko: >-
       `initdb`는 데이터와 같은 곳에 설정 파일 두 개를 만듭니다. `postgresql.conf`에서 `listen_addresses`를 설정하고,
-      `pg_hba.conf`에서 누가 어디에서 로그인할 수 있는지 정하세요.
+      `pg_hba.conf`에서 누가 어디에서 로그인할 수 있는지 정하세요. `trust` 방식은 암호를 묻지 않습니다.
     checks: [sql, login, configuration, together]
   - en: >-
       `pcs resource describe ocf:heartbeat:pgsql` lists the options. Set `pgctl`, `psql` and `pgdata`. The programs
@@ -251,8 +253,8 @@ checks:
       ! psql postgresql://course:wrong@{vip.mariadb}/course -c '' ||
         problem "the server also accepts a wrong password" "서버가 틀린 암호도 받아들입니다"
       ! psql --no-password -h {vip.mariadb} -U {value.postgresql_user} -d postgres -c '' ||
-        problem "the superuser can log in from this node without a password; see the method trust in pg_hba.conf" \
-          "이 노드에서 슈퍼유저가 암호 없이 로그인할 수 있습니다. pg_hba.conf의 trust 방식을 확인하세요"
+        problem "the superuser can log in from this node without a password" \
+          "이 노드에서 슈퍼유저가 암호 없이 로그인할 수 있습니다"
     point:
       en: course can log in from {subnet.internal}, but only with the password
       ko: course 사용자가 {subnet.internal}에서 암호로만 로그인할 수 있습니다

@@ -151,8 +151,8 @@ checks:
       ip -o -4 address | grep -qwF {vip.web} || exit 0
       servers=$(crm_resource --resource tomcat --locate --quiet 2>/dev/null | xargs)
       [ -z "$servers" ] || grep -qwF "$(uname -n)" <<<"$servers" ||
-        problem "this node has the address, but tomcat runs on $servers; only a group or a colocation keeps them together" \
-          "주소는 이 노드에 있지만 tomcat은 $servers에서 실행됩니다. 둘을 같은 노드에 두려면 그룹이나 공동 배치 제약 조건이 필요합니다"
+        problem "this node has the address, but tomcat runs on $servers" \
+          "주소는 이 노드에 있지만 tomcat은 $servers에서 실행됩니다"
     point:
       en: The address is on a node that runs the server
       ko: 주소가 서버가 실행되는 노드에 있습니다
@@ -238,9 +238,6 @@ checks:
     task: 2
     requires: [address]
     may: {"{vip.web}": [node1, node2, node3]}
-    found:
-      en: the address cannot run on each of node1, node2 and node3
-      ko: 주소가 node1, node2, node3 중 실행될 수 없는 노드가 있습니다
     point:
       en: The address can run on node1, node2 and node3
       ko: 주소가 node1, node2, node3 어디에서나 실행될 수 있습니다
@@ -342,7 +339,7 @@ near_miss:
     steps:
       - {on: node1, run: "crm_resource --resource app --ban --node {node1.hostname}", settle: true}
     fails: free
-    says: cannot run on each of node1, node2 and node3
+    says: cannot run on node1
 debrief:
   remember:
     en: >-

@@ -15,5 +15,5 @@ if curl -s --max-time 1 http://{vip.web_exercise}/ | grep -q 'Hello Pacemaker Wo
   problem "the second address shows the page of the first site" "두 번째 주소에 첫 번째 사이트의 페이지가 나옵니다"
 fi
 [ "$(fails)" -le "$before" ] ||
-  problem "a resource failed on $last; pcs status shows it" "$last에서 리소스가 실패했습니다. pcs status에서 볼 수 있습니다"
+  problem "a resource failed when only $last was left" "$last 노드만 남았을 때 리소스가 실패했습니다"
 [ "$(last_call)" = "$call" ] || problem "the first site was interrupted on $last" "$last에서 첫 번째 사이트가 중단되었습니다"

@@ -18,14 +18,14 @@ for disk; do
   while read -r source target options; do
     [[ ,$options, != *,noauto,* || ,$options, = *,x-systemd.automount,* ]] || continue
     ! is_disk "$source" "$target" ||
-      problem "/etc/fstab mounts $source at $target at boot, without the cluster; remove that line" \
-        "부팅할 때 클러스터와 상관없이 /etc/fstab이 $source 디스크를 $target 위치에 마운트합니다. 그 줄을 지우세요"
+      problem "/etc/fstab mounts $source at $target at boot, without the cluster" \
+        "부팅할 때 클러스터와 상관없이 /etc/fstab이 $source 디스크를 $target 위치에 마운트합니다"
   done <<<"$entries"
   for unit in $units; do
     # While something is mounted there, `systemctl show` would name that instead.
     source=$(systemctl cat -- "${unit%.*}.mount" | sed -n 's/^\s*What\s*=\s*//p' | tail -n 1)
     ! is_disk "$source" "$(systemd-escape --unescape --path -- "${unit%.*}")" ||
-      problem "the unit $unit mounts $source at boot, without the cluster; disable it" \
-        "부팅할 때 클러스터와 상관없이 $unit 유닛이 $source 디스크를 마운트합니다. 이 유닛을 비활성화하세요"
+      problem "the unit $unit mounts $source at boot, without the cluster" \
+        "부팅할 때 클러스터와 상관없이 $unit 유닛이 $source 디스크를 마운트합니다"
   done
 done

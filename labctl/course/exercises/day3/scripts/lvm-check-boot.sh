@@ -5,7 +5,6 @@ volumes=$(lvs --foreign --noheadings --binary --options vg_name,vg_autoactivatio
 while read -r group flags; do
   [ "${flags// /}" = 11 ] || continue
   [[ -z $list || $list = *\"${group}[\"/]* ]] || continue
-  fix="vgchange --setautoactivation n $group"
-  problem "LVM activates $group at boot, without the cluster; run \`$fix\` on the node that owns it" \
-    "부팅할 때 클러스터와 상관없이 LVM이 $group 볼륨 그룹을 활성화합니다. 소유한 노드에서 \`$fix\` 명령을 실행하세요"
+  problem "LVM activates $group at boot, without the cluster" \
+    "부팅할 때 클러스터와 상관없이 LVM이 $group 볼륨 그룹을 활성화합니다"
 done <<<"$volumes"

@@ -4,4 +4,5 @@ owner=$(sql 'SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = cur
 columns=$(sql "SELECT column_name, is_identity = 'YES' OR column_default LIKE 'nextval(%'
   FROM information_schema.columns WHERE table_name = 'visits'")
 grep -qx 'id|t' <<<"$columns" || problem "id is not auto-increment" "id 열이 자동 증가가 아닙니다"
-grep -q '^note|' <<<"$columns" || problem "visits has no column note" "visits에 note 열이 없습니다"
+names=$(cut -d '|' -f 1 <<<"$columns" | xargs)
+grep -q '^note|' <<<"$columns" || problem "visits has no column note, only: $names" "visits에 note 열이 없습니다. 현재 열: $names"

@@ -106,11 +106,13 @@ checks:
     type: command
     task: 1
     on: node1
-    run: tr -cd 'a-zA-Z-' </root/cause | tr A-Z a-z
+    run: |
+      tr -cd 'a-zA-Z-' </root/cause | tr A-Z a-z | grep . ||
+        problem "/root/cause contains none of the listed words" "/root/cause에 목록의 단어가 없습니다"
     equals: "{case.name}"
     found:
-      en: /root/cause is empty, or that is not what was wrong
-      ko: /root/cause가 비어 있거나, 그것이 원인이 아닙니다
+      en: the word in /root/cause is not the cause
+      ko: /root/cause에 적힌 단어는 원인이 아닙니다
     point:
       en: /root/cause names the cause
       ko: /root/cause에 원인이 있습니다
@@ -123,8 +125,8 @@ checks:
     equals: order 500
     timeout: 30
     found:
-      en: a customer on node4 gets no answer
-      ko: node4의 고객이 응답을 받지 못합니다
+      en: a customer on node4 does not get the list of orders up to order 500
+      ko: node4의 고객이 order 500까지의 주문 목록을 받지 못합니다
     point:
       en: Customers reach http://{vip.web}:8000/orders
       ko: 고객이 http://{vip.web}:8000/orders 주소로 접속할 수 있습니다
@@ -142,8 +144,8 @@ checks:
     task: 2
     watched: [vip, shop]
     found:
-      en: the cluster would not start vip and shop, or would not notice that one of them has died
-      ko: 클러스터가 vip와 shop을 시작하지 않거나, 죽어도 알아차리지 못합니다
+      en: the cluster would not run and monitor both vip and shop
+      ko: vip와 shop 중 클러스터가 실행하며 감시하지 않는 리소스가 있습니다
     point:
       en: The cluster runs and watches vip and shop
       ko: 클러스터가 vip와 shop을 실행하고 감시합니다
@@ -226,8 +228,8 @@ checks:
     task: 3
     run: seq -f 'order %g' 500 | cmp - /var/lib/shop/orders
     found:
-      en: orders are missing in /var/lib/shop/orders; another node has them
-      ko: /var/lib/shop/orders에 없는 주문이 있습니다. 다른 노드에는 남아 있습니다
+      en: /var/lib/shop/orders does not have the original 500 orders
+      ko: /var/lib/shop/orders에 원래의 주문 500개가 그대로 있지 않습니다
     point:
       en: All 500 orders are there
       ko: 주문 500건이 모두 있습니다
@@ -265,7 +267,7 @@ near_miss:
     steps:
       - {on: node1, run: echo shop is down >/root/cause}
     fails: cause
-    says: that is not what was wrong
+    says: is not the cause
 debrief:
   remember:
     en: Write down what you see before you change anything. Then remove the cause, not only the symptom.

@@ -26,15 +26,18 @@ tasks:
     ko: >-
       원인이 무엇이든 상태가 red인 노드에서는 클러스터가 서비스를 실행하지 않게 하세요. 그러면 `/srv/spool`이 가득 찬
       node2에서 `web`이 다른 노드로 옮겨 가야 합니다.
+    builds_on: [1]
   - en: >-
       Free the space on node2: delete `/srv/spool/old.log`. `web` prefers node2 and must return there automatically.
     ko: node2의 `/srv/spool/old.log`를 지워 공간을 확보하세요. node2를 선호하는 `web`이 자동으로 돌아와야 합니다.
+    builds_on: [1]
   - en: >-
       The data centre reports that the CPU of node3 is overheating. None of your agents can detect this. Set the
       health of node3 to `red` yourself, so that `db` moves to another node.
     ko: >-
       데이터 센터에서 node3의 CPU가 과열되었다고 연락이 왔습니다. 지금 있는 에이전트로는 감지할 수 없습니다. 직접
       node3의 상태를 `red`로 설정해서 `db`가 다른 노드로 옮겨 가게 하세요.
+    builds_on: [2]
 hints:
   - en: >-
       The health of a node is a node attribute whose name starts with `#health`. The agent `ocf:pacemaker:SysInfo`
@@ -73,6 +76,10 @@ hints:
       `attrd_updater` 명령으로 어느 노드의 속성이든 설정할 수 있습니다(`--name`, `--update`, `--node` 옵션). 셸에서
       `#`은 주석의 시작이므로 이름을 따옴표로 묶으세요.
     tasks: [4]
+  - en: If you have freed `/srv/spool` on node2 before `web` moved away, fill it once more.
+    ko: >-
+      `web`이 옮겨 가기 전에 node2의 `/srv/spool`을 비웠다면 다시 채우세요.
+    checks: [away]
 notes:
   - text:
       en: "`web` and `db` use the agent `Dummy`. `/srv/spool` is a separate file system of 64 MB on every node."
@@ -181,7 +188,7 @@ checks:
       [ "$id" ] || exit 0
       every=$(cibadmin --query --xpath "//node_state[@uname='$(crm_node --name)']//lrm_resource[@id='$id']/*[@interval!='0']" |
         sed -n 's/.* interval="\([0-9]*\)".*/\1/p' | sort -n | head -n 1)
-      [ "$every" ] || problem "$id is not running here, or has no monitor operation" "$id 리소스가 여기에서 실행 중이 아니거나 monitor 동작이 없습니다"
+      [ "$every" ] || problem "no monitor operation of $id runs on this node" "이 노드에서 $id 리소스의 monitor 동작이 실행되지 않습니다"
       [ "$every" = 10000 ] || problem "$id checks it every $((every / 1000)) s" "$id 리소스가 $((every / 1000))초마다 확인합니다"
     point:
       en: This node checks the free space every 10 seconds
@@ -194,8 +201,8 @@ checks:
     script: scripts/health-check-obeyed.sh
     timeout: 30
     found:
-      en: web would stay on a node with red health
-      ko: 노드의 상태가 red여도 web이 그 노드에 남습니다
+      en: web is not running
+      ko: web이 실행되고 있지 않습니다
     point:
       en: web and db would move away from a node with red health
       ko: 노드의 상태가 red가 되면 web과 db가 다른 노드로 옮겨 갑니다
@@ -207,8 +214,8 @@ checks:
       - {event: stopped, resource: web, node: node2}
       - {event: started, resource: web, node: [node1, node3, node4]}
     found:
-      en: web has not left node2 yet; if you have already freed /srv/spool there, fill it once more
-      ko: web이 아직 node2를 떠난 적이 없습니다. node2의 /srv/spool을 이미 비웠다면 다시 채우세요
+      en: web has not left node2 yet
+      ko: web이 아직 node2를 떠난 적이 없습니다
     point:
       en: web has moved away from node2
       ko: web이 node2에서 다른 노드로 옮겨 갔습니다
@@ -218,12 +225,12 @@ checks:
     task: 3
     on: node2
     run: |
+      ! ls /srv/spool/old.log 2>/dev/null || problem "/srv/spool/old.log is still there" "/srv/spool/old.log가 아직 있습니다"
       crm_resource --resource web --locate
-      ls /srv/spool/old.log 2>/dev/null || echo room
-    matches: 'web is running on: {node2.hostname}.*^room$'
+    matches: 'web is running on: {node2.hostname}'
     found:
-      en: web is not running on node2, or /srv/spool/old.log is still there
-      ko: web이 node2에서 실행되고 있지 않거나 /srv/spool/old.log가 아직 있습니다
+      en: web is not running on node2
+      ko: web이 node2에서 실행되고 있지 않습니다
     point:
       en: /srv/spool on node2 has free space again, and web has returned
       ko: node2의 /srv/spool에 다시 남은 공간이 있고 web이 돌아왔습니다
@@ -233,12 +240,13 @@ checks:
     task: 4
     on: node1
     run: |
-      crm_mon --output-as=xml --include=none,nodes
+      health=$(crm_mon --output-as=xml --include=none,nodes | sed -n 's/.*name="{node3.hostname}"[^>]* health="\([a-z]*\)".*/\1/p')
+      [ "$health" = red ] || problem "the health of node3 is ${health:-unknown}" "node3의 상태: ${health:-알 수 없음}"
       crm_resource --resource db --locate
-    matches: 'name="{node3.hostname}"[^>]* health="red".*db is running on: (?!{node3.hostname})\S'
+    matches: 'db is running on: (?!{node3.hostname})\S'
     found:
-      en: the health of node3 is not red, or db is not running on another node
-      ko: node3의 상태가 red가 아니거나, db가 다른 노드에서 실행되고 있지 않습니다
+      en: db is not running on another node
+      ko: db가 다른 노드에서 실행되고 있지 않습니다
     point:
       en: The health of node3 is red, and db is running on another node
       ko: node3의 상태가 red이고 db는 다른 노드에서 실행됩니다

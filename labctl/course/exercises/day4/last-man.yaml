@@ -96,16 +96,12 @@ checks:
     type: command
     task: 1
     requires: [members]
-    run: corosync-quorumtool -s; corosync-cmapctl quorum.last_man_standing_window
-    rc: null
-    matches: '^Flags:[^\n]*\bLastManStanding\b.*last_man_standing_window \(u32\) = 5000$'
-    found:
-      en: >-
-        last_man_standing is not in force, or its window is not 5 seconds; corosync reads this option only at its
-        start, so stop the cluster on all nodes and start it again after a change
-      ko: >-
-        last_man_standing이 적용되지 않았거나 window가 5초가 아닙니다. corosync는 이 옵션을 시작할 때만 읽으므로,
-        바꾼 뒤에는 모든 노드에서 클러스터를 멈췄다가 다시 시작하세요
+    run: |
+      corosync-quorumtool -s | grep -q '^Flags:.*\bLastManStanding\b' ||
+        problem "last_man_standing is not in force" "last_man_standing이 적용되지 않았습니다"
+      window=$(corosync-cmapctl quorum.last_man_standing_window | sed -n 's/.*last_man_standing_window (u32) = //p')
+      [ "$window" = 5000 ] ||
+        problem "last_man_standing_window is ${window:-10000} ms" "last_man_standing_window의 값: ${window:-10000} ms"
     point:
       en: The votes are counted again 5 seconds after a loss
       ko: 노드를 잃고 5초가 지나면 표를 다시 셉니다
@@ -118,12 +114,8 @@ checks:
     rc: null
     matches: '^Flags:[^\n]*\bAutoTieBreaker\b'
     found:
-      en: >-
-        auto_tie_breaker is not in force, so neither of the last two nodes could continue alone; corosync reads this
-        option only at its start, so stop the cluster on all nodes and start it again after a change
-      ko: >-
-        auto_tie_breaker가 적용되지 않아, 마지막 두 노드 중 어느 쪽도 혼자 계속 동작할 수 없습니다. corosync는 이
-        옵션을 시작할 때만 읽으므로, 바꾼 뒤에는 모든 노드에서 클러스터를 멈췄다가 다시 시작하세요
+      en: auto_tie_breaker is not in force
+      ko: auto_tie_breaker가 적용되지 않았습니다
     point:
       en: One of the last two nodes continues alone
       ko: 마지막 두 노드 중 하나가 혼자 계속 동작합니다
@@ -136,19 +128,15 @@ checks:
     rc: null
     matches: '^Flags:[^\n]*\bWaitForAll\b'
     found:
-      en: >-
-        wait_for_all is not in force; corosync reads this option only at its start, so stop the cluster on all nodes
-        and start it again after a change
-      ko: >-
-        wait_for_all이 적용되지 않았습니다. corosync는 이 옵션을 시작할 때만 읽으므로, 바꾼 뒤에는 모든 노드에서
-        클러스터를 멈췄다가 다시 시작하세요
+      en: wait_for_all is not in force
+      ko: wait_for_all이 적용되지 않았습니다
     point:
       en: After a stop of all nodes the cluster waits for all of them
       ko: 모두 멈췄다가 시작하면 모든 노드를 기다립니다
     look: labctl exec {node} -- corosync-quorumtool
   - id: quorate
     type: quorum
-    task: 1
+    task: 3
     point:
       en: The cluster has quorum
       ko: 클러스터에 쿼럼이 있습니다
@@ -167,9 +155,6 @@ checks:
       until test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 4
       do sleep 1; done
     checks: [quorate]
-    found:
-      en: the votes were not counted again after 5 seconds
-      ko: 5초 뒤에 표를 다시 세지 않았습니다
     point:
       en: node4, node3 and node2 leave one after the other, and node1 keeps the quorum
       ko: node4, node3, node2가 차례로 나가도 node1이 쿼럼을 유지합니다
@@ -238,7 +223,7 @@ near_miss:
           pcs cluster reload corosync
         settle: true
     fails: last
-    says: has another window
+    says: had not counted the votes again
 debrief:
   remember:
     en: >-

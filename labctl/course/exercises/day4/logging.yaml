@@ -29,6 +29,7 @@ tasks:
     ko: >-
       모든 노드에서 스케줄러(`pacemaker-schedulerd`)의 디버그 메시지를 켜세요. Corosync와 Pacemaker의 다른 데몬에서는
       꺼 두세요.
+    builds_on: [3]
   - en: >-
       Keep the usual messages of both programs in the journal. Put the settings into effect, and make them persist
       across a restart of the cluster.
@@ -63,10 +64,11 @@ hints:
       데몬은 대부분 `hacluster` 사용자로 실행되므로 이 사용자가 디렉터리에 들어갈 수 있어야 합니다.
     tasks: [2, 3]
   - en: >-
-      Pacemaker reads its settings only when it starts: `pcs cluster stop --all`, then `pcs cluster start --all`.
+      Pacemaker reads its settings only when it starts: `pcs cluster stop --all`, then `pcs cluster start --all`. If
+      the cluster does not start again, check that every node can open its log files.
     ko: >-
       Pacemaker는 시작할 때만 설정을 읽습니다. `pcs cluster stop --all` 명령과 `pcs cluster start --all` 명령을 차례로
-      실행하세요.
+      실행하세요. 클러스터가 다시 시작되지 않으면 모든 노드가 로그 파일을 열 수 있는지 확인하세요.
     tasks: [3, 4, 5]
 notes:
   - text:
@@ -135,7 +137,7 @@ checks:
     task: 1
     on: node1
     run: |
-      [ -s /root/failure ] || problem "/root/failure is missing or empty" "/root/failure 파일이 없거나 비어 있습니다"
+      [ -s /root/failure ] || problem "there is no answer in /root/failure" "/root/failure에 답이 없습니다"
       # In the C locale, a Korean particle is no part of the name before it.
       named() { sed -E 's/노드 ?([0-9])/ node\1/g' /root/failure | LC_ALL=C grep -aoiwE "$1" | tr '[:upper:]' '[:lower:]' | sort -u; }
       echo "$(named 'cache|db|mail|web') $(named 'node[0-9]+')" | sha256sum --status --check /var/lib/course-failure ||
@@ -173,11 +175,10 @@ checks:
     run: |
       {include:scripts/logging-functions.sh}
       has_open pacemakerd /var/log/ha/pacemaker.log ||
-        problem "the running Pacemaker does not use this file; it reads its settings only when it starts" \
-          "실행 중인 Pacemaker가 이 파일을 쓰지 않습니다. 설정은 시작할 때만 읽습니다"
+        problem "the running Pacemaker does not use this file" "실행 중인 Pacemaker가 이 파일을 쓰지 않습니다"
       has_open pacemaker-contr /var/log/ha/pacemaker.log ||
-        problem "the daemons that run as hacluster could not open the file" \
-          "hacluster 사용자로 실행되는 데몬이 파일을 열지 못했습니다"
+        problem "pacemaker-controld, which runs as hacluster, has not opened the file" \
+          "hacluster 사용자로 실행되는 pacemaker-controld가 파일을 열지 않았습니다"
     point:
       en: Pacemaker's daemons write to /var/log/ha/pacemaker.log
       ko: Pacemaker의 데몬이 /var/log/ha/pacemaker.log에 기록합니다
@@ -218,8 +219,8 @@ checks:
       pcs cluster start --all --wait={pace.start} && crm_resource --wait --timeout={pace.operation}
     checks: [members, corosync, pacemaker, debug, journal]
     found:
-      en: the cluster did not start again; can every node open its log files?
-      ko: 클러스터가 다시 시작되지 않았습니다. 모든 노드가 로그 파일을 열 수 있는지 확인하세요
+      en: the restart of the cluster failed
+      ko: 클러스터를 재시작하지 못했습니다
     point:
       en: The settings are the same after a restart of the cluster
       ko: 클러스터를 재시작해도 설정이 그대로입니다
@@ -294,7 +295,7 @@ near_miss:
         run: install -d -m 700 -o root -g root /var/log/ha && systemctl restart pacemaker
       - {on: node1, run: "true", settle: true}
     fails: pacemaker
-    says: could not open the file
+    says: has not opened the file
 debrief:
   remember:
     en: >-

@@ -69,6 +69,11 @@ hints:
       allows 5 minutes.
     ko: 1년은 31,536,000초입니다. 99.99 %이면 그중 0.01 %인 53분, 99.999 %이면 5분 동안 중단될 수 있습니다.
     tasks: [4]
+  - en: >-
+      The first measurement needs the default token timeout. If you have already reduced it, go back to 3000 ms for
+      this measurement.
+    ko: 첫 번째 측정은 기본 token 시간으로 해야 합니다. 이미 줄였다면 3000 ms로 되돌려서 측정하세요.
+    checks: [before]
 notes:
   - text:
       en: >-
@@ -188,9 +193,6 @@ checks:
     happened:
       - {event: fenced, running: vip}
       - {event: started, resource: vip}
-    found:
-      en: the node that runs vip has not been switched off and fenced yet
-      ko: vip가 실행 중인 노드가 아직 꺼지고 펜싱된 적이 없습니다
     point:
       en: vip has moved after a power failure of its node
       ko: 노드의 전원이 꺼진 뒤 vip가 옮겨 갔습니다
@@ -209,8 +211,10 @@ checks:
     type: command
     task: 2
     run: |
-      corosync-cmapctl runtime.config.totem. | awk '/totem.(token|consensus) / { sum += $NF } END { exit !(sum > 0 && sum <= 6000) }' ||
-        problem "corosync still needs more than 6 s to detect a lost node" "corosync가 잃은 노드를 감지하는 데 아직 6초가 넘게 걸립니다"
+      total=$(corosync-cmapctl runtime.config.totem. | awk '/totem.(token|consensus) / { sum += $NF } END { print sum + 0 }')
+      [ "$total" -gt 0 ] || problem "corosync is not responding" "corosync가 응답하지 않습니다"
+      [ "$total" -le 6000 ] ||
+        problem "corosync needs $total ms to detect a lost node" "corosync가 잃은 노드를 감지하는 데 $total ms가 걸립니다"
       token=$(corosync-cmapctl -g totem.token | sed -n 's/.* = //p')
       [ "$token" = 1000 ] || problem "the token timeout is ${token:-3000} ms" "token 시간: ${token:-3000} ms"
     point:
@@ -241,10 +245,11 @@ checks:
         { gsub(/[ \t%]/, "") }
         $1 == "after" { year = 52 * $2 }
         $1 == "class" { told = $2 }
-        END { exit !(told != "" && (told + 0 == best(year, 1) || told + 0 == best(year, 0.94))) }' /root/downtime
-    found:
-      en: /root/downtime has no line class=…, or 52 failovers with the new time result in another class
-      ko: /root/downtime에 class=… 줄이 없거나, 새 시간으로 52번 페일오버하면 다른 등급이 됩니다
+        END { exit !(told != "" && (told + 0 == best(year, 1) || told + 0 == best(year, 0.94))) }' /root/downtime && exit
+      class=$(tr -d ' \t%' </root/downtime | sed -n 's/^class=//p' | tail -n 1)
+      [ "$class" ] || problem "/root/downtime has no line class=…" "/root/downtime에 class=… 줄이 없습니다"
+      problem "class=$class, but 52 failovers with the new time result in another class" \
+        "class=$class인데, 새 시간으로 52번 페일오버하면 다른 등급이 됩니다"
     point:
       en: The class is right for 52 such failovers a year
       ko: 1년에 52번 페일오버할 때의 등급이 맞습니다
@@ -316,7 +321,7 @@ near_miss:
       - on: node1
         run: "sed -i 's/^totem {/totem {\\n    token: 1000/' /etc/corosync/corosync.conf"
     fails: token
-    says: still needs more than 6 s
+    says: ms to detect a lost node
 debrief:
   remember:
     en: Measure a failover from the client. Most of the time passes while the cluster makes sure that the node is off.

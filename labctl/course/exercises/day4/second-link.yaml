@@ -40,10 +40,10 @@ hints:
     tasks: [1]
   - en: >-
       `corosync-cfgtool -s` shows which nodes are connected over each link. Link 1 uses UDP port `5406`, which a
-      firewall must allow.
+      firewall must allow. A new link needs a few seconds to connect.
     ko: >-
       링크마다 연결된 노드는 `corosync-cfgtool -s` 명령으로 봅니다. 링크 1은 UDP 포트 `5406`을 쓰므로 방화벽이 이
-      포트를 허용해야 합니다.
+      포트를 허용해야 합니다. 새 링크는 연결되는 데 몇 초가 걸립니다.
     tasks: [2]
 notes:
   - text:
@@ -86,12 +86,12 @@ checks:
   - id: connected
     type: command
     task: 2
-    run: corosync-cfgtool -s
-    lacks: disconnected
+    run: |
+      status=$(corosync-cfgtool -s); code=$?
+      read -r link id < <(awk '/^LINK ID/ { link = $3 } /disconnected/ { gsub(/[^0-9]/, ""); print link, $0 }' <<<"$status") ||
+        exit $code
+      problem "link $link to the node with the id $id is disconnected" "노드 ID $id 쪽으로 가는 $link번 링크가 끊겨 있습니다"
     requires: [links]
-    found:
-      en: a link to another node is disconnected; a new link needs a few seconds
-      ko: 다른 노드와 연결되지 않은 링크가 있습니다. 새 링크는 연결되는 데 몇 초가 걸립니다
     point:
       en: Both links connect the node to all others
       ko: 두 링크 모두 다른 모든 노드와 연결되어 있습니다

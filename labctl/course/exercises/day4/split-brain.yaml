@@ -26,6 +26,7 @@ tasks:
     ko: >-
       직접 확인하세요. `db`는 node2에서 실행 중입니다. node1이 펜싱될 때까지 두 노드의 연결을 끊었다가 다시
       연결하세요. `db`는 중단 없이 계속 실행되고, 두 노드가 모두 online이어야 합니다.
+    builds_on: [2]
 hints:
   - en: >-
       The delay is an option of the fence device: `pcs stonith describe fence_ipmilan` explains `pcmk_delay_base`. It
@@ -186,8 +187,8 @@ checks:
     run: |
       awk '$2 != last && seen[$2] && $1 - seen[$2] < 1.5 { both = 1 } { seen[$2] = $1; last = $2 } END { exit both }' /var/log/db.log
     found:
-      en: both nodes have written at the same time, and a real database would be damaged; begin again with `labctl exercise day4/split-brain --reset`
-      ko: 두 노드가 동시에 기록했습니다. 실제 데이터베이스였다면 데이터가 손상됩니다. `labctl exercise day4/split-brain --reset` 명령으로 다시 시작하세요
+      en: both nodes have written at the same time; begin again with `labctl exercise day4/split-brain --reset`
+      ko: 두 노드가 동시에 기록했습니다. `labctl exercise day4/split-brain --reset` 명령으로 다시 시작하세요
     point:
       en: db has never run on both nodes at the same time
       ko: db가 두 노드에서 동시에 실행된 적이 없습니다
@@ -198,8 +199,8 @@ checks:
     task: 1
     xpath: //primitive[@id!="db"]//nvpair[@name="pcmk_delay_base" or @name="delay" or @name="priority"]
     found:
-      en: nothing delays the fencing of node1, so chance decides
-      ko: node1의 펜싱을 늦추는 설정이 없어서 결과가 운에 달려 있습니다
+      en: nothing delays the fencing of node1
+      ko: node1의 펜싱을 늦추는 설정이 없습니다
     point:
       en: node1 has an advantage while db is stopped
       ko: db가 중지되어 있을 때 node1이 유리합니다
@@ -213,10 +214,11 @@ checks:
       plan=$(mktemp); trap 'rm -f "$plan"' EXIT
       at=$(crm_resource --resource db --locate --quiet) && [ "$at" ] || exit 1
       cibadmin --query | crm_simulate --xml-pipe --simulate --quiet --node-fail "$at" --save-graph "$plan" >/dev/null
-      grep 'priority_fencing_delay="[1-9]' "$plan"
+      grep 'priority_fencing_delay="[1-9]' "$plan" ||
+        problem "the node that runs db would be fenced as fast as any other" "db가 실행 중인 노드도 다른 노드와 똑같이 바로 펜싱됩니다"
     found:
-      en: the node that runs db would be fenced as fast as any other (or db is stopped)
-      ko: db가 실행 중인 노드도 다른 노드와 똑같이 바로 펜싱됩니다(또는 db가 중지되어 있습니다)
+      en: db is not running
+      ko: db가 실행되고 있지 않습니다
     point:
       en: The cluster hesitates to fence the node that runs db
       ko: db가 실행 중인 노드는 클러스터가 늦게 펜싱합니다
@@ -234,8 +236,8 @@ checks:
         running: db
       - {event: logged, node: node2, program: corosync, matches: 'Members\[2\]', running: db}
     found:
-      en: node1 has not been fenced after a split yet, or db was not running on node2 from then until node1 was back
-      ko: 연결이 끊겨서 node1이 펜싱된 적이 아직 없거나, 그때부터 node1이 돌아올 때까지 db가 node2에서 실행 중이 아니었습니다
+      en: the journals show no split in which node1 was fenced and came back while db kept running on node2
+      ko: db가 node2에서 계속 실행되는 동안 node1이 연결이 끊겨 펜싱되었다가 돌아온 기록이 저널에 없습니다
     point:
       en: node2 has fenced node1, and db has kept running on node2 without interruption
       ko: node2가 node1을 펜싱했고, db는 node2에서 중단 없이 실행되었습니다
@@ -256,9 +258,6 @@ checks:
       on {node2.hostname} crm_resource --wait --timeout={pace.operation}
     checks: [members, once]
     requires: [fencing, head-start, counts, seen]
-    found:
-      en: the wrong node was fenced, or something else went wrong
-      ko: 엉뚱한 노드가 펜싱되었거나 다른 문제가 있었습니다
     point:
       en: Cut off from each other, node1 survives while db is stopped, and node2 while it runs db
       ko: 연결이 끊겼을 때 db가 중지되어 있으면 node1이, node2에서 db가 실행 중이면 node2가 살아남습니다

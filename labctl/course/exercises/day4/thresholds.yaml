@@ -29,6 +29,7 @@ tasks:
     ko: >-
       테스트해 보세요. `web`이 옮겨 갈 때까지 node2에서 실패하게 만드세요. 그다음 실패 기록을 지워서 `web`이 선호하는
       node2로 돌아오게 하세요.
+    builds_on: [1]
   - en: >-
       Make every node test every 5 seconds whether it reaches the router `{bmc.address}`, with the agent
       `ocf:pacemaker:ping`.
@@ -198,8 +199,8 @@ checks:
     run: crm_resource --resource web --locate --quiet
     equals: "{node2.hostname}"
     found:
-      en: web is not running on node2; are its failures cleared, and does node2 have the attribute that a rule demands?
-      ko: web이 node2에서 실행되고 있지 않습니다. 실패 기록을 지웠는지, 규칙이 요구하는 속성이 node2에 있는지 확인하세요
+      en: web is not running on node2
+      ko: web이 node2에서 실행되고 있지 않습니다
     point:
       en: web is running on node2
       ko: web이 node2에서 실행 중입니다

@@ -202,9 +202,6 @@ checks:
       wait
     checks: [either, tie, wait]
     requires: [either, tie, wait]
-    found:
-      en: the cluster did not behave as expected
-      ko: 클러스터가 예상대로 동작하지 않았습니다
     point:
       en: >-
         A node that starts alone waits. When the connection is interrupted, both nodes of the first cluster

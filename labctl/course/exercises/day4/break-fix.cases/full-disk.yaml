@@ -4,8 +4,12 @@ aim:
 hints:
   - en: "`pcs status` shows a failed start on node1. `journalctl -u shop` there has the reason."
     ko: "`pcs status` 명령에서 node1의 시작 실패가 보입니다. 이유는 node1에서 `journalctl -u shop` 명령으로 볼 수 있습니다."
-  - en: Run `df -h /var/lib/shop` and `ls -l /var/lib/shop` on node1. Delete the log, not the orders.
-    ko: "node1에서 `df -h /var/lib/shop`, `ls -l /var/lib/shop` 명령을 실행하세요. 로그보다 주문이 중요합니다."
+  - en: >-
+      Run `df -h /var/lib/shop` and `ls -l /var/lib/shop` on node1. Delete the log, not the orders. The other nodes
+      have a copy of the orders.
+    ko: >-
+      node1에서 `df -h /var/lib/shop`, `ls -l /var/lib/shop` 명령을 실행하세요. 로그보다 주문이 중요합니다. 주문은
+      다른 노드에도 남아 있습니다.
 prepare:
   - on: node1
     run: |
@@ -52,4 +56,4 @@ near_miss:
     steps:
       - {on: node1, run: rm -f /var/lib/shop/*}
     fails: kept
-    says: orders are missing
+    says: does not have the original 500 orders

@@ -28,4 +28,4 @@ near_miss:
     steps:
       - {on: node1, run: systemctl start shop}
     fails: watched
-    says: would not notice that one of them has died
+    says: would not run and monitor both

@@ -55,8 +55,9 @@ fi
   read -r shortest longest
 } < <(on_node1 measure_window)
 becomes Nodes $((there - 1))
-if [ "$shortest" -gt 7500 ] || [ "$longest" -lt 4500 ]; then
-  problem "the running corosync on node1 has another window; it reads this option only at its start, so stop the cluster on all nodes and start it again" \
-    "node1에서 실행 중인 corosync의 window가 다릅니다. 이 옵션은 시작할 때만 읽으므로 모든 노드에서 클러스터를 멈췄다가 다시 시작하세요"
+if [ "$shortest" -gt 7500 ]; then
+  problem "$shortest ms after a loss, node1 had not counted the votes again" "노드를 잃고 $shortest ms가 지나도 node1이 표를 다시 세지 않았습니다"
+elif [ "$longest" -lt 4500 ]; then
+  problem "node1 counted the votes again within $longest ms of a loss" "노드를 잃고 $longest ms 안에 node1이 표를 다시 세었습니다"
 fi
 becomes 'Expected votes' $((there - 1))

@@ -18,6 +18,6 @@ kinds=$(awk -F '[][]' -v stated="$stated" -v losses="$losses" '
     "$1=$stated인데, 로그에 노드를 잃어서 생긴 그 길이의 중단이 없습니다"
 grep -qx "$1" <<<"$kinds" && exit
 [ "$1" = after ] ||
-  problem "before=$stated was measured with a reduced token timeout; go back to 3000 ms for this measurement" \
-    "before=$stated 값은 token 시간을 줄인 뒤에 측정했습니다. 3000 ms로 되돌려서 측정하세요"
+  problem "before=$stated was measured with a reduced token timeout" \
+    "before=$stated 값은 token 시간을 줄인 뒤에 측정했습니다"
 problem "after=$stated was measured with the default token timeout" "after=$stated 값은 기본 token 시간으로 측정했습니다"

@@ -10,8 +10,8 @@ survives() {  # $1 without $2, whose address is $3, while db is $4
     problem "db did not become $4" "db가 $4 상태가 되지 않았습니다"
   # shellcheck disable=SC2155  # the exit code is not used
   local before=$(pid $1)
-  on $1 touch /run/labctl-proof && on $2 touch /run/labctl-proof ||
-    problem "$1 or $2 does not answer" "$1 노드나 $2 노드가 응답하지 않습니다"
+  on $1 touch /run/labctl-proof || problem "$1 does not answer" "$1 노드가 응답하지 않습니다"
+  on $2 touch /run/labctl-proof || problem "$2 does not answer" "$2 노드가 응답하지 않습니다"
   progress "cutting the link while db is $4, and waiting for the fencing" "db가 $4 상태일 때 연결을 끊고 펜싱을 기다리는 중"
   on $1 "nft '
     table ip labctl_proof {

@@ -57,13 +57,29 @@ def stays(resource, node, count, age=0):
     return place(resource, {node: failed}) == node
 
 
+def reset_locations(resource, node):
+    """Replace the resource's location constraints in CIB by its preference from the start."""
+    constraints = CIB.find("configuration/constraints")
+    for location in constraints.findall(f"rsc_location[@rsc='{resource}']"):
+        constraints.remove(location)
+    Tree.SubElement(constraints, "rsc_location", id="try-home", rsc=resource, node=node, score="100")
+
+
+def require_start(resource, node):
+    """A resource that avoids a node anyway shows nothing about its failure limits there."""
+    if not stays(resource, node, 0):
+        problem(
+            f"this cannot be tested: {resource} would not start on {short(node)} even without failures",
+            f"실패가 없어도 {resource} 리소스가 {short(node)}에서 시작되지 않아 확인할 수 없습니다",
+        )
+
+
 def failures(web, db):
+    # A wrong rule may keep web away. The check `back` fails then, and the limits are judged without the rule.
+    if STATUS.find(f"resources//resource[@id='web']/node[@name='{web}']") is None:
+        reset_locations("web", web)
     if not stays("web", web, 1):
-        if not stays("web", web, 0):
-            problem(
-                f"web would not start on {short(web)} even without failures",
-                f"실패가 없어도 web이 {short(web)}에서 시작되지 않습니다",
-            )
+        require_start("web", web)
         problem("web would leave after its first failure", "web이 첫 번째 실패 후에 노드를 떠납니다")
     if stays("web", web, 2):
         problem("web would stay after its second failure", "web이 두 번째 실패 후에도 노드에 남습니다")
@@ -72,6 +88,7 @@ def failures(web, db):
     if not stays("web", web, 2, EXPIRY + MARGIN):
         problem("the failures would still count after 10 minutes", "10분이 지나도 실패가 남아 있습니다")
     if not stays("db", db, INFINITY - 1):
+        require_start("db", db)
         if CIB.find("configuration/rsc_defaults//nvpair[@name='migration-threshold']") is not None:
             problem(
                 "migration-threshold is a resource default, so db would also leave its node after failures",
@@ -107,6 +124,18 @@ def address_of(host):
         return host
 
 
+def check_interval(resource, state):
+    operations = state.iterfind(f".//lrm_resource[@id='{resource}']/lrm_rsc_op")
+    intervals = {int(operation.get("interval", 0)) / 1000 for operation in operations} - {0}
+    if not intervals:
+        problem(f"{resource} has no monitor operation", f"{resource} 리소스에 monitor 동작이 없습니다")
+    if 5 not in intervals:
+        problem(
+            f"{resource} is monitored every {min(intervals):g} s",
+            f"{resource} 리소스의 monitor 간격이 {min(intervals):g}초입니다",
+        )
+
+
 def measured(router, *nodes):
     name, parameter = ping()
     hosts = parameter("host_list")
@@ -125,10 +154,11 @@ def measured(router, *nodes):
         state, on = CIB.find(f"status/node_state[@uname='{node}']"), short(node)
         if STATUS.find(f"resources//resource[@id='{name}'][@active='true']/node[@name='{node}']") is None:
             problem(f"{name} is not running on {on}", f"{name} 리소스가 {on}에서 실행되고 있지 않습니다")
-        if state.find(f".//lrm_resource[@id='{name}']/lrm_rsc_op[@interval='5000']") is None:
-            problem(f"{name} is not monitored every 5 s", f"{name} 리소스의 monitor 간격이 5초가 아닙니다")
+        check_interval(name, state)
         pair = state.find(f"transient_attributes//nvpair[@name='{attribute}']")
-        if pair is None or pair.get("value") == "0":
+        if pair is None:
+            problem(f"{on} has no attribute {attribute}", f"{on}에 {attribute} 속성이 없습니다")
+        if pair.get("value") == "0":
             problem(f"{on} does not reach the router", f"{on}에서 라우터에 연결되지 않습니다")
 
 

@@ -33,6 +33,6 @@ within alone ||
   problem "$(uname -n) still sees $other after their connection was cut" "연결이 끊겼는데 $(uname -n)에 $other 노드가 아직 보입니다"
 sleep 1
 quorate || problem "$(uname -n) has no quorum without $other" "$other 노드가 없으면 $(uname -n)에 쿼럼이 없습니다"
-if there corosync-quorumtool -s | grep -q '^Quorate: *Yes'; then goes_on=yes ko=예; else goes_on=no ko=아니요; fi
+if there corosync-quorumtool -s | grep -q '^Quorate: *Yes'; then goes_on=yes en=keeps ko=유지합니다; else goes_on=no en=loses ko=잃습니다; fi
 [ "$goes_on" = "$expected" ] ||
-  problem "without $(uname -n), does $other go on? $goes_on" "$(uname -n) 노드 없이 $other 노드가 계속 동작하는지: $ko"
+  problem "without $(uname -n), $other $en quorum" "$(uname -n) 노드가 없으면 $other 노드가 쿼럼을 $ko"

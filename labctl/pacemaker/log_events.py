@@ -8,7 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Literal
+from functools import lru_cache
+from typing import Literal, NamedTuple
 
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.messages import event_of
@@ -19,14 +20,19 @@ EVENT_MARKERS = (
     "[QUORUM] Members", "A new membership", "primary component", "starting up",
 )  # fmt: skip
 PLACEMENT_MARKERS = ("Result of probe", "Actions: ")
-TRANSITION_MARKERS = ("S_IDLE",)
+# These lines are enough to link the events of a running lab into incidents, though not to explain them.
+INCIDENT_MARKERS = (
+    *EVENT_MARKERS, "Actions: ", "Calculated transition ", "-> S_IDLE",
+    "A processor failed", "the leave message", "Corosync main process", "Process pause", "Engine exiting",
+    "Unloading all", "Shutting down Pacemaker", "Scheduling shutdown", "Lost connection to cluster layer",
+    "] terminated with ", "] exited with ", " wants to fence ", "Requesting fencing", "Unfencing of ",
+    "allegedly just fenced",
+)  # fmt: skip
 
 # The format of labctl.pacemaker.commands.JOURNAL. words: the message without its severity.
 LINE = re.compile(
     r"(?P<at>\d+\.\d+) (?P<host>\S+) (?P<program>[\w-]+)\[\d+\]:\s+(?P<message>(?:\w+: )?(?P<words>.*))"
 )
-# The DC's controller logs these around each transition (do_state_transition() in controld_fsa.c).
-TRANSITIONS: dict[str, LogEventKind] = {"-> S_IDLE": "idle", "S_IDLE ->": "busy"}
 TOGETHER = 15.0  # seconds within which several nodes log the same event
 # Seconds within which one node logs the same event again. The scheduler repeats its decision in every
 # transition, and a fencing is announced once for each client that asked for it.
@@ -36,7 +42,7 @@ OF_NODES = frozenset({"joined", "left", "quorum-lost", "to-fence", "fenced", "no
 LogEventKind = Literal[
     "joined", "left", "quorum-lost", "to-fence", "fenced", "not-fenced",
     "started", "stopped", "promoted", "demoted", "failed",
-    "active", "inactive", "leaves", "busy", "idle", "logged",
+    "active", "inactive", "leaves", "logged",
     "power-on", "power-off", "frozen", "thawed", "fault", "healed", "twice",  # from the observer of a lab
 ]  # fmt: skip
 DONE: dict[str, LogEventKind] = {
@@ -62,6 +68,15 @@ class LogEvent:
     node: str = ""
     task: str = ""
     reason: str = ""
+
+
+class JournalEntry(NamedTuple):
+    """A line of a journal, with the event that it reports."""
+
+    at: float
+    host: str
+    program: str
+    event: events.LoggedEvent
 
 
 def history(journals: Mapping[str, Iterable[str]], names: Mapping[int, str]) -> tuple[LogEvent, ...]:
@@ -103,8 +118,10 @@ def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[LogE
     def named(ids: Iterable[int]) -> frozenset[str]:
         return frozenset(names.get(number, f"node {number}") for number in ids)
 
-    for at, host, event in _logged_events(lines):
-        if reported := _reported(at, event, has_quorum=has_quorum):
+    for at, host, program, event in logged_events(lines):
+        if program in events.FENCERS:
+            continue  # the controller repeats their results
+        if reported := reported_event(at, event, has_quorum=has_quorum):
             yield reported
         elif isinstance(event, events.CorosyncStarted):
             members = None  # the members that a node finds when it starts have not joined just now
@@ -127,7 +144,8 @@ def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[LogE
             members = present
 
 
-def _reported(at: float, event: events.LoggedEvent, *, has_quorum: bool) -> LogEvent | None:
+def reported_event(at: float, event: events.LoggedEvent, *, has_quorum: bool) -> LogEvent | None:
+    """Convert an operation's result or a message about fencing. has_quorum: the node that has logged it."""
     match event:
         case events.OperationSucceeded(resource, node, operation) if operation in DONE:
             return LogEvent(at, DONE[operation], resource, node)
@@ -152,7 +170,7 @@ def read_placements(lines: Iterable[str]) -> Iterator[LogEvent]:
 
     The kinds: "active" and "inactive" as a probe found it, and "leaves" as the scheduler decided.
     """
-    for at, _, event in _logged_events(lines):
+    for at, _, _, event in logged_events(lines):
         match event:
             case events.OperationSucceeded(resource, node, "probe"):
                 yield LogEvent(at, "active", resource, node)
@@ -162,14 +180,6 @@ def read_placements(lines: Iterable[str]) -> Iterator[LogEvent]:
                 yield LogEvent(at, "inactive", resource, node)
             case events.ActionPlanned(verb="Move" | "Stop" | "Recover"):
                 yield LogEvent(at, "leaves", event.resource, event.node)
-
-
-def read_transitions(node: str, lines: Iterable[str]) -> Iterator[LogEvent]:
-    """When the node, as DC, became "busy" and "idle", from its lines with TRANSITION_MARKERS."""
-    for line in _parsed(lines):
-        for states, kind in TRANSITIONS.items():
-            if states in line["words"] and "State transition" in line["words"]:
-                yield LogEvent(float(line["at"]), kind, node, node)
 
 
 def read_messages(node: str, lines: Iterable[str], programs: Collection[str]) -> Iterator[LogEvent]:
@@ -189,8 +199,14 @@ def _parsed(lines: Iterable[str]) -> Iterator[re.Match[str]]:
     return filter(None, map(LINE.match, lines))
 
 
-def _logged_events(lines: Iterable[str]) -> Iterator[tuple[float, str, events.LoggedEvent]]:
-    """Without the fencer's lines, whose results the controller repeats."""
-    for line in _parsed(lines):
-        if line["program"] not in events.FENCERS and (event := event_of(line["program"], line["message"])):
-            yield float(line["at"]), line["host"], event
+def logged_events(lines: Iterable[str]) -> Iterator[JournalEntry]:
+    """Read the lines that are known messages."""
+    return filter(None, map(_entry, lines))
+
+
+@lru_cache(maxsize=8192)  # a watched lab's lines are read again after each new one
+def _entry(line: str) -> JournalEntry | None:
+    parts = LINE.match(line)
+    if parts and (event := event_of(parts["program"], parts["message"])):
+        return JournalEntry(float(parts["at"]), parts["host"], parts["program"], event)
+    return None

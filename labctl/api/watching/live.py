@@ -11,7 +11,7 @@ from labctl.api.watching import live_result as results
 from labctl.api.watching.live_state import live_state
 from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline
-from labctl.diagnose.checks.failovers import KnownResources, describe, failovers
+from labctl.diagnose.incidents.failovers import describe, failovers
 from labctl.lab.watch.observer import Observer, WatchedLab
 from labctl.nodes.engine.base import State
 
@@ -72,22 +72,15 @@ def unobservable(name: str, problem: str) -> results.Update:
 
 
 def _timeline(seen: WatchedLab) -> results.Timeline:
-    views = [side.view for _, sides in seen.clusters for side in sides]
-    resources = KnownResources(
-        devices={resource.id for view in views for resource in view.resources if resource.fences},
-        clones={resource.id for view in views for resource in view.resources if view.is_cloned(resource)},
-        outages=seen.history.outages,
-    )
     outside = seen.machines.keys() - {
         name for roster, _ in seen.clusters if roster.found for name in roster.machines
     }
     events = [event for event in (*seen.history.events, *seen.events) if event.node not in outside]
     events.sort(key=lambda event: event.at)
     timeout_factor = seen.known.timeout_factor if seen.known else 1.0
-    found = failovers(events, time.time(), resources, timeout_factor=timeout_factor)
+    found = failovers(seen.recoveries, events, time.time(), seen.resources, timeout_factor=timeout_factor)
     if seen.known and not seen.known.lab.cluster.enabled:  # no log would end the first phase
         found = []
-    shown = [event for event in seen.events if event.kind not in ("busy", "idle")]
     return results.Timeline(
         events=[
             results.TimelineEvent(
@@ -97,7 +90,7 @@ def _timeline(seen: WatchedLab) -> results.Timeline:
                 node=event.node or None,
                 message=describe(event),
             )
-            for event in shown[-MAX_EVENTS:]
+            for event in seen.events[-MAX_EVENTS:]
         ],
         failovers=found[-MAX_FAILOVERS:],
     )

@@ -10,7 +10,7 @@ from labctl.api.common.result import Message, Result
 from labctl.api.faults import FaultInfo
 from labctl.bubble.faults.base import BrokenPart
 from labctl.diagnose.checks.duplicates import Duplicate
-from labctl.diagnose.checks.failovers import Failover
+from labctl.diagnose.incidents.failovers import Failover
 from labctl.lab.status_result import FailedAction, LabState, ResourceStatus
 
 Power = Literal["on", "off", "frozen", "missing"]

@@ -4,4 +4,6 @@
 2. linking gives each occurrence its cause, by the rules in node_links, fence_links and resource_links.
 3. reasons adds the messages that say why; other_faults lists those that belong to no incident.
 4. confirm asks the scheduler, and formatter puts the result into words.
+
+The timeline of a watched lab takes the first two steps in recoveries, and failovers formats its result.
 """

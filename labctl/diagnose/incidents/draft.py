@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from labctl.diagnose.checks.outages import RoleOutage
 from labctl.diagnose.incidents.index import E
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.plans import LoggedPlan
@@ -73,7 +72,23 @@ def link_by_time(cause: IncidentStep | None, at: float, seconds: float) -> Cause
     return CauseLink(cause, "time") if cause and at - cause.at <= seconds else None
 
 
-Outage = RoleOutage[IncidentStep]
+@dataclass(eq=False)
+class Outage:
+    """A time without a running instance, or without a promoted one. end: None if the logs have none.
+
+    is_exact: otherwise it may have ended earlier, on a node without a log.
+    is_timed: the lab knows its start, so it is given to a tenth of a second.
+    is_measured: a lesson or drill has measured it at the service.
+    """
+
+    resource: str
+    promoted: bool
+    start: float
+    cause: IncidentStep
+    is_exact: bool = True
+    end: float | None = None
+    is_timed: bool = False
+    is_measured: bool = False
 
 
 @dataclass(eq=False)

@@ -5,11 +5,12 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from labctl.diagnose.checks.failovers import CAUSES, UNDETECTED_SECONDS
-from labctl.diagnose.checks.outages import apply_lab_times
-from labctl.diagnose.incidents.draft import FAULTS, IncidentDraft
-from labctl.nodes.fault_history import FaultHistory
+from labctl.diagnose.incidents.draft import FAULTS, IncidentDraft, Outage
+from labctl.nodes.fault_history import FaultHistory, MeasuredOutage
 from labctl.pacemaker.logs.events import NodeStarted
+
+CAUSES = frozenset({"fault", "power-off", "frozen"})  # the kinds of the host's events that can be one
+UNDETECTED_SECONDS = 70.0  # longer than the usual monitor intervals
 
 
 def apply_history(drafts: Sequence[IncidentDraft], history: FaultHistory) -> None:
@@ -20,7 +21,7 @@ def apply_history(drafts: Sequence[IncidentDraft], history: FaultHistory) -> Non
         if not draft.is_intended:
             draft.fault_at = _fault_time(history, max(previous, noticed - UNDETECTED_SECONDS), noticed)
             previous = noticed
-        apply_lab_times(draft.outages, draft.fault_at, history.outages)
+        _apply_lab_times(draft.outages, draft.fault_at, history.outages)
 
 
 def mark_restores(drafts: Sequence[IncidentDraft], nodes: Sequence[str]) -> None:
@@ -38,4 +39,36 @@ def _fault_time(history: FaultHistory, begin: float, end: float) -> float | None
     healed = {event.about for event in events if event.kind == "healed"}
     return max(
         (event.at for event in events if event.kind in CAUSES and event.about not in healed), default=None
+    )
+
+
+def _apply_lab_times(
+    outages: Sequence[Outage], fault_at: float | None, measurements: Sequence[MeasuredOutage]
+) -> None:
+    """Correct the outages of one incident by what a lesson or drill has measured, or by the fault's time.
+
+    The logs begin an outage when the cluster notices it, which is some seconds after the fault.
+    """
+    for outage in outages:
+        if measured := _measurement(outage, measurements):
+            outage.start, outage.end = measured.begin, measured.end
+            outage.is_exact = outage.is_timed = outage.is_measured = True
+        elif fault_at is not None and _is_first(outage, outages):
+            outage.start, outage.is_timed = fault_at, True
+
+
+def _measurement(outage: Outage, measurements: Sequence[MeasuredOutage]) -> MeasuredOutage | None:
+    end = outage.start if outage.end is None else outage.end
+    for measured in measurements:
+        if measured.resource == outage.resource and measured.overlaps(outage.start, end):
+            return measured
+    return None
+
+
+def _is_first(outage: Outage, outages: Sequence[Outage]) -> bool:
+    """A resource that has recovered can go down again, e.g. to return to its node."""
+    return not any(
+        other.resource == outage.resource and other.end is not None and other.end <= outage.start
+        for other in outages
+        if other is not outage
     )

@@ -5,33 +5,61 @@ from __future__ import annotations
 import math
 from collections.abc import Collection
 
-from labctl.diagnose.checks.outages import STARTED, Role, RoleTracker, close
 from labctl.diagnose.incidents.draft import IncidentStep, Outage
 from labctl.diagnose.incidents.index import RecordIndex
 
+Role = tuple[str, bool]  # a resource, with STARTED or PROMOTED
+STARTED, PROMOTED = False, True
 
-class OutageTracker(RoleTracker[IncidentStep]):
-    """Adds each outage to its incident, and allows for lost nodes and missing logs."""
+
+class OutageTracker:
+    """Adds an outage to its incident when a role is active nowhere, and ends it when it is active again.
+
+    devices: fence devices, which are no services.  clones: the primitives that have several instances.
+    """
 
     def __init__(self, index: RecordIndex, devices: Collection[str], clones: Collection[str]) -> None:
-        super().__init__(devices, clones)
+        self.open_outages: dict[Role, Outage] = {}
+        self._devices, self._clones = devices, clones
+        self._active: dict[Role, dict[str, bool]] = {}  # by node, which is missing while its state is unknown
         self._index = index
         self._dead: dict[str, tuple[float, IncidentStep]] = {}  # by node: since when, and why
         self._intended: dict[Role, Outage] = {}  # those that go on beside the open ones of a fault
 
     def mark_active(self, role: Role, node: str, at: float, *, is_exact: bool = True) -> Outage | None:
+        """Note that a role is active on a node. Returns the outage that this ends, if any."""
         self._dead.pop(node, None)
+        self._active.setdefault(role, {})[node] = True
         if intended := self._intended.pop(role, None):  # start_failed() has set it aside
-            close(intended, at, is_exact=is_exact)
-        return super().mark_active(role, node, at, is_exact=is_exact)
+            _close(intended, at, is_exact=is_exact)
+        if outage := self.open_outages.pop(role, None):
+            _close(outage, at, is_exact=is_exact)
+        return outage
+
+    def mark_inactive(self, role: Role, node: str, at: float, cause: IncidentStep) -> None:
+        """Note that a role has ended on a node, and open an outage if it is now active nowhere."""
+        resource, is_promoted_role = role
+        states = self._active.setdefault(role, {})
+        was_known_inactive = states.get(node) is False
+        states[node] = False
+        # A stopped instance is no longer promoted either.
+        if not is_promoted_role and self._active.get((resource, PROMOTED), {}).get(node):
+            self.mark_inactive((resource, PROMOTED), node, at, cause)
+
+        if resource in self._devices or role in self.open_outages or any(states.values()):
+            return
+        if is_promoted_role and was_known_inactive:
+            return  # this instance was not promoted, so no promoted role is lost
+        if not is_promoted_role and self._may_run_elsewhere(resource):
+            return
+        is_exact = not self._index.without_log(at)
+        self.open_outages[role] = Outage(resource, is_promoted_role, at, cause, is_exact)
+        cause.incident.outages.append(self.open_outages[role])
 
     def _may_run_elsewhere(self, resource: str) -> bool:
+        """Whether an instance may run on a node that has logged nothing about it."""
         unknown_nodes = set(self._index.nodes).difference(self._active[resource, STARTED], self._dead)
         return resource in self._clones and bool(unknown_nodes)
-
-    def _opened(self, outage: Outage) -> None:
-        outage.is_exact = not self._index.without_log(outage.start)
-        outage.cause.incident.outages.append(outage)
 
     def start_failed(self, resource: str) -> None:
         """Set an intended stop of the resource aside, so that its failed start begins a new outage."""
@@ -71,3 +99,8 @@ class OutageTracker(RoleTracker[IncidentStep]):
     def node_returned(self, node: str) -> None:
         """Stop treating a node as dead."""
         self._dead.pop(node, None)
+
+
+def _close(outage: Outage, at: float, *, is_exact: bool) -> None:
+    outage.end = max(at, outage.start)
+    outage.is_exact = outage.is_exact and is_exact

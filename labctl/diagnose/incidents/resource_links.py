@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
-from labctl.diagnose.checks.outages import PROMOTED, STARTED, Role
 from labctl.diagnose.incidents.draft import (
     CauseLink,
     IncidentDraft,
@@ -18,7 +17,7 @@ from labctl.diagnose.incidents.draft import (
 from labctl.diagnose.incidents.failures import RECOVERY_SECONDS, FailureRecord
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.node_conditions import COPY_SECONDS, STALE_SECONDS, NodeConditions
-from labctl.diagnose.incidents.outages import OutageTracker
+from labctl.diagnose.incidents.outages import PROMOTED, STARTED, OutageTracker, Role
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.clocks import SKEW_SECONDS

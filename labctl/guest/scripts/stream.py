@@ -30,7 +30,8 @@ if TYPE_CHECKING:
 
 DAEMON_SOCKET = re.compile(r"[@/](cmap|cib_ro)\b")
 ALWAYS_NEW = ("uptime", "monotonic", "started", "ended", "root")
-MAX_JOURNAL_LINES = 500
+JOURNAL = (*probe.JOURNAL, "-t", "pacemakerd", "-t", "pacemaker-fenced")  # an incident can begin with these
+MAX_JOURNAL_LINES = 800
 TICK_SECONDS = 1.0
 # These are multiplied by the pace.
 POLL_SECONDS = 0.05  # between two looks of a leader at Pacemaker's log, and for the rest of a burst of events
@@ -136,13 +137,13 @@ def _send(**parts: object) -> None:
 
 def main(request: Mapping[str, Any]) -> None:
     stream, began = StateStream(request), time.time()
-    past = (*probe.JOURNAL, f"--since=-{request['history']:.0f}s", f"--lines={20 * MAX_JOURNAL_LINES}")
+    past = (*JOURNAL, f"--since=-{request['history']:.0f}s", f"--lines={15 * MAX_JOURNAL_LINES}")
     history = probe.run_all({"past": past}, request["pace"])
     with contextlib.suppress(BrokenPipeError):
         stream.send_journal(history["past"]["out"].splitlines())
         stream.send_state()
         # The host drops the lines that it gets twice.
-        argv, quiet = (*probe.JOURNAL, "--follow", "--lines=all", f"--since=@{began:.0f}"), subprocess.DEVNULL
+        argv, quiet = (*JOURNAL, "--follow", "--lines=all", f"--since=@{began:.0f}"), subprocess.DEVNULL
         with subprocess.Popen(
             argv, stdin=quiet, stdout=subprocess.PIPE, stderr=quiet, env=probe.ENVIRONMENT, cwd="/"
         ) as journal:

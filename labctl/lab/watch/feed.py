@@ -25,7 +25,7 @@ from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman_exec import Frames
 from labctl.nodes.facts import NodeFacts, parse_node
 from labctl.nodes.probe_client import BASIC_REQUEST, MONITOR, PYTHON_FAILED, crash_message
-from labctl.pacemaker.log_events import EVENT_MARKERS, TRANSITION_MARKERS
+from labctl.pacemaker.log_events import INCIDENT_MARKERS
 
 if TYPE_CHECKING:
     from labctl.labfile.model import NodeSpec
@@ -129,7 +129,7 @@ class Feed:
             **BASIC_REQUEST,
             "member": True,
             "only": ["addresses", "links", "quorum", "cmap", "crm_mon"],
-            "markers": (*EVENT_MARKERS, *TRANSITION_MARKERS),
+            "markers": INCIDENT_MARKERS,
             "pace": self._engine.timeout_factor,
             "history": HISTORY_SECONDS,
             "refresh": REFRESH_SECONDS_PER_NODE * len(self._transport.lab.nodes),

@@ -21,6 +21,7 @@ from labctl.diagnose.checks.failed_actions import FailureCauses
 from labctl.diagnose.checks.intended import Intent
 from labctl.diagnose.checks.partitions import Partition, partitions
 from labctl.diagnose.checks.roster import Roster, rosters_from
+from labctl.diagnose.incidents.recoveries import KnownResources, Recovery
 from labctl.host import processes
 from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
@@ -60,7 +61,7 @@ class WatchedLab:
 
     known: None if the lab has no record yet.  reports: the facts of the nodes that respond.
     clusters: each cluster with its partitions.  events: from the journals and from the host, oldest first.
-    failure_causes: the causes of failed actions, by cluster name.
+    recoveries: the incidents in the journals.  failure_causes: those of failed actions, by cluster name.
     """
 
     exists: bool = False
@@ -75,6 +76,8 @@ class WatchedLab:
     reports: Mapping[str, NodeFacts] = field(default_factory=dict)
     clusters: tuple[tuple[Roster, tuple[Partition, ...]], ...] = ()
     events: tuple[LogEvent, ...] = ()
+    resources: KnownResources = field(default_factory=KnownResources)
+    recoveries: tuple[Recovery, ...] = ()
     history: FaultHistory = field(default_factory=FaultHistory)
     failure_causes: Mapping[str, FailureCauses] = field(default_factory=dict)
     intended: Intent = field(default_factory=Intent)
@@ -203,9 +206,16 @@ class _LiveWatch:
             self._note_duplicates(rosters, reports)
         events = self._all_events(rosters)
         history = fault_history.read(self._transport.paths)
-        causes = self._cause_watch.causes(rosters, reports)
+        resources = KnownResources.of(side.view for _, sides in clusters for side in sides)
         self._previous = replace(
-            state, reports=reports, clusters=clusters, events=events, history=history, failure_causes=causes
+            state,
+            reports=reports,
+            clusters=clusters,
+            events=events,
+            history=history,
+            resources=resources,
+            recoveries=self._journal.recoveries(rosters, resources, history),
+            failure_causes=self._cause_watch.causes(rosters, reports),
         )
         # The crash of a feed is forgotten when its node reports again, or no longer has a feed.
         self._feed_crashes = {

@@ -21,12 +21,11 @@ from labctl.labfile.load import load_lab
 from labctl.nodes.probe_client import BASIC_REQUEST, MONITOR
 from labctl.pacemaker.log_events import (
     EVENT_MARKERS,
+    INCIDENT_MARKERS,
     PLACEMENT_MARKERS,
-    TRANSITION_MARKERS,
     read_events,
     read_messages,
     read_placements,
-    read_transitions,
     shifted,
 )
 from tests.fakes.engine import FakeEngine
@@ -79,7 +78,6 @@ def output_of(argv, tools, stdin=None):
             "started stopped failed left joined to-fence fenced not-fenced quorum-lost",
         ),
         (read_placements, PLACEMENT_MARKERS, "active inactive leaves"),
-        (lambda lines: read_transitions("a", lines), TRANSITION_MARKERS, "busy idle"),
     ],
 )
 def test_a_reader_misses_nothing_in_the_lines_with_its_markers(reader, markers, kinds):
@@ -137,7 +135,7 @@ def test_the_watcher_runs_the_commands_and_applies_the_markers_of_its_argument(t
     reader.close(wait=True)
     argv = scripts.command((*MONITOR, "stream"), sent[0] | {"pace": 10.0})
     journal, report = output_of(argv, tools)
-    assert journal["journal"] == marked((*EVENT_MARKERS, *TRANSITION_MARKERS))
+    assert journal["journal"] == marked(INCIDENT_MARKERS)
     outputs = {name: done["out"] for name, done in report["state"]["commands"].items()}
     assert (outputs["crm_mon"], outputs["cmap"]) == ("crm_mon\n", "corosync-cmapctl\n")
 

@@ -7,8 +7,8 @@ online is out of date, and no wait accepts it.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Collection
-from dataclasses import dataclass, field
+from collections.abc import Callable
+from dataclasses import dataclass
 from functools import cached_property
 from typing import TypeVar
 
@@ -17,12 +17,10 @@ from labctl.base import internal_failures
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Joined, Text
-from labctl.base.wait import NotYet, wait_until
+from labctl.base.wait import NotYet
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters_from
 from labctl.labfile.model import LabSpec
-from labctl.nodes.cluster import state
-from labctl.nodes.engine.base import Engine, State
-from labctl.pacemaker.membership import Membership
+from labctl.nodes.cluster.query import ClusterQuery, wait_for_cluster
 from labctl.pacemaker.status import ClusterView
 
 T = TypeVar("T")
@@ -31,35 +29,28 @@ DEFAULT_SECONDS = 120.0
 
 @dataclass(frozen=True)
 class WaitAttempt:
-    """One attempt's access to the lab. on: the nodes that have power.  known: what those asked have said."""
+    """One attempt's access to all clusters of the lab."""
 
-    engine: Engine
+    query: ClusterQuery
     description: LabSpec
-    on: Collection[str]
-    known: dict[str, Membership] = field(default_factory=dict)
-
-    def ask(self, machine: str) -> Membership:
-        if machine in self.on and machine not in self.known:
-            self.known[machine] = state.membership(self.engine.node(machine)) or Membership()
-        return self.known.get(machine, Membership())
 
     @cached_property
     def clusters(self) -> tuple[Roster, ...]:
         """Asks one machine after another, but no more of a cluster once one of them has quorum."""
         done: set[str] = set()
         for node in self.description.nodes:
-            if node.name not in done and (view := self.ask(node.name).view) and view.has_quorum_and_dc:
-                roster = roster_of(rosters_from(self.description, self.known), node.name)
+            if node.name not in done and (view := self.query.view_of(node.name)) and view.has_quorum_and_dc:
+                roster = roster_of(rosters_from(self.description, self.query.known), node.name)
                 done.update(roster.machines if roster else ())
-        return rosters_from(self.description, self.known)
+        return rosters_from(self.description, self.query.known)
 
     def view(self, roster: Roster, *, seen_by: str = "") -> ClusterView:
         """The cluster's status if it is up to date: the most reliable one, or that of one machine."""
-        view = self.ask(seen_by).view if seen_by else roster.view
+        view = self.query.view_of(seen_by) if seen_by else roster.view
         if view is None or not view.dc:
             raise NotYet(Text("Pacemaker is not running or has not elected a DC"))
         if stale := sorted(
-            {machine for name in view.online if (machine := roster.machine_of(name))} - {*self.on}
+            {machine for name in view.online if (machine := roster.machine_of(name))} - self.query.on
         ):
             raise NotYet(Text("the cluster has not yet noticed that {nodes} stopped", nodes=", ".join(stale)))
         return view
@@ -96,19 +87,20 @@ def repeat(
     description, began = lab.description(), time.monotonic()
     with lab.engine() as engine, internal_failures.raising(lab.paths, tolerate_restarts=True):
 
-        def reached() -> tuple[T]:  # a tuple is true even if the result is not
+        def judge(query: ClusterQuery) -> T:
             lab.require_running()
             try:
-                on = {name for name, machine in engine.observe().items() if machine.state is State.ON}
-                return (attempt(WaitAttempt(engine, description, on)),)
+                return attempt(WaitAttempt(query, description))
             except UsageError:
                 raise
             except LabError as error:  # a node may lose power during a command
                 raise NotYet(Joined("\n", filter(None, (error.message, error.details)))) from None
 
-        (result,) = wait_until(
+        result = wait_for_cluster(
             what,
-            reached,
+            engine,
+            [node.name for node in description.nodes],
+            judge,
             timeout=Deadline(DEFAULT_SECONDS, engine) if timeout is None else Deadline.fixed(timeout),
             every=0.2,
             at_most=1.0,

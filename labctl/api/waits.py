@@ -201,17 +201,17 @@ def _require_member(lab: LabHandle, node: NodeSpec) -> None:
 
 
 def _require_node_state(now: WaitAttempt, node: NodeSpec, wanted: NodeState) -> None:
-    if wanted != "offline" and node.name not in now.on:
+    if wanted != "offline" and node.name not in now.query.on:
         raise NotYet(Text("{node} is not running.", node=node.name))
     if wanted == "booted":
-        if not state.ask(now.engine.node(node.name)).booted:
+        if not state.ask(now.query.engine.node(node.name)).booted:
             raise NotYet(Text("{node} is still booting", node=node.name))
     else:
         found = _membership(now, node.name, confirmed=wanted != "offline")
         if found != wanted:
             raise NotYet(Text("{node} is {state}", node=node.name, state=found))
     if wanted != "offline":
-        await_pcsd(now.engine.node(node.name), ASK_SECONDS)
+        await_pcsd(now.query.engine.node(node.name), ASK_SECONDS)
 
 
 def _membership(now: WaitAttempt, machine: str, *, confirmed: bool) -> str:
@@ -258,7 +258,7 @@ def wait_for_idle(lab: LabHandle, *, timeout: float | None = None) -> Waited:
     def attempt(now: WaitAttempt) -> None:
         for roster in now.clusters:
             now.view(roster)
-            if not (roster.reference and is_idle(now.engine.node(roster.reference))):
+            if not (roster.reference and is_idle(now.query.engine.node(roster.reference))):
                 raise NotYet(Text("cluster {name} has pending actions", name=roster.name))
 
     return Waited(lab=lab.name, seconds=repeat(lab, Text("the cluster to become idle"), attempt, timeout)[1])

@@ -14,12 +14,12 @@ from labctl.course.causes.resources import CauseFinder, clauses_of, is_concealed
 from labctl.course.checks.resource_names import resource_of
 from labctl.course.environment import ExerciseEnv
 from labctl.diagnose.checks.failed_actions import failed_operations
+from labctl.nodes.cluster.query import fresh_view
 from labctl.nodes.engine.base import NodeAccess
-from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.idle import wait_until_idle
 from labctl.pacemaker.scheduler.simulation import live_cib, simulate
 from labctl.pacemaker.scheduler.what_if import FAILURES, forget
-from labctl.pacemaker.status import ClusterView, parse_crm_mon
+from labctl.pacemaker.status import ClusterView
 
 SECONDS, MOVE_SECONDS = 15.0, 120.0
 # The standby lasts only until the next boot, in case labctl is killed.
@@ -49,7 +49,7 @@ class ResourceTour:
         return self.node.run(argv, timeout=SECONDS).stdout.strip()
 
     def view(self) -> ClusterView | None:
-        return parse_crm_mon(self.node.run(CRM_MON, timeout=SECONDS, check=False).stdout)
+        return fresh_view(self.node)
 
     def failures(self) -> list[str]:
         """The failed actions in the cluster's status, also of resources that it has recovered elsewhere."""

@@ -25,9 +25,9 @@ from labctl.lab.up.observe import current_rosters
 from labctl.lab.up.plan import Do, PlanAction, Until
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.profile import Service
-from labctl.nodes.cluster import state
 from labctl.nodes.cluster.cib import fence_devices
 from labctl.nodes.cluster.files import PCS_FILES, hosts_with, pcs_token_files
+from labctl.nodes.cluster.query import ClusterQuery
 from labctl.nodes.engine.base import NodeAccess, existing_files
 from labctl.pacemaker.cib.policy import parse_cib
 from labctl.pacemaker.idle import is_idle
@@ -218,7 +218,7 @@ def _cluster_to_fence(lab: LabSpec, roster: Roster, names: Mapping[str, str]) ->
 def member(context: UpContext) -> NodeAccess:
     """Return a node whose Pacemaker answers; failing that, one that is on, or else the first node."""
     engine, names = context.engine, [node.name for node in context.lab.nodes]
-    name = state.responsive_node(engine, names)
+    name = ClusterQuery(engine, names).responsive_machine()
     if not name:
         name = next(filter(engine.is_on, names), names[0])
     return engine.node(name)

@@ -18,9 +18,10 @@ from labctl.lab.up.apply import SYSTEMCTL_SECONDS, UpContext, together
 from labctl.lab.up.observe import ObservedLab
 from labctl.lab.up.plan import Do, PlanAction, Until
 from labctl.labfile.model import LabSpec, NodeSpec
-from labctl.nodes.cluster import remote, state
+from labctl.nodes.cluster import remote
 from labctl.nodes.cluster.cib import fence_device
 from labctl.nodes.cluster.files import pacemaker_key_files
+from labctl.nodes.cluster.query import ClusterQuery
 from labctl.nodes.cluster.remote import RemoteDaemonState
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.timeout_factor import ClusterTimeouts
@@ -241,7 +242,7 @@ def _await_online(context: UpContext, remote: Remote) -> None:
         """
         nonlocal idle_polls, is_cleaned
         # `view` is the cluster's status from the first member that answers.
-        member, view = next(state.cluster_views(engine, [remote.member, *members]), ("", None))
+        member, view = next(ClusterQuery(engine, [remote.member, *members]).views(), ("", None))
         daemon = _daemon_state(engine, remote.node)
         if view is None or daemon is None or not daemon.running:  # one side is not ready to connect
             return ""

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 
 from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline, monotonic, poll_interval, scaled
-from labctl.base.errors import LabError
-from labctl.nodes.engine.base import Engine, NodeAccess, State
+from labctl.nodes.engine.base import NodeAccess
 from labctl.nodes.facts import TIMED_OUT, NodeFacts
 from labctl.nodes.probe_client import probe_node
 from labctl.pacemaker.membership import Membership
-from labctl.pacemaker.status import ClusterView
 
 ASK_TIMEOUT = 15.0
 TOOL_TIME_FACTOR = 2.5  # only a few tools run, so each may use most of ASK_TIMEOUT
@@ -59,28 +57,3 @@ def membership(node: NodeAccess) -> Membership | None:
     """Return what one machine knows about its cluster, or None if it does not answer. Cheaper than ask()."""
     facts = ask(node, only=["crm_mon"])
     return None if facts.failure else facts.membership
-
-
-def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
-    """Yield the name of each node whose Pacemaker answers, with the cluster status that it reports.
-
-    Nodes are queried one by one, so a caller that needs only the first does not wait for the others.
-    """
-    try:
-        machines = engine.observe()
-    except LabError:
-        return
-    for name in names:
-        is_on = name in machines and machines[name].state is State.ON
-        if is_on and (view := ask(engine.node(name)).cluster):
-            yield name, view
-
-
-def responsive_node(engine: Engine, names: Iterable[str]) -> str | None:
-    """Return the node for a cluster-wide command: the first with quorum, else the first that answers."""
-    first: str | None = None
-    for name, view in cluster_views(engine, names):
-        if view.quorate:
-            return name
-        first = first or name
-    return first

@@ -11,7 +11,8 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.text import Text
-from labctl.base.wait import NotYet, wait_until
+from labctl.base.wait import NotYet
+from labctl.nodes.cluster.query import ClusterQuery, wait_for_cluster
 from labctl.pacemaker.commands import QUORUM_STATUS, deletion_command, removal_command
 from labctl.pacemaker.corosync_status import parse_corosync
 from labctl.pacemaker.status import ActionFailure
@@ -61,8 +62,8 @@ class AgentTestCluster:
         final: the scheduler must also have nothing left to do for the resource.
         """
 
-        def reached() -> AgentResourceState:
-            now = observe(self.agent.engine, [host.name for host in self.hosts], schedule=final)
+        def reached(query: ClusterQuery) -> AgentResourceState:
+            now = observe(query, schedule=final)
             if now is None:
                 raise NotYet(Text("The cluster has no quorum or does not respond."))
             self._raise_failures(now, tolerated)
@@ -73,7 +74,8 @@ class AgentTestCluster:
 
         deadline = Deadline(timeout or self.transition_seconds + STEP_SECONDS, self.agent.engine)
         self.source = ""
-        found = wait_until(what, reached, timeout=deadline, every=0.5, at_most=1.5)
+        names = [host.name for host in self.hosts]
+        found = wait_for_cluster(what, self.agent.engine, names, reached, timeout=deadline)
         # After a failed stop, the node that answered may be the one that is about to be fenced.
         healthy = [host.name for host in self.hosts if host.uname in found.view.healthy]
         self.source = found.source if found.source in healthy or not healthy else healthy[0]

@@ -5,15 +5,13 @@ The CIB's operation history is described in the chapter "Status" of Pacemaker Ex
 
 from __future__ import annotations
 
-import contextlib
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
 from xml.etree import ElementTree as ET
 
-from labctl.base.errors import LabError
-from labctl.nodes.engine.base import Engine
+from labctl.nodes.cluster.query import ClusterQuery
 from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfiguration
 from labctl.pacemaker.cib.elements import PROMOTED, xml_or_none
 from labctl.pacemaker.cib.status import OperationRecord, node_records
@@ -168,15 +166,15 @@ def is_promoted(instance: Resource) -> bool:
     return instance.role in PROMOTED and instance.pending in ("", "Monitoring")
 
 
-def observe(engine: Engine, names: Iterable[str], *, schedule: bool = False) -> AgentResourceState | None:
-    """Ask these lab nodes in turn, until one with quorum answers."""
+def observe(query: ClusterQuery, *, schedule: bool = False) -> AgentResourceState | None:
+    """Return the answer of the first node with quorum; None if there is none."""
     script = SCHEDULE + QUERY if schedule else QUERY
-    for name in names:
-        with contextlib.suppress(LabError):
-            answer = engine.node(name).run(["sh", "-c", script], timeout=QUERY_SECONDS)
-            if state := parse_observation(name, answer.stdout):
-                return state
-    return None
+
+    def ask(name: str) -> AgentResourceState | None:
+        answer = query.engine.node(name).run(["sh", "-c", script], timeout=QUERY_SECONDS)
+        return parse_observation(name, answer.stdout)
+
+    return next((state for _, state in query.answers(ask)), None)
 
 
 def parse_observation(source: str, text: str) -> AgentResourceState | None:

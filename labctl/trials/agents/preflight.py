@@ -9,6 +9,7 @@ from labctl.base.paths import for_lab, lab_flag
 from labctl.base.text import Text
 from labctl.diagnose.checks.result import in_node
 from labctl.labfile.model import LabSpec
+from labctl.nodes.cluster.query import ClusterQuery
 from labctl.nodes.engine.base import Engine
 from labctl.pacemaker.status import ClusterView
 from labctl.trials.agents.environment import AgentTestEnvironment, AgentTestNode
@@ -26,7 +27,7 @@ def find_site(engine: Engine, lab: LabSpec) -> AgentTestEnvironment:
     """Return the nodes that can run the test, by the names that the cluster uses. Raises ActionFailed."""
     flag = lab_flag(lab.name)
     names = [node.name for node in lab.nodes]
-    found = observe(engine, names)
+    found = observe(ClusterQuery(engine, names))
     if found is None:
         raise ActionFailed(
             Text("The cluster has no quorum or does not respond."),

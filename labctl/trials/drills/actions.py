@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from labctl.base.deadline import Deadline, scaled
-from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
@@ -15,7 +14,7 @@ from labctl.bubble.faults import client
 from labctl.bubble.faults.base import LabConnection
 from labctl.bubble.faults.record import Fault
 from labctl.bubble.faults.registry import KINDS
-from labctl.nodes.cluster.state import cluster_views
+from labctl.nodes.cluster.query import ClusterQuery
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.trials.drills.cleanup import Undo, undo_on_failure
@@ -115,9 +114,7 @@ class ClusterActions:
             timeout, grace = FENCING_POLL_SECONDS, is_fencing  # one more wait, for the recovery
 
     def _is_fencing(self) -> bool:
-        with contextlib.suppress(LabError):
-            return any(view.being_fenced for _, view in cluster_views(self.members.engine, self.nodes))
-        return False
+        return any(view.being_fenced for _, view in ClusterQuery(self.members.engine, self.nodes).views())
 
     def await_leaving(self, node: str, *, timeout: float) -> None:
         """Wait until the service runs on other nodes only. A timeout is not an error."""

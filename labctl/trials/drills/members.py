@@ -13,14 +13,13 @@ from labctl.base.paths import lab_flag
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
-from labctl.base.wait import wait_until
+from labctl.base.wait import NotYet, wait_until
 from labctl.diagnose.checks.roster import Roster
 from labctl.lab.up.observe import current_rosters
 from labctl.labfile.model import LabSpec
-from labctl.nodes.cluster import state
+from labctl.nodes.cluster.query import ClusterQuery, fresh_view, wait_for_cluster
 from labctl.nodes.engine.base import Engine, State
-from labctl.pacemaker.commands import CRM_MON
-from labctl.pacemaker.status import ClusterView, parse_crm_mon
+from labctl.pacemaker.status import ClusterView
 
 COMMAND_SECONDS = 60.0
 STOP_SECONDS = 180.0  # cluster services stop their resources first
@@ -69,26 +68,32 @@ class Members:
         self, *argv: str, stdin: str | None = None, timeout: float = COMMAND_SECONDS, not_on: str = ""
     ) -> RunResult:
         """Run a cluster-wide command on a node whose Pacemaker responds. Raises ActionFailed."""
-        able = [name for name in self.names if name != not_on]
-        if (name := state.responsive_node(self.engine, able)) is None:
-            raise ActionFailed(
-                Text("Pacemaker is not responding on any node."),
-                fix=f"labctl up{lab_flag(self.lab.name)}",
-                code="cluster.not_responding",
-            )
-        return self.on(name, *argv, timeout=timeout, stdin=stdin)
+        return self.on(self._responsive(not_on), *argv, timeout=timeout, stdin=stdin)
 
     def view(self) -> ClusterView | None:
         """Return the cluster state. Raises ActionFailed if no Pacemaker responds."""
-        return parse_crm_mon(self.run(*CRM_MON).stdout)
+        return fresh_view(self.engine.node(self._responsive()))
+
+    def _responsive(self, except_for: str = "") -> str:
+        able = [name for name in self.names if name != except_for]
+        if name := ClusterQuery(self.engine, able).responsive_machine():
+            return name
+        raise ActionFailed(
+            Text("Pacemaker is not responding on any node."),
+            fix=f"labctl up{lab_flag(self.lab.name)}",
+            code="cluster.not_responding",
+        )
 
     def await_cluster(self) -> None:
         """Wait until the cluster has quorum and a DC. Raises TimedOut."""
-        wait_until(
-            Text("the cluster to respond"),
-            lambda: any(view.has_quorum_and_dc for _, view in state.cluster_views(self.engine, self.names)),
-            timeout=Deadline(FORM_SECONDS, self.engine),
-            every=1.0,
+
+        def has_formed(query: ClusterQuery) -> None:
+            if not any(view.has_quorum_and_dc for _, view in query.views()):
+                raise NotYet(Text("The cluster has no quorum or does not respond."))
+
+        deadline = Deadline(FORM_SECONDS, self.engine)
+        wait_for_cluster(
+            Text("the cluster to respond"), self.engine, self.names, has_formed, timeout=deadline
         )
 
     def running(self) -> list[str]:

@@ -5,20 +5,19 @@ from __future__ import annotations
 import json
 import os
 from pathlib import Path
-from typing import Literal
 
 from pydantic import Field
 
 import labctl
 from labctl.api.common.handle import require_root
-from labctl.api.common.result import Message, Result
+from labctl.api.common.result import Result
 from labctl.base import output_file, revision, run
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, UsageError
 from labctl.base.paths import image_store, labs_root, state_root
 from labctl.base.text import Joined, Text
 from labctl.host import capacity, doctor, packages, vm_needs
-from labctl.host.needs import RequirementFinding
+from labctl.host.needs import HostFinding
 from labctl.image import auto_order
 from labctl.image.store import ImageStore
 from labctl.lab import podman_check, stored_state
@@ -28,22 +27,6 @@ from labctl.labfile.load import load_lab
 from labctl.nodes.storage import choose, lio_host
 
 BMC_TEST_SECONDS = 60.0
-
-
-class HostFinding(Result):
-    """One check of the host."""
-
-    id: str
-    status: Literal["ok", "warning", "failed"]
-    message: Message
-    mend: Message = Field(description="How to fix it, for people.")
-    fix: list[str] | None = Field(description="The command that --fix runs.")
-    required: bool
-
-    @property
-    def blocks(self) -> bool:
-        """Whether it prevents every lab from running."""
-        return self.required and self.status == "failed"
 
 
 class HostReport(Result):
@@ -103,12 +86,12 @@ def check_host(
             _write_report(Path(report), findings)
     return HostReport(
         ready=not any(finding.blocks for finding in findings),
-        findings=[HostFinding.model_validate(finding.as_dict()) for finding in findings],
+        findings=findings,
         commit=revision.commit(),
     )
 
 
-def _findings() -> list[RequirementFinding]:
+def _findings() -> list[HostFinding]:
     kernel = lio_host.lacks(lio_host.inspect("", labs_root(), ""))
     guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in load_lab("doctor").nodes]
     machines = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
@@ -120,7 +103,7 @@ def _findings() -> list[RequirementFinding]:
     return [*findings, choose.finding(kernel), *machines, _families()]
 
 
-def _bmc() -> RequirementFinding:
+def _bmc() -> HostFinding:
     """A library of another version can break fencing on a host that has everything else."""
     argv = ["unshare", "--net", *run.python_module("labctl.bubble.bmc.self_test")]
     try:
@@ -128,20 +111,18 @@ def _bmc() -> RequirementFinding:
     except ActionFailed as error:
         reason = error.details.splitlines()[-1] if isinstance(error, CommandFailed) else error.message
         message = Text("labctl's BMC does not work, so no node can be fenced: {reason}", reason=reason)
-        return RequirementFinding(
-            "bmc", False, message, Text("reinstall labctl in a new virtual environment")
-        )
-    return RequirementFinding("bmc", True, Text("labctl's BMC accepts a login and a power command"))
+        return HostFinding.of("bmc", False, message, Text("reinstall labctl in a new virtual environment"))
+    return HostFinding.of("bmc", True, Text("labctl's BMC accepts a login and a power command"))
 
 
-def _families() -> RequirementFinding:
+def _families() -> HostFinding:
     message = Text(
         "tested distributions: {proven}; untested: {unproven}; --family auto tries: {auto}",
         proven=", ".join(name for name in families() if load_family(name).proven),
         unproven=", ".join(name for name in families() if not load_family(name).proven),
         auto=Joined(", ", map(_with_end, auto_order.candidates(AUTO, ImageStore(image_store())))),
     )
-    return RequirementFinding("families", True, message, required=False)
+    return HostFinding.of("families", True, message, required=False)
 
 
 def _with_end(name: str) -> str:
@@ -151,7 +132,7 @@ def _with_end(name: str) -> str:
 
 def _acceptance(
     context: Context, family: str | None, storage: Storage | None, mode: Mode | None
-) -> list[RequirementFinding]:
+) -> list[HostFinding]:
     """Return a warning for each rejected candidate, and the finding `acceptance`."""
     from labctl.lab.progress import UpProgress
     from labctl.lab.up.request import UpRequest
@@ -167,24 +148,24 @@ def _acceptance(
             family=chosen.family,
             driver=chosen.driver,
         )
-        result = RequirementFinding("acceptance", True, message)
+        result = HostFinding.of("acceptance", True, message)
     except (ActionFailed, HostLacks) as error:
-        result = RequirementFinding("acceptance", False, error.message, error.fix)
-    return [*(RequirementFinding("fallback", None, note, required=False) for note in progress.notes), result]
+        result = HostFinding.of("acceptance", False, error.message, error.fix)
+    return [*(HostFinding.of("fallback", None, note, required=False) for note in progress.notes), result]
 
 
-def _tolerated_units() -> list[RequirementFinding]:
+def _tolerated_units() -> list[HostFinding]:
     from labctl.lab import verdicts
     from labctl.trials.acceptance import units
 
     return [
-        RequirementFinding("failed-units", None, units.warning(verdict), required=False)
+        HostFinding.of("failed-units", None, units.warning(verdict), required=False)
         for verdict in verdicts.latest_passed()
         if verdict.tolerated_units
     ]
 
 
-def _write_report(path: Path, findings: list[RequirementFinding]) -> None:
+def _write_report(path: Path, findings: list[HostFinding]) -> None:
     from labctl.trials.acceptance.report import bug_report
 
     output_file.write(path, json.dumps(bug_report(findings), indent=1, ensure_ascii=False) + "\n")

@@ -16,7 +16,6 @@ from labctl.api.common.exam_rules import refuse_during_exam
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.explanations.why_result import (
     Explanation,
-    MissingFile,
     Overview,
     Reason,
     account_fields,
@@ -51,6 +50,7 @@ from labctl.nodes import fault_history
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
 from labctl.pacemaker.cib.elements import xml_or_none
+from labctl.pacemaker.missing_file import MissingFile
 from labctl.pacemaker.scheduler.simulation import live_cib
 
 if TYPE_CHECKING:
@@ -263,7 +263,7 @@ def _cluster_files(engine: Engine, roster: Roster, facts: Facts) -> tuple[Cluste
     for name, log in journals.items():
         if log is None:
             message = Text("The journal of {node} cannot be read now.", node=machines[name])
-            missing.append(MissingFile(code=NO_LOGS, message=message, node=name, file=""))
+            missing.append(MissingFile.of(NO_LOGS, message, name))
     scheduler = engine.node(roster.reference) if roster.reference else next(iter(nodes.values()), None)
     reference = facts.get(roster.reference or "")
     cib = xml_or_none(reference.whole_cib) if isinstance(reference, NodeFacts) else None

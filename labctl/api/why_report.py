@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from xml.etree import ElementTree as ET
 
 from labctl.api.common.handle import unprivileged_operation
-from labctl.api.explanations.why_result import MissingFile, Overview, Reason, Source, lines_read, node_logs
+from labctl.api.explanations.why_result import Overview, Reason, Source, lines_read, node_logs
 from labctl.base.context import Context
 from labctl.base.errors import BadFile, unknown
 from labctl.base.not_judged import NotJudged
@@ -21,7 +21,8 @@ from labctl.diagnose.why.saved import SavedCluster
 from labctl.labfile.family import AUTO, load_family
 from labctl.pacemaker.corosync_conf import CorosyncConf, parse_corosync_conf
 from labctl.pacemaker.logs.records import LogSource, ParsedLog
-from labctl.pacemaker.report import Report, ReportGap, open_report
+from labctl.pacemaker.missing_file import MissingFile
+from labctl.pacemaker.report import Report, open_report
 from labctl.pacemaker.report.logs import log_sources
 from labctl.pacemaker.report.model import empty_report
 
@@ -71,10 +72,7 @@ def why_report(
         unread = _unread_logs(result.logs.files)
         if name and name not in result.names:
             raise unknown(Text("file, resource or node"), name, result.names, code="why.not_found")
-        missing = [
-            MissingFile(code=gap.code, message=gap.message, node=gap.node, file=gap.file)
-            for gap in (*report.gaps, *unread)
-        ]
+        missing = [*report.gaps, *unread]
     return Overview(
         incidents=result.incidents,
         other_faults=result.faults,
@@ -101,7 +99,7 @@ def why_transition(context: Context, file: Path | str, *, family: str = AUTO) ->
     )
 
 
-def _unread_logs(logs: Sequence[ParsedLog]) -> list[ReportGap]:
+def _unread_logs(logs: Sequence[ParsedLog]) -> list[MissingFile]:
     """List the files that were taken for logs, but have no line in a known format.
 
     Raises BadFile if that is so for all of them.
@@ -111,7 +109,8 @@ def _unread_logs(logs: Sequence[ParsedLog]) -> list[ReportGap]:
     if logs and len(unread) == len(logs):
         raise empty_report(text.with_values(paths=listed([printable(file) for file in unread])))
     return [
-        ReportGap("report.unreadable", text.with_values(paths=printable(file)), file=file) for file in unread
+        MissingFile.of("report.unreadable", text.with_values(paths=printable(file)), file=file)
+        for file in unread
     ]
 
 

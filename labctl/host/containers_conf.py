@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -16,7 +17,6 @@ from typing import Any
 
 from labctl.base.errors import LabError
 from labctl.base.run import run
-from labctl.host.needs import parse_version
 from labctl.host.packages import MORE_PATH
 
 # In podman's order, later ones win; podman 6 has drop-ins for root alone, too.
@@ -173,3 +173,9 @@ def _table(name: str, values: Mapping[str, object]) -> Iterator[str]:
 def _paths(value: object) -> list[str]:
     """The strings of an array, which may also hold {append=true}."""
     return [item for item in value if isinstance(item, str)] if isinstance(value, list) else []
+
+
+def parse_version(text: str) -> tuple[int, ...] | None:
+    """The first dotted number of a text: 'podman version 4.3.1' gives (4, 3, 1)."""
+    found = re.search(r"\d+(?:\.\d+)+", text)
+    return tuple(int(part) for part in found.group().split(".")) if found else None

@@ -15,7 +15,6 @@ import shutil
 import sys
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
 from pathlib import Path
 
 from labctl.base import files, packaged
@@ -27,7 +26,7 @@ from labctl.host.capacity import available_memory
 from labctl.host.cgroups import REMOUNTED
 from labctl.host.limits import has_capability
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.host.needs import Cgroups, RequirementFinding
+from labctl.host.needs import Cgroups, HostFinding
 
 TRIAL_SECONDS = 15.0
 RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/reference/stability.md
@@ -63,7 +62,7 @@ _REVERSE_PATH = (
 )
 
 
-def examine(state: Path, *, nodes: int = 4) -> list[RequirementFinding]:
+def examine(state: Path, *, nodes: int = 4) -> list[HostFinding]:
     """All findings, most basic first. state: the state directory, which need not exist.
 
     Problems are returned, not raised. Without root, checks that require it are omitted.
@@ -76,24 +75,23 @@ def examine(state: Path, *, nodes: int = 4) -> list[RequirementFinding]:
     findings += _surroundings()
     findings.append(filesystems.finding())
     findings += [
-        RequirementFinding(name, True, Text("this check is no longer needed"), required=False)
-        for name in RETIRED
+        HostFinding.of(name, True, Text("this check is no longer needed"), required=False) for name in RETIRED
     ]
     return wsl_needs.advise(findings, state, packaged.data_file("images"))
 
 
-def fix(findings: Sequence[RequirementFinding], on_line: ProgressCallback) -> None:
+def fix(findings: Sequence[HostFinding], on_line: ProgressCallback) -> None:
     """Fix what a command can fix; each command goes to on_line.
 
     Raises HostLacks when a command fails.  The caller shows what has no fix.
     """
-    broken = [finding for finding in findings if finding.ok is not True and finding.repair]
+    broken = [finding for finding in findings if finding.ok is not True and finding.fix]
     required = {package for finding in broken if finding.required for package in finding.packages}
     optional = {package for finding in broken for package in finding.packages} - required
     if required or optional:
         packages.install(sorted(required), optional=sorted(optional), on_line=on_line)
     for argv in dict.fromkeys(
-        finding.repair for finding in broken if finding.repair and not finding.packages
+        tuple(finding.fix) for finding in broken if finding.fix and not finding.packages
     ):
         on_line(f"$ {shlex.join(argv)}")
         result = stream(argv, timeout=300, on_line=on_line)
@@ -131,33 +129,33 @@ def try_out(argv: Sequence[str | Path], *, stdin: str | None = None) -> str | No
     return output[-1] if output else f"exit code {result.rc}"
 
 
-def _root() -> RequirementFinding:
+def _root() -> HostFinding:
     if os.geteuid() != 0:
-        return RequirementFinding(
+        return HostFinding.of(
             "root",
             False,
             Text("not running as root, which is required to create namespaces, networks and mounts."),
             Text("run labctl with sudo"),
         )
     if not has_capability("SYS_ADMIN") or not has_capability("NET_ADMIN"):
-        return RequirementFinding(
+        return HostFinding.of(
             "root",
             False,
             Text("running as root, but without CAP_SYS_ADMIN or CAP_NET_ADMIN."),
             Text("if labctl runs in a container, start that container with --privileged"),
         )
     if has_capability("SYS_RESOURCE"):
-        return RequirementFinding("root", True, Text("running as root"))
-    return RequirementFinding(
+        return HostFinding.of("root", True, Text("running as root"))
+    return HostFinding.of(
         "root",
         True,
         Text("running as root, but without CAP_SYS_RESOURCE, so resource limits cannot be raised"),
     )
 
 
-def _python() -> RequirementFinding:
+def _python() -> HostFinding:
     ok = sys.version_info >= (3, 11)
-    return RequirementFinding(
+    return HostFinding.of(
         "python",
         ok,
         f"Python {platform.python_version()}",
@@ -175,7 +173,7 @@ def _program_id(need: packages.Need) -> str:
     return f"program-{Path(need.programs[0]).name}"
 
 
-def _programs() -> Iterator[RequirementFinding]:
+def _programs() -> Iterator[HostFinding]:
     name = packages.manager()
     for need in packages.table():
         # labctl.host.vm_needs and labctl.nodes.storage.choose report vm and iscsi. The others are for tests.
@@ -184,7 +182,7 @@ def _programs() -> Iterator[RequirementFinding]:
         required = need.group == "up"
         found = next((path for path in map(packages.find_program, need.programs) if path), None)
         if found:
-            yield RequirementFinding(
+            yield HostFinding.of(
                 _program_id(need),
                 True,
                 Text("found at {path} (purpose: {purposes})", path=found, purposes=need.purpose),
@@ -192,7 +190,7 @@ def _programs() -> Iterator[RequirementFinding]:
             )
             continue
         wanted = () if need.group in TEST_GROUPS else packages.packages_for([need], name)
-        yield RequirementFinding(
+        yield HostFinding.of(
             _program_id(need),
             False if required else None,
             Text(
@@ -201,23 +199,23 @@ def _programs() -> Iterator[RequirementFinding]:
                 purposes=need.purpose,
             ),
             packages.install_hint([need], name),
-            repair=packages.install_command(name, wanted) if name and wanted else None,
+            fix=packages.install_command(name, wanted) if name and wanted else None,
             required=required,
             packages=wanted,
         )
 
 
-def _podman() -> Iterator[RequirementFinding]:
+def _podman() -> Iterator[HostFinding]:
     if packages.find_program("podman"):
         try:
             yield needs.judge_podman(run(["podman", "--version"], timeout=needs.VERSION_SECONDS).stdout)
         except LabError as error:
-            yield RequirementFinding(
+            yield HostFinding.of(
                 "podman-version", False, error.message, Text("run podman --version for details")
             )
 
 
-def _kernel(state: Path) -> Iterator[RequirementFinding]:
+def _kernel(state: Path) -> Iterator[HostFinding]:
     alone = try_out(["true"])
     yield needs.judge_trial(
         "namespaces",
@@ -263,19 +261,19 @@ def _kernel(state: Path) -> Iterator[RequirementFinding]:
     )
 
 
-def _blame_missing_program(
-    trial: RequirementFinding, programs: Mapping[str, RequirementFinding]
-) -> RequirementFinding:
+def _blame_missing_program(trial: HostFinding, programs: Mapping[str, HostFinding]) -> HostFinding:
     """The trial's finding; if its program is missing, a warning with that program's fix instead."""
     name = TRIAL_PROGRAMS.get(trial.id)
     program = programs.get(f"program-{name}")
     if trial.ok or program is None or program.ok:
         return trial
     message = Text("not tested, because the program {program} is missing", program=name)
-    return replace(program, id=trial.id, ok=None, message=message, required=trial.required)
+    return program.model_copy(
+        update={"id": trial.id, "status": "warning", "message": message, "required": trial.required}
+    )
 
 
-def _state_file_system(state: Path) -> Iterator[RequirementFinding]:
+def _state_file_system(state: Path) -> Iterator[HostFinding]:
     directory = existing(state)
     with tempfile.TemporaryDirectory(prefix=".labctl-trial-", dir=directory) as folder:
         failure = try_out(["sh", "-c", _OVERLAY, "sh", folder])
@@ -300,7 +298,7 @@ def unusable_state(state: Path) -> HostLacks | None:
             return HostLacks(
                 Text("The state directory {path} is on an unsuitable file system.", path=state),
                 details=finding.message,
-                fix=finding.fix,
+                fix=finding.mend,
                 code="host.state_unsupported",
             )
     return None
@@ -310,7 +308,7 @@ def _try_rules(ruleset: str) -> str | None:
     return try_out(["nft", "-f", "-"], stdin=ruleset)
 
 
-def _resources(state: Path, nodes: int) -> Iterator[RequirementFinding]:
+def _resources(state: Path, nodes: int) -> Iterator[HostFinding]:
     yield needs.judge_disk(shutil.disk_usage(existing(state)).free, str(state))
     yield needs.judge_memory(available_memory(), nodes)
     yield needs.judge_nofile(resource.getrlimit(resource.RLIMIT_NOFILE)[1])
@@ -320,19 +318,19 @@ def _resources(state: Path, nodes: int) -> Iterator[RequirementFinding]:
             yield needs.judge_inotify(name, int(value))
 
 
-def _surroundings() -> Iterator[RequirementFinding]:
+def _surroundings() -> Iterator[HostFinding]:
     if _runs_here("corosync"):
         other = Text("corosync is running on this host; labs do not affect it")
-        yield RequirementFinding("host-cluster", None, other, required=False)
+        yield HostFinding.of("host-cluster", None, other, required=False)
     if files.read(Path("/sys/fs/selinux/enforce")) == "1":
-        yield RequirementFinding(
+        yield HostFinding.of(
             "selinux",
             True,
             Text("SELinux is enforcing; builds and nodes run with SELinux container labelling disabled"),
             required=False,
         )
     if files.read(Path("/sys/module/apparmor/parameters/enabled")) == "Y":
-        yield RequirementFinding(
+        yield HostFinding.of(
             "apparmor",
             True,
             Text(
@@ -343,10 +341,10 @@ def _surroundings() -> Iterator[RequirementFinding]:
         )
     for name, device in (("fuse", "/dev/fuse"), ("loop", "/dev/loop-control")):
         if Path(device).exists():
-            yield RequirementFinding(name, True, Text("{device} exists", device=device), required=False)
+            yield HostFinding.of(name, True, Text("{device} exists", device=device), required=False)
         else:
             lacks = Text("{device} does not exist", device=device)
-            yield RequirementFinding(name, None, lacks, f"modprobe {name}", required=False)
+            yield HostFinding.of(name, None, lacks, f"modprobe {name}", required=False)
 
 
 def existing(folder: Path) -> Path:

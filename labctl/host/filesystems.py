@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from labctl.base.run import succeeds
 from labctl.base.text import Text
-from labctl.host.needs import RequirementFinding
+
+if TYPE_CHECKING:
+    from labctl.host.needs import HostFinding
 
 REGISTERED = Path("/proc/filesystems")
 # Those of the course, and of most clusters.
@@ -24,13 +27,15 @@ def load() -> None:
             _modprobe(name)
 
 
-def finding() -> RequirementFinding:
+def finding() -> HostFinding:
     """For `doctor`. Loads nothing."""
+    from labctl.host.needs import HostFinding  # a lab's PID 1 imports this module, and needs no pydantic
+
     missing = [name for name in NAMES if not _is_registered(name) and not _modprobe("--dry-run", name)]
     if not missing:
         message = Text("container nodes can mount these file systems: {names}", names=", ".join(NAMES))
-        return RequirementFinding("filesystems", True, message, required=False)
-    return RequirementFinding(
+        return HostFinding.of("filesystems", True, message, required=False)
+    return HostFinding.of(
         "filesystems",
         None,
         Text("container nodes cannot mount these file systems: {names}", names=", ".join(missing)),

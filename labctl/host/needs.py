@@ -5,13 +5,17 @@ doctor.py takes the measurements.
 
 from __future__ import annotations
 
-import re
-from dataclasses import dataclass
+from collections.abc import Sequence
 from enum import StrEnum
+from typing import Literal, Self
+
+from pydantic import Field
 
 from labctl.base.errors import FREE_DISK_SPACE, HostLacks
+from labctl.base.result_model import Message, Result, internal
 from labctl.base.run import run
 from labctl.base.text import Text
+from labctl.host.containers_conf import parse_version
 
 MIB = 1024**2
 GIB = 1024**3
@@ -26,38 +30,53 @@ NOFILE_NEEDED = 4096
 # What kind asks for, for the same reason: each systemd node holds some hundred watches.
 INOTIFY_GOOD = {"max_user_watches": 524_288, "max_user_instances": 512}
 
+FindingStatus = Literal["ok", "warning", "failed"]
+STATUSES: dict[bool | None, FindingStatus] = {True: "ok", None: "warning", False: "failed"}
 
-@dataclass(frozen=True)
-class RequirementFinding:
-    """The result of one check of the host.
 
-    id: stable, for scripts.  ok: True, False, or None for a warning.
-    fix: the command or step that puts it right; repair: the command that doctor --fix runs for it
-    (packages are gathered and installed together).  required: without it no lab runs.
-    """
+class HostFinding(Result):
+    """One check of the host."""
 
     id: str
-    ok: bool | None
-    message: str
-    fix: str = ""
-    repair: tuple[str, ...] | None = None
-    required: bool = True
-    packages: tuple[str, ...] = ()
+    status: FindingStatus
+    message: Message
+    mend: Message = Field(description="How to fix it, for people.")
+    fix: list[str] | None = Field(description="The command that --fix runs.")
+    required: bool
+    packages: tuple[str, ...] = internal(())  # those that `fix` installs; --fix installs all at once
+
+    @classmethod
+    def of(
+        cls,
+        finding_id: str,
+        ok: bool | None,
+        message: str,
+        mend: str = "",
+        fix: Sequence[str] | None = None,
+        *,
+        required: bool = True,
+        packages: tuple[str, ...] = (),
+    ) -> Self:
+        """Make a finding. ok: None for a warning.  required: without it, no lab runs."""
+        return cls(
+            id=finding_id,
+            status=STATUSES[ok],
+            message=message,
+            mend=mend,
+            fix=list(fix) if fix else None,
+            required=required,
+            packages=packages,
+        )
+
+    @property
+    def ok(self) -> bool | None:
+        """None for a warning."""
+        return None if self.status == "warning" else self.status == "ok"
 
     @property
     def blocks(self) -> bool:
-        return self.required and self.ok is False
-
-    def as_dict(self) -> dict[str, object]:
-        """For --json: id, status (ok, warning, failed), message, mend, fix (words or null), required."""
-        return {
-            "id": self.id,
-            "status": {True: "ok", None: "warning", False: "failed"}[self.ok],
-            "message": self.message,
-            "mend": self.fix,
-            "fix": list(self.repair) if self.repair else None,
-            "required": self.required,
-        }
+        """Whether it prevents every lab from running."""
+        return self.required and self.status == "failed"
 
 
 class Cgroups(StrEnum):
@@ -68,18 +87,12 @@ class Cgroups(StrEnum):
     LEGACY = "v1"
 
 
-def parse_version(text: str) -> tuple[int, ...] | None:
-    """The first dotted number of a text: 'podman version 4.3.1' gives (4, 3, 1)."""
-    found = re.search(r"\d+(?:\.\d+)+", text)
-    return tuple(int(part) for part in found.group().split(".")) if found else None
-
-
-def judge_podman(output: str) -> RequirementFinding:
+def judge_podman(output: str) -> HostFinding:
     """Check the version in the output of `podman --version`."""
     version = parse_version(output)
     if version is None:
         problem = Text("podman does not report its version: {output!r}.", output=output.strip())
-        return RequirementFinding("podman-version", False, problem, Text("reinstall podman"))
+        return HostFinding.of("podman-version", False, problem, Text("reinstall podman"))
     shown = ".".join(map(str, version))
     if version < PODMAN_AT_LEAST:
         least = ".".join(map(str, PODMAN_AT_LEAST))
@@ -87,18 +100,18 @@ def judge_podman(output: str) -> RequirementFinding:
             "podman {version} is too old; version {least} or newer is required.", version=shown, least=least
         )
         fix = Text("upgrade the distribution (Debian 12, Ubuntu 24.04, RHEL 9, or newer)")
-        return RequirementFinding("podman-version", False, problem, fix)
-    return RequirementFinding("podman-version", True, f"podman {shown}")
+        return HostFinding.of("podman-version", False, problem, fix)
+    return HostFinding.of("podman-version", True, f"podman {shown}")
 
 
-def judge_cgroups(mode: Cgroups, mountable: bool) -> RequirementFinding:
+def judge_cgroups(mode: Cgroups, mountable: bool) -> HostFinding:
     """Check cgroup support. mountable: cgroup2 could be mounted in a private mount namespace."""
     if mountable:
         if mode is Cgroups.UNIFIED:
-            return RequirementFinding("cgroups", True, Text("cgroup mode: {mode}", mode=mode))
+            return HostFinding.of("cgroups", True, Text("cgroup mode: {mode}", mode=mode))
         message = Text("cgroup mode: {mode}; each lab mounts a private cgroup2 file system", mode=mode)
-        return RequirementFinding("cgroups", True, message)
-    return RequirementFinding(
+        return HostFinding.of("cgroups", True, message)
+    return HostFinding.of(
         "cgroups",
         False,
         Text("cgroup mode: {mode}; a cgroup2 file system cannot be mounted.", mode=mode),
@@ -109,24 +122,22 @@ def judge_cgroups(mode: Cgroups, mountable: bool) -> RequirementFinding:
     )
 
 
-def judge_disk(free: int, folder: str) -> RequirementFinding:
+def judge_disk(free: int, folder: str) -> HostFinding:
     """Check free disk space. free: bytes available to the state directory."""
     good, enough = free >= DISK_GOOD, free >= DISK_NEEDED
     values = {"free": free / GIB, "folder": folder, "wanted": (DISK_GOOD if enough else DISK_NEEDED) / GIB}
     if good:
-        return RequirementFinding(
-            "disk", True, Text("{free:.1f} GiB of free disk space for {folder}", **values)
-        )
+        return HostFinding.of("disk", True, Text("{free:.1f} GiB of free disk space for {folder}", **values))
     little = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB recommended", **values)
     short = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB required", **values)
     return (
-        RequirementFinding("disk", None, little, FREE_DISK_SPACE)
+        HostFinding.of("disk", None, little, FREE_DISK_SPACE)
         if enough
-        else RequirementFinding("disk", False, short, FREE_DISK_SPACE)
+        else HostFinding.of("disk", False, short, FREE_DISK_SPACE)
     )
 
 
-def judge_memory(available: int, nodes: int) -> RequirementFinding:
+def judge_memory(available: int, nodes: int) -> HostFinding:
     """Check memory. available: MemAvailable, in bytes."""
     needed = MEMORY_BASE + nodes * MEMORY_PER_NODE
     shown = Text(
@@ -136,15 +147,15 @@ def judge_memory(available: int, nodes: int) -> RequirementFinding:
         needed=needed / GIB,
     )
     ok = True if available >= needed else None
-    return RequirementFinding(
+    return HostFinding.of(
         "memory", ok, shown, "" if ok else Text("close other programs, or use --nodes 2"), required=False
     )
 
 
-def judge_nofile(hard: int) -> RequirementFinding:
+def judge_nofile(hard: int) -> HostFinding:
     """Check the open file limit. hard: this process's hard limit, -1 if unlimited."""
     ok = hard < 0 or hard >= NOFILE_NEEDED
-    return RequirementFinding(
+    return HostFinding.of(
         "open-files",
         ok,
         Text("open file limit: unlimited") if hard < 0 else Text("open file limit: {limit}", limit=hard),
@@ -152,7 +163,7 @@ def judge_nofile(hard: int) -> RequirementFinding:
     )
 
 
-def judge_inotify(name: str, value: int) -> RequirementFinding:
+def judge_inotify(name: str, value: int) -> HostFinding:
     """Check an inotify limit. name: a key of INOTIFY_GOOD. value: from /proc/sys/fs/inotify/NAME."""
     good = INOTIFY_GOOD[name]
     ok = True if value >= good else None
@@ -165,27 +176,27 @@ def judge_inotify(name: str, value: int) -> RequirementFinding:
             good=good,
         )
     )
-    return RequirementFinding(
+    return HostFinding.of(
         f"inotify-{name.replace('_', '-')}", ok, f"inotify {name}: {value}", fix, required=False
     )
 
 
 def judge_trial(
     finding_id: str, what: str, failure: str | None, fix: str, *, required: bool = True
-) -> RequirementFinding:
+) -> HostFinding:
     """The finding for a tested kernel feature. failure: the error output, or None on success."""
     if failure is None:
-        return RequirementFinding(finding_id, True, Text("{what}: works", what=what), required=required)
+        return HostFinding.of(finding_id, True, Text("{what}: works", what=what), required=required)
     said = (
         Text("{what}: does not work ({failure})", what=what, failure=failure)
         if failure
         else Text("{what}: does not work", what=what)
     )
-    return RequirementFinding(finding_id, False if required else None, said, fix, required=required)
+    return HostFinding.of(finding_id, False if required else None, said, fix, required=required)
 
 
 def require_podman() -> None:
     """Raises HostLacks when podman is missing or too old."""
     found = judge_podman(run(["podman", "--version"], timeout=VERSION_SECONDS, check=False).stdout)
     if not found.ok:
-        raise HostLacks(found.message, fix=found.fix, code="host.podman_unsupported")
+        raise HostLacks(found.message, fix=found.mend, code="host.podman_unsupported")

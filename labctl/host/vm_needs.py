@@ -13,7 +13,7 @@ from labctl.host import packages
 from labctl.host.acceleration import KVM, cache_file, excluded, remembered
 from labctl.host.capacity import Guest, fit, read_host
 from labctl.host.libvirt_binding import agent_binding
-from labctl.host.needs import RequirementFinding
+from labctl.host.needs import HostFinding
 
 ARCHITECTURE = "x86_64"  # the node image has a kernel for machines of no other
 
@@ -72,12 +72,12 @@ def _unbound() -> HostLacks | None:
 
 def findings(
     state: Path, guests: Sequence[Guest], *, cache: Path | None = None, device: Path = KVM
-) -> Iterator[RequirementFinding]:
+) -> Iterator[HostFinding]:
     """Notes for doctor: none of them is required, since containers need none of this.
 
     state: the directory of labs.  guests: what `up --mode vm` would start.  cache: acceleration's.
     """
-    note = partial(RequirementFinding, required=False)
+    note = partial(HostFinding.of, required=False)
     if error := lacks():
         yield note("vm-programs", None, error.message, error.fix)
     else:

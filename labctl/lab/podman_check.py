@@ -21,9 +21,9 @@ from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.host import doctor, packages
-from labctl.host.containers_conf import programs
+from labctl.host.containers_conf import parse_version, programs
 from labctl.host.limits import container_limits
-from labctl.host.needs import RequirementFinding, parse_version
+from labctl.host.needs import HostFinding
 from labctl.lab.bubble import prepare
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine import container
@@ -83,11 +83,11 @@ class ContainerTrialResult:
             code="host.container_start_failed",
         )
 
-    def finding(self) -> RequirementFinding:
+    def finding(self) -> HostFinding:
         """Return the result as a finding of `doctor`, with the packages to install if the trial failed."""
         if not self.said:  # there is no error output, so the container ran
             ran = ", ".join(map(str, self.parts.values()))
-            return RequirementFinding(
+            return HostFinding.of(
                 ID, True, Text("a test container started successfully with {parts}", parts=ran)
             )
         error, package_manager = self.error(), packages.manager()
@@ -95,20 +95,20 @@ class ContainerTrialResult:
         repair = None
         if package_manager and to_install:
             repair = packages.install_command(package_manager, to_install)
-        return _failed(error.message, error.fix, repair=repair, packages=to_install)
+        return _failed(error.message, error.fix, fix=repair, packages=to_install)
 
     def _packages_at_fault(self) -> list[packages.Need]:
         name = self.parts[self.at_fault].name if self.at_fault else ""
         return [need for need in packages.table() if name in need.programs]
 
 
-def _failed(reason: str, fix: str, **more: Any) -> RequirementFinding:
-    return RequirementFinding(
-        ID, False, Text("Cannot start a test container: {reason}", reason=reason), fix, **more
+def _failed(reason: str, mend: str, **more: Any) -> HostFinding:
+    return HostFinding.of(
+        ID, False, Text("Cannot start a test container: {reason}", reason=reason), mend, **more
     )
 
 
-def finding(state: Path) -> RequirementFinding:
+def finding(state: Path) -> HostFinding:
     """Start a test container as `up` would, remove it again, and return the result for `doctor`.
 
     It runs in a temporary bubble (a lab's set of Linux namespaces), with its files in the directory `state`.

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Set
 from labctl.base.errors import LabError, summary
 from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.base.text import Joined, Text
-from labctl.host.needs import RequirementFinding
+from labctl.host.needs import HostFinding
 from labctl.image.store import ImageStore, unreadable_store
 from labctl.lab import resolved
 from labctl.lab.down import labs
@@ -18,7 +18,7 @@ from labctl.lab.up.resolve import image_missing
 PODMAN_SECONDS = 120.0
 
 
-def findings() -> list[RequirementFinding]:
+def findings() -> list[HostFinding]:
     """Return a finding for the image store, and a warning for each problem of a lab or snapshot.
 
     If there is no such problem, one passed finding, `stored-labs`, takes the place of the warnings.
@@ -29,13 +29,13 @@ def findings() -> list[RequirementFinding]:
     except LabError as error:
         return [_unreadable(store, error)]
     readable = Text("the image store is readable (images: {count})", count=len(images))
-    problems: list[RequirementFinding] = []
+    problems: list[HostFinding] = []
     for name in labs():
         problems += _problems(lab_paths(name), images)
     complete = Text("the stored labs and snapshots are readable, and have their images")
     return [
-        RequirementFinding("image-store", True, readable),
-        *(problems or [RequirementFinding("stored-labs", True, complete, required=False)]),
+        HostFinding.of("image-store", True, readable),
+        *(problems or [HostFinding.of("stored-labs", True, complete, required=False)]),
     ]
 
 
@@ -48,16 +48,16 @@ def _image_ids(store: ImageStore) -> set[str]:
     return {image.removeprefix("sha256:") for image in listed.stdout.split()}
 
 
-def _unreadable(store: ImageStore, error: LabError) -> RequirementFinding:
+def _unreadable(store: ImageStore, error: LabError) -> HostFinding:
     fix = Text(
         "correct that cause; as a last resort, move {path} away, after which the existing labs and snapshots"
         " cannot start",
         path=store.root,
     )
-    return RequirementFinding("image-store", False, summary(error), fix)
+    return HostFinding.of("image-store", False, summary(error), fix)
 
 
-def _problems(paths: LabPaths, images: Set[str]) -> Iterator[RequirementFinding]:
+def _problems(paths: LabPaths, images: Set[str]) -> Iterator[HostFinding]:
     """Yield a warning if the lab's record is unreadable or its image is gone, and for each bad snapshot.
 
     images: the ids of the images in the store.
@@ -81,6 +81,6 @@ def _problems(paths: LabPaths, images: Set[str]) -> Iterator[RequirementFinding]
             yield _warning("lab-snapshot", paths, error)
 
 
-def _warning(finding: str, paths: LabPaths, error: LabError) -> RequirementFinding:
+def _warning(finding: str, paths: LabPaths, error: LabError) -> HostFinding:
     message = Joined(": ", [paths.lab, error.message])
-    return RequirementFinding(finding, None, message, error.fix, required=False)
+    return HostFinding.of(finding, None, message, error.fix, required=False)

@@ -17,6 +17,7 @@ from labctl.diagnose.checks.obstacles import not_examined
 from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault
 from labctl.diagnose.why.answer import Effect, GoalFinding, NodeScore, ResourceAccount
 from labctl.diagnose.why.suspect import Suspect
+from labctl.pacemaker.missing_file import MissingFile
 
 if TYPE_CHECKING:
     from labctl.pacemaker.logs.merge import MergedLogs
@@ -135,13 +136,6 @@ class NodeLog(Result):
     start: str
     end: str
     skew: float = Field(description="The most seconds by which its clock was ahead; negative if behind.")
-
-
-class MissingFile(Result):
-    code: str
-    message: Message
-    node: str
-    file: str
 
 
 class LinesRead(Result):

@@ -16,10 +16,11 @@ from labctl.labfile.twin.report import DrillFigure as DrillFigure  # noqa: PLC04
 from labctl.labfile.twin.report import TwinWarning
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.trace import ResourceOverlap
 from labctl.trials.drills.verdict import DrillOutcome, verdict
 from labctl.trials.drills.watchlist import resource_of
 
-Timed = TypeVar("Timed", Promotion, PromotionExcess)
+Timed = TypeVar("Timed", Promotion, PromotionExcess, ResourceOverlap)
 
 
 class Statistic(Result):
@@ -39,14 +40,6 @@ class DrillFigures(Result):
     recover: Statistic | None
     gap: Statistic | None
     whole: Statistic | None
-
-
-class ResourceOverlap(Result):
-    """A resource that was active on two nodes at the same time."""
-
-    resource: str
-    nodes: list[str]
-    seconds: float
 
 
 class DrillFault(Result):
@@ -93,12 +86,7 @@ class DrillFault(Result):
             recovered=_rounded(measured.recovered),
             whole=_rounded(measured.healthy_after),
             lost=list(measured.lost),
-            twice=[
-                ResourceOverlap(
-                    resource=overlap.resource, nodes=list(overlap.nodes), seconds=round(overlap.seconds, 2)
-                )
-                for overlap in measured.overlaps
-            ],
+            twice=_with_rounded_seconds(measured.overlaps),
             overpromoted=_with_rounded_seconds(measured.excesses),
             missing=list(measured.missing),
             switched_on=list(measured.switched_on),

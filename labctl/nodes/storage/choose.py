@@ -8,7 +8,7 @@ from pathlib import Path
 from labctl.base.errors import HostLacks, UsageError
 from labctl.base.run import succeeds
 from labctl.base.text import Joined, Text
-from labctl.host.needs import RequirementFinding
+from labctl.host.needs import HostFinding
 from labctl.nodes.storage.base import ASKED_FOR, LIO, NONE, USERSPACE, DriverChoice
 from labctl.nodes.storage.lio_host import Lack
 
@@ -88,23 +88,23 @@ def choose_for_vms(wanted: str, containers_lack: str = "") -> DriverChoice:
     return DriverChoice(LIO, Text("virtual machines use their own kernel's iSCSI target and initiator"))
 
 
-def finding(lacks: Sequence[Lack]) -> RequirementFinding:
+def finding(lacks: Sequence[Lack]) -> HostFinding:
     """Return the finding of `labctl doctor` about the lio driver. It is optional: labs work without it.
 
     lacks: the driver's requirements that this host does not meet, each with its fix.
     """
     if not lacks:
-        return RequirementFinding(
+        return HostFinding.of(
             "lio", ok=True, message=Text("the optional storage driver lio is available"), required=False
         )
-    return RequirementFinding(
+    return HostFinding.of(
         "lio",
         ok=None,  # a warning
         message=Text(
             "the optional storage driver lio is not available: {lack}",
             lack=Joined("; ", [lack.what for lack in lacks]),
         ),
-        fix=lacks[0].fix,
+        mend=lacks[0].fix,
         required=False,
     )
 

@@ -14,9 +14,9 @@ from pathlib import Path
 from labctl.pacemaker.cibfile.unpack import require_stdin_once
 from labctl.pacemaker.report.collect import Collection
 from labctl.pacemaker.report.layout import assemble
-from labctl.pacemaker.report.model import Report, ReportFile, ReportGap, ReportNode
+from labctl.pacemaker.report.model import Report, ReportFile, ReportNode
 
-__all__ = ["Report", "ReportFile", "ReportGap", "ReportNode", "open_report"]
+__all__ = ["Report", "ReportFile", "ReportNode", "open_report"]
 
 
 @contextmanager

@@ -12,9 +12,10 @@ from labctl.base.text import Text, printable
 from labctl.pacemaker.cibfile import encoding, unpack
 from labctl.pacemaker.cibfile.streams import Damaged, InputStream, decompressed
 from labctl.pacemaker.cibfile.unpack import InputFile, Walk
+from labctl.pacemaker.missing_file import MissingFile
 from labctl.pacemaker.report import kinds
 from labctl.pacemaker.report.kinds import FileKind
-from labctl.pacemaker.report.model import ReportFile, ReportGap, truncated
+from labctl.pacemaker.report.model import ReportFile, truncated
 
 MAX_KEPT = 200_000  # a node keeps up to 4,000 ordinary scheduler inputs, and 5,000 with warnings
 
@@ -40,11 +41,11 @@ class Collection:
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self.files: dict[str, KeptFile] = {}
-        self.gaps: list[ReportGap] = []
+        self.gaps: list[MissingFile] = []
         self.damaged: dict[str, str] = {}
         self._copies = 0
 
-    def add_gap(self, gap: ReportGap) -> None:
+    def add_gap(self, gap: MissingFile) -> None:
         if gap not in self.gaps:
             self.gaps.append(gap)
 
@@ -65,7 +66,7 @@ class Collection:
         for name, reason in walk.unreadable.items():
             if kinds.kind_by_name(name, len(str(walk.path))) is not FileKind.OTHER:
                 self.gaps.append(
-                    ReportGap("report.unreadable", unpack.unreadable(name, reason).message, file=name)
+                    MissingFile.of("report.unreadable", unpack.unreadable(name, reason).message, file=name)
                 )
 
     def _consider(self, member: InputFile, walk: Walk) -> None:
@@ -80,14 +81,14 @@ class Collection:
                 message = Text(
                     "{path} is neither a log nor a CIB, and was skipped.", path=printable(member.name)
                 )
-                self.add_gap(ReportGap("report.unreadable", message, file=member.name))
+                self.add_gap(MissingFile.of("report.unreadable", message, file=member.name))
         if kind is FileKind.STATUS_XML:
             message = Text(
                 "{path} is the XML output of crm_mon or a related tool, which is not read. Pass the text of"
                 " `pcs status --full` instead.",
                 path=printable(member.name),
             )
-            self.add_gap(ReportGap("report.unreadable", message, file=member.name))
+            self.add_gap(MissingFile.of("report.unreadable", message, file=member.name))
         if kind in (FileKind.OTHER, FileKind.UNKNOWN, FileKind.STATUS_XML):
             return
         if len(self.files) == MAX_KEPT:

@@ -20,10 +20,11 @@ from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cibfile import unpack
 from labctl.pacemaker.cibfile.choice import MAX_COPIES, MAX_LINKS, CibCopy
 from labctl.pacemaker.cibfile.unpack import plain_name
+from labctl.pacemaker.missing_file import MissingFile
 from labctl.pacemaker.report.clock import time_zone
 from labctl.pacemaker.report.collect import Collection, KeptFile
 from labctl.pacemaker.report.kinds import NESTED_REPORT, FileKind
-from labctl.pacemaker.report.model import Report, ReportFile, ReportGap, ReportNode, empty_report
+from labctl.pacemaker.report.model import Report, ReportFile, ReportNode, empty_report
 
 # sosreport-HOST[-LABEL]-DATE-RANDOM, and in sos 3 sosreport-HOST-DATEANDTIME (sos/policies, get_archive_name)
 SOS_NAME = re.compile(r"sosreport-(.+?)-(?:[0-9]{4}-[0-9]{2}-[0-9]{2}-[a-z]+|[0-9]{14})")
@@ -92,7 +93,7 @@ class _Layout:
             try:
                 root = file.read_cib().root
             except BadFile as error:
-                self._collection.add_gap(ReportGap("report.unreadable", error.message, file=file.name))
+                self._collection.add_gap(MissingFile.of("report.unreadable", error.message, file=file.name))
                 continue
             copy = self._copies[file.name] = CibCopy.of(root, file.name)
             if best is None or copy.rank > best.rank:
@@ -103,7 +104,7 @@ class _Layout:
                 path=printable(best.name),
                 other=printable(other.name),
             )
-            self._collection.add_gap(ReportGap("report.several_clusters", message, file=other.name))
+            self._collection.add_gap(MissingFile.of("report.several_clusters", message, file=other.name))
 
     def _node_name(self, directory: str, known: list[str]) -> str:
         files, base = self._directories.get(directory, []), posixpath.basename(directory)
@@ -147,34 +148,34 @@ class _Layout:
                 self._logs[size].append(log)
                 yield log
 
-    def _gaps(self, nodes: Sequence[ReportNode]) -> Iterator[ReportGap]:
+    def _gaps(self, nodes: Sequence[ReportNode]) -> Iterator[MissingFile]:
         names = {node.name for node in nodes}
         has_loose_logs = any(node.logs for node in nodes if not node.name)
         for node in nodes:
             for log in node.logs:
                 if log.name.endswith(".tailed"):
                     message = Text("sos kept only the end of {path}.", path=printable(log.name))
-                    yield ReportGap("report.log_shortened", message, node.name, log.name)
+                    yield MissingFile.of("report.log_shortened", message, node.name, log.name)
             if node.name and not node.logs and not has_loose_logs:
-                yield ReportGap(
+                yield MissingFile.of(
                     "report.no_logs", Text("There is no log of {node}.", node=printable(node.name)), node.name
                 )
         if names == {""} and not has_loose_logs:
-            yield ReportGap("report.no_logs", Text("There are no logs."))
+            yield MissingFile.of("report.no_logs", Text("There are no logs."))
         elif not has_loose_logs:  # they may be anyone's
             for name in self._members:
                 if name not in names:
                     message = Text("There are no files of {node}.", node=printable(name))
-                    yield ReportGap("report.missing_node", message, name)
+                    yield MissingFile.of("report.missing_node", message, name)
         if not any(node.scheduler_inputs for node in nodes):
-            yield ReportGap(
+            yield MissingFile.of(
                 "report.no_scheduler_inputs", Text("There are no scheduler inputs (pe-input files).")
             )
         if not any(node.cib for node in nodes):
-            yield ReportGap("report.no_cib", Text("There is no CIB."))
+            yield MissingFile.of("report.no_cib", Text("There is no CIB."))
         yield from self._binary_journals()
 
-    def _binary_journals(self) -> Iterator[ReportGap]:
+    def _binary_journals(self) -> Iterator[MissingFile]:
         for files in self._directories.values():
             journal = next((kept for kept in files if kept.kind is FileKind.BINARY_JOURNAL), None)
             if journal and not any("/journalctl_" in kept.name for kept in files):
@@ -182,7 +183,7 @@ class _Layout:
                     "{path} is a binary journal. Convert it: journalctl --file FILE -o short-iso-precise",
                     path=printable(journal.name),
                 )
-                yield ReportGap("report.binary_journal", message, file=journal.name)
+                yield MissingFile.of("report.binary_journal", message, file=journal.name)
 
     def _empty(self, paths: Sequence[str]) -> BadFile:
         if self._collection.damaged:

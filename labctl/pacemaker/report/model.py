@@ -15,28 +15,7 @@ from labctl.base.host_names import matching_name
 from labctl.base.text import Text, printable
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cibfile import encoding, streams, unpack
-
-
-@dataclass(frozen=True)
-class ReportGap:
-    """Something that a report lacks.
-
-    code: one of
-        report.truncated            an archive or a compressed file ends early or is damaged
-        report.unreadable           a file or a directory cannot be read
-        report.log_shortened        sos kept only the end of a log
-        report.binary_journal       a journal in systemd's binary format, which is not read
-        report.missing_node         a node of the cluster has no files
-        report.no_logs              a node, or the whole report, has no log
-        report.no_scheduler_inputs  no node has a scheduler input
-        report.several_clusters     the CIBs belong to different clusters
-        report.no_cib               no node has a readable CIB
-    """
-
-    code: str
-    message: str
-    node: str = ""
-    file: str = ""
+from labctl.pacemaker.missing_file import MissingFile
 
 
 @dataclass(frozen=True)
@@ -52,7 +31,7 @@ class ReportFile:
     name: str
     modified: float
     path: Path
-    add_gap: Callable[[ReportGap], None] = field(repr=False, compare=False)
+    add_gap: Callable[[MissingFile], None] = field(repr=False, compare=False)
 
     @contextmanager
     def open(self) -> Iterator[BinaryIO]:
@@ -109,7 +88,7 @@ class Report:
     """
 
     nodes: tuple[ReportNode, ...]
-    gaps: list[ReportGap]
+    gaps: list[MissingFile]
 
     def node(self, name: str) -> ReportNode | None:
         """The node with this name, or with this host name in its short or fully qualified form."""
@@ -117,8 +96,8 @@ class Report:
         return next((node for node in self.nodes if match and node.name == match), None)
 
 
-def truncated(name: str) -> ReportGap:
-    return ReportGap("report.truncated", unpack.incomplete(name), file=name)
+def truncated(name: str) -> MissingFile:
+    return MissingFile.of("report.truncated", unpack.incomplete(name), file=name)
 
 
 def empty_report(message: str, details: str = "") -> BadFile:

@@ -19,7 +19,7 @@ from labctl.base.errors import LabError
 from labctl.base.files import tail
 from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.bubble import start as bubble
-from labctl.host.needs import RequirementFinding
+from labctl.host.needs import HostFinding
 from labctl.lab import resolved, verdicts
 from labctl.lab.down import labs
 from labctl.lab.up.request import mode_of
@@ -36,7 +36,7 @@ _CREDENTIALS = re.compile(
 )
 
 
-def bug_report(findings: Sequence[RequirementFinding]) -> dict[str, Any]:
+def bug_report(findings: Sequence[HostFinding]) -> dict[str, Any]:
     """The report as JSON (docs/how-to/troubleshooting.md). Nothing is read from inside a user's node."""
     document = {
         "format": FORMAT,
@@ -44,7 +44,7 @@ def bug_report(findings: Sequence[RequirementFinding]) -> dict[str, Any]:
         "commit": revision.commit(),
         "host": _host(),
         "variables": sorted(name for name in os.environ if re.match(r"(?i)labctl_|.*_proxy$", name)),
-        "findings": [finding.as_dict() for finding in findings],
+        "findings": [finding.document() for finding in findings],
         "verdicts": [verdict.model_dump() for verdict in verdicts.load_all()],
         "acceptance_logs": _logs(verdicts.directory() / "logs", "*/*.log"),
         "build_logs": _logs(image_store(), "logs/*.log"),

@@ -10,7 +10,7 @@ from pydantic import Field
 from labctl.base.deadline import scaled
 from labctl.base.result_model import Result
 from labctl.pacemaker.cib.clones import Clone
-from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap, TracedView, overlaps
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, ResourceOverlap, TracedView, overlaps
 from labctl.trials.drills.watchlist import Watchlist, promoted_key, resource_of
 
 LAG_SECONDS = 0.5  # by which one node's copy of the CIB may be behind another's
@@ -80,7 +80,9 @@ def _end(trace: NodeTrace, key: str, later: Sequence[TracedView]) -> float:
     return lost.before
 
 
-def duplicates(traces: Sequence[NodeTrace], watchlist: Watchlist, *, clock_skew: float) -> list[Overlap]:
+def duplicates(
+    traces: Sequence[NodeTrace], watchlist: Watchlist, *, clock_skew: float
+) -> list[ResourceOverlap]:
     """Return all periods in which a resource that is not cloned was active on two nodes."""
     found = []
     for key in sorted(watchlist.singles):

@@ -13,7 +13,7 @@ from labctl.diagnose.ledger import OUTAGE_SECONDS, Gap
 from labctl.trials.drills import instances
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.plan import DrillStep
-from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap, TracedView, quorate
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, ResourceOverlap, TracedView, quorate
 from labctl.trials.drills.watchlist import Watchlist, resource_of
 
 
@@ -49,7 +49,7 @@ class Round:
     switched_on: tuple[str, ...] = ()
     stopped: tuple[str, ...] = ()
     lost: tuple[int, ...] = ()
-    overlaps: tuple[Overlap, ...] = ()
+    overlaps: tuple[ResourceOverlap, ...] = ()
     excesses: tuple[PromotionExcess, ...] = ()
     unresponsive: bool = False
     error: str = ""

@@ -10,6 +10,7 @@ from itertools import combinations
 from typing import Any
 
 from labctl.base.deadline import scaled
+from labctl.base.result_model import Result, internal
 from labctl.trials.drills.watchlist import resource_of
 
 FRESH_SECONDS = 3.0  # a node whose trace is older is off or frozen
@@ -127,17 +128,16 @@ def _view(node: str, data: Mapping[str, Any], names: Mapping[str, str]) -> Trace
     )
 
 
-@dataclass(frozen=True)
-class Overlap:
-    """A period of at least `seconds` in which two nodes ran the same resource."""
+class ResourceOverlap(Result):
+    """A resource that was active on two nodes at the same time."""
 
     resource: str
-    nodes: tuple[str, ...]
-    at: float
+    nodes: list[str]
     seconds: float
+    at: float = internal(0.0)  # when it began
 
 
-def overlaps(periods: Iterable[ActivePeriod], *, clock_skew: float = 0.0) -> list[Overlap]:
+def overlaps(periods: Iterable[ActivePeriod], *, clock_skew: float = 0.0) -> list[ResourceOverlap]:
     """Return all periods in which a resource was active on two nodes.
 
     clock_skew: the possible difference between the nodes' clocks in seconds; 0 for containers.
@@ -150,7 +150,11 @@ def overlaps(periods: Iterable[ActivePeriod], *, clock_skew: float = 0.0) -> lis
         for earlier, other in combinations(sorted(of_resource, key=lambda period: period.begin), 2):
             both = min(earlier.end, other.end) - max(earlier.begin, other.begin)
             if earlier.node != other.node and both > clock_skew:
-                found.append(Overlap(resource, (earlier.node, other.node), other.begin, both))
+                found.append(
+                    ResourceOverlap(
+                        resource=resource, nodes=[earlier.node, other.node], seconds=both, at=other.begin
+                    )
+                )
     return sorted(found, key=lambda overlap: overlap.at)
 
 

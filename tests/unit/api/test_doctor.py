@@ -11,10 +11,10 @@ from labctl.api.doctor import check_host
 from labctl.base.errors import HOST_LACKS
 from labctl.cli.main import run
 from labctl.host import doctor, vm_needs
-from labctl.host.needs import RequirementFinding
+from labctl.host.needs import HostFinding
 from tests.rig.errors import raises_code
 
-MISSING = RequirementFinding(
+MISSING = HostFinding.of(
     "program-nft", False, "nft is missing", "apt install nftables", ("apt", "install", "nftables")
 )
 

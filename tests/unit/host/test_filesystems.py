@@ -17,7 +17,7 @@ def modprobe(tmp_path, monkeypatch):
 
 
 def test_only_a_missing_file_system_is_loaded_and_doctor_loads_none(modprobe):
-    assert filesystems.finding().as_dict()["status"] == "ok"
+    assert filesystems.finding().document()["status"] == "ok"
     filesystems.load()
     assert modprobe.with_suffix(".calls").read_text().splitlines() == ["--dry-run xfs", "xfs"]
 
@@ -29,5 +29,5 @@ def test_a_host_without_the_module_gets_a_warning_and_still_a_lab(modprobe, dama
     damage(modprobe)
     filesystems.load()
     finding = filesystems.finding()
-    assert (finding.as_dict()["status"], finding.blocks) == ("warning", False)
-    assert "modprobe -a xfs" in finding.fix
+    assert (finding.document()["status"], finding.blocks) == ("warning", False)
+    assert "modprobe -a xfs" in finding.mend

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from labctl.base.errors import HostLacks
 from labctl.host import doctor, limits, namespaces, needs, packages
-from labctl.host.needs import GIB, MIB, Cgroups, RequirementFinding
+from labctl.host.needs import GIB, MIB, Cgroups, HostFinding
 from tests.rig.markers import needs_root
 
 
@@ -33,7 +33,7 @@ def test_podman_version(output: str, ok: bool) -> None:
     finding = needs.judge_podman(output)
     assert finding.ok is ok
     assert finding.blocks is not ok
-    assert bool(finding.fix) is not ok
+    assert bool(finding.mend) is not ok
 
 
 @given(st.text())
@@ -91,7 +91,7 @@ def test_inotify_is_a_warning_with_the_command() -> None:
     finding = needs.judge_inotify("max_user_instances", 128)
     assert finding.ok is None
     assert not finding.blocks
-    assert "sysctl -w fs.inotify.max_user_instances=512" in finding.fix
+    assert "sysctl -w fs.inotify.max_user_instances=512" in finding.mend
     assert needs.judge_inotify("max_user_instances", 512).ok is True
 
 
@@ -240,8 +240,8 @@ def test_examine_here(tmp_path: Path) -> None:
     assert {"root", "python", "program-podman", "disk", "memory", "open-files"} <= set(ids)
     # doctor --fix installs nothing for virtual machines or the tests unasked
     assert {"program-virsh", "program-pasta"}.isdisjoint(ids)
-    assert json.loads(json.dumps([finding.as_dict() for finding in findings]))
-    unmended = {finding.id for finding in findings if finding.ok is not True and not finding.fix}
+    assert json.loads(json.dumps([finding.document() for finding in findings]))
+    unmended = {finding.id for finding in findings if finding.ok is not True and not finding.mend}
     assert unmended <= {"host-cluster"}
     assert list(tmp_path.iterdir()) == []
 
@@ -275,14 +275,14 @@ def test_a_missing_program_is_not_blamed_on_the_kernel(tmp_path, monkeypatch, pr
     findings = {finding.id: finding for finding in doctor.examine(tmp_path)}
     missing = findings[f"program-{program}"]
     assert missing.blocks
-    assert {(findings[name].ok, findings[name].fix) for name in untested} == {(None, missing.fix)}
+    assert {(findings[name].ok, findings[name].mend) for name in untested} == {(None, missing.mend)}
 
 
 def test_fix_runs_each_command_once_and_reports_failure() -> None:
     said: list[str] = []
-    broken = RequirementFinding("a", False, "a", repair=("sh", "-c", "echo repaired"))
-    fine = RequirementFinding("b", True, "b", repair=("false",))
-    doctor.fix([broken, broken, fine, RequirementFinding("c", False, "c")], said.append)
+    broken = HostFinding.of("a", False, "a", fix=("sh", "-c", "echo repaired"))
+    fine = HostFinding.of("b", True, "b", fix=("false",))
+    doctor.fix([broken, broken, fine, HostFinding.of("c", False, "c")], said.append)
     assert said == ["$ sh -c 'echo repaired'", "repaired"]
     with pytest.raises(HostLacks):
-        doctor.fix([RequirementFinding("d", None, "d", repair=("false",))], said.append)
+        doctor.fix([HostFinding.of("d", None, "d", fix=("false",))], said.append)

@@ -11,7 +11,7 @@ import pytest
 from labctl.base.errors import HostLacks
 from labctl.host import capacity, packages, vm_needs
 from labctl.host.boot import boot_id
-from labctl.host.needs import RequirementFinding
+from labctl.host.needs import HostFinding
 from tests.rig.errors import raises_code
 
 ROWS = {need.programs[0]: need for need in packages.table() if need.group == "vm"}
@@ -32,7 +32,7 @@ def lacks(monkeypatch: pytest.MonkeyPatch, *needs: packages.Need, binds: bool = 
     monkeypatch.setattr(vm_needs, "agent_binding", load)
 
 
-def noted(tmp_path: Path, guests: list[capacity.Guest] | None = None) -> dict[str, RequirementFinding]:
+def noted(tmp_path: Path, guests: list[capacity.Guest] | None = None) -> dict[str, HostFinding]:
     wanted = [capacity.Guest("node1", 768, 1)] if guests is None else guests
     found = vm_needs.findings(tmp_path, wanted, cache=tmp_path / "cache", device=tmp_path / "kvm")
     return {finding.id: finding for finding in found}
@@ -51,7 +51,7 @@ def test_what_is_missing_is_named_with_the_command(tmp_path: Path, monkeypatch: 
     assert "qemu-system-x86_64, libvirt's Python binding" in caught.value.message
     assert caught.value.fix.endswith("install python3-libvirt qemu-system-x86")
     finding = noted(tmp_path)["vm-programs"]
-    assert (finding.ok, finding.fix) == (None, caught.value.fix)
+    assert (finding.ok, finding.mend) == (None, caught.value.fix)
 
 
 def test_another_processor_is_told_before_anything_is_installed_or_built(
@@ -61,7 +61,7 @@ def test_another_processor_is_told_before_anything_is_installed_or_built(
     monkeypatch.setattr(platform, "machine", lambda: "aarch64")
     with raises_code("vm.unsupported", HostLacks, naming="aarch64") as caught:
         vm_needs.require()
-    assert [(finding.id, finding.ok, finding.fix) for finding in noted(tmp_path).values()] == [
+    assert [(finding.id, finding.ok, finding.mend) for finding in noted(tmp_path).values()] == [
         ("vm-programs", None, caught.value.fix)
     ]
 
@@ -75,7 +75,7 @@ def test_a_binding_that_does_not_load_is_lacking(tmp_path: Path, monkeypatch: py
     lacks(monkeypatch, binds=False)
     with pytest.raises(HostLacks, match="no binding"):
         vm_needs.require()
-    assert noted(tmp_path)["vm-programs"].fix == "build it"
+    assert noted(tmp_path)["vm-programs"].mend == "build it"
 
 
 def test_no_finding_blocks_a_host_for_containers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -83,10 +83,10 @@ def test_no_finding_blocks_a_host_for_containers(tmp_path: Path, monkeypatch: py
     lacks(monkeypatch, *ROWS.values(), binds=False)
     found = noted(tmp_path, [capacity.Guest(f"node{n}", 10**6, 1, floor_mib=10**6) for n in range(4)])
     assert set(found) == {"vm-programs", "vm-kvm", "vm-room"}
-    assert not any(finding.blocks or finding.repair or finding.packages for finding in found.values())
+    assert not any(finding.blocks or finding.fix or finding.packages for finding in found.values())
     assert found["vm-room"].ok is None
-    assert "--mode container" in found["vm-room"].fix
-    assert json.dumps([finding.as_dict() for finding in found.values()])
+    assert "--mode container" in found["vm-room"].mend
+    assert json.dumps([finding.document() for finding in found.values()])
 
 
 def test_kvm_is_told_as_tried(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

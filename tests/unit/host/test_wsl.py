@@ -77,14 +77,14 @@ def test_fixes_name_the_settings_of_wsl(distribution, tmp_path):
     kernel = needs.judge_trial("node-firewall", "rules", "no such file", "modprobe", required=False)
     files = needs.judge_nofile(10)
     findings = advice(tmp_path, general=[needs.judge_memory(0, 4), kernel, files])
-    assert "memory=" in findings["memory"].fix
-    assert "wsl --update" in findings["node-firewall"].fix
-    assert "networkingMode=nat" in findings["wsl-network"].fix
+    assert "memory=" in findings["memory"].mend
+    assert "wsl --update" in findings["node-firewall"].mend
+    assert "networkingMode=nat" in findings["wsl-network"].mend
     assert findings[files.id] == files
 
 
 def test_a_trial_that_lacks_a_package_keeps_its_fix(distribution, tmp_path):
-    untested = needs.RequirementFinding("bridge", None, "not tested", "install ip", packages=("iproute2",))
+    untested = needs.HostFinding.of("bridge", None, "not tested", "install ip", packages=("iproute2",))
     assert advice(tmp_path, general=[untested])["bridge"] == untested
 
 

@@ -145,6 +145,11 @@ def test_a_use_case_does_not_import_what_it_rarely_needs(use_case, unused):
     assert not {*unused, "nodes.engine.hypervisor_remote"} & modules
 
 
+@pytest.mark.parametrize("service", ["init", "labd"])
+def test_the_services_of_a_lab_need_no_pydantic(service):
+    assert "pydantic" not in loaded_by(f"import labctl.bubble.{service}")[1]
+
+
 @pytest.mark.parametrize("name", ["errors", "events"])
 def test_a_public_path_exports_every_class_of_its_module(name):
     public, internal = (importlib.import_module(f"{package}.{name}") for package in ("labctl", "labctl.base"))

@@ -20,7 +20,7 @@ from labctl.trials.drills import plan, power_restorer, rounds, trace
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
-from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, ResourceOverlap
 from labctl.trials.drills.verdict import DrillOutcome, verdict
 from labctl.trials.drills.watchlist import Watchlist
 
@@ -113,7 +113,9 @@ def test_consecutive_periods_do_not_overlap() -> None:
     assert trace.overlaps([first, ActivePeriod("db", "node2", 105.0, 120.0)]) == []
     assert trace.overlaps([first, ActivePeriod("web", "node1", 100.0, 120.0)]) == []
     both = ActivePeriod("web", "node2", 108.0, 120.0)
-    assert trace.overlaps([first, both]) == [Overlap("web", ("node1", "node2"), 108.0, 2.0)]
+    assert trace.overlaps([first, both]) == [
+        ResourceOverlap(resource="web", nodes=["node1", "node2"], at=108.0, seconds=2.0)
+    ]
     assert trace.overlaps([first, both], clock_skew=2.5) == []
 
 
@@ -277,7 +279,14 @@ def test_a_good_drill() -> None:
         (replace(END, lost=tuple(range(100))), "drill.writes"),
         (replace(END, interleaved=(Run("a", "node1", 1, 2),)), "drill.twice"),
         (
-            replace(END, rounds=(replace(GOOD, overlaps=(Overlap("web", NODES[:2], 1.0, 2.0),) * 9),)),
+            replace(
+                END,
+                rounds=(
+                    replace(
+                        GOOD, overlaps=(ResourceOverlap(resource="web", nodes=NODES[:2], seconds=2.0),) * 9
+                    ),
+                ),
+            ),
             "drill.twice",
         ),
         (replace(END, rounds=(replace(GOOD, healthy_after=None, missing=("node2",)),)), "drill.members"),

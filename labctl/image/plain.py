@@ -193,8 +193,7 @@ def _os_release(name: str, image_id: str, store: ImageStore) -> Mapping[str, str
     # /etc/os-release comes second, because it is usually a link, which may lead out of the mounted image.
     for path in ("/usr/lib/os-release", "/etc/os-release"):
         with contextlib.suppress(CommandFailed):
-            # read_files() always reads two files, so this one is named twice.
-            lines = store.read_files(image_id, path, path)[0].splitlines()
+            lines = store.read_files(image_id, path)[0].splitlines()
             pairs = (line.partition("=") for line in lines)
             return {key: value.strip("\"' ") for key, _, value in pairs}
     raise _unusable(name, Text("it has no os-release file, so it is not the image of a distribution"))

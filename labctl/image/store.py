@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 import shutil
 import tempfile
 from collections.abc import Iterator
@@ -185,17 +186,17 @@ class ImageStore:
         arguments = ("images", "--filter", f"reference={pattern}", "--format", "{{.Repository}}:{{.Tag}}")
         return self.podman(*arguments, timeout=60).stdout.split()
 
-    def read_files(self, reference: str, first: str, second: str) -> tuple[str, str]:
-        """Return the contents of two files in an image. Raises CommandFailed if either is missing."""
-        # The script mounts the image, and prints both files with an ASCII record separator between them.
+    def read_files(self, reference: str, *paths: str) -> tuple[str, ...]:
+        """Return the contents of these text files in an image. Raises CommandFailed if any is missing."""
+        # The script mounts the image, and prints each file with an ASCII record separator after it.
+        podman = shlex.join(self.podman_argv("image"))
         reader = (
-            'ref=$1 one=$2 two=$3; shift 3; top=$("$@" mount "$ref") || exit;'
-            ' cat "$top$one" && printf "\\036" && cat "$top$two"; rc=$?;'
-            ' "$@" unmount "$ref" >/dev/null; exit $rc'
+            f'ref=$1; shift; top=$({podman} mount "$ref") || exit; rc=0;'
+            ' for path; do cat "$top$path" && printf "\\036" || { rc=$?; break; }; done;'
+            f' {podman} unmount "$ref" >/dev/null; exit $rc'
         )
-        argv = self.isolated("sh", "-c", reader, "sh", reference, first, second, *self.podman_argv("image"))
-        first_text, _, second_text = run.run(argv, timeout=60, env=self.environment).stdout.partition("\036")
-        return first_text, second_text
+        argv = self.isolated("sh", "-c", reader, "sh", reference, *paths)
+        return tuple(run.run(argv, timeout=60, env=self.environment).stdout.split("\036")[:-1])
 
     def require_free_space(self, needed: int = BUILD_NEEDS) -> None:
         """Raise HostLacks if the store's disk has fewer than `needed` bytes free."""

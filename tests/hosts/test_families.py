@@ -59,7 +59,7 @@ def test_a_bare_base_from_a_registry_becomes_a_working_lab(state):
     assert built["base"] == f"pulled {debian.base}"
     store = ImageStore(state / "images")
     assert store.names("localhost/labctl/base") == [], "mmdebstrap had no part in it"
-    assert "Package: pacemaker" not in store.read_files(debian.base, "/var/lib/dpkg/status", "/etc/passwd")[0]
+    assert "Package: pacemaker" not in store.read_files(debian.base, "/var/lib/dpkg/status")[0]
 
     store.podman(
         "rmi", *store.names("localhost/labctl/iscsi"), timeout=120

@@ -75,7 +75,10 @@ def daemons(
         hint = in_node(node.name, *hint.argv)  # `up --until nodes` leaves the cluster to its user
     if roster and problems and all(problem.after for problem in problems):
         with_pcs = {member.name for member in roster.members} <= {*(answer.pcs_hosts or ())}
-        hint = in_node(node.name, "pcs", "cluster", "start", "--all") if with_pcs else "labctl up"
+        if with_pcs:
+            hint = in_node(node.name, "pcs", "cluster", "start", "--all")
+        elif not node.is_plain:
+            hint = "labctl up"
     return judged(CHECK, node.name, problems, good=good, hint=hint)
 
 

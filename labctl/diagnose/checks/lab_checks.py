@@ -47,6 +47,7 @@ CLUSTER_OF_LAB = (
     "fencing.enabled", "fencing.running", *fence_levels.OF_LAB,
 )  # fmt: skip
 FENCING_OF_NODE = ("fencing.devices", "bmc.answers")
+REPAIRED_ON_PLAIN_NODES = ("node.running", "names.resolve")  # of the checks whose hint is `up`
 
 
 def validate(
@@ -92,7 +93,24 @@ def validate(
         results += [bmc(lab, facts, node) for node in lab.nodes]
     results += [arbitration.qnetd(lab, facts, node) for node in lab.others if set_up and node.role == "qnetd"]
     results += _storage(lab, facts, stage, storage)
-    return causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
+    results = causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
+    if any(node.is_plain for node in lab.members):
+        return [_for_users_cluster(result, lab) for result in results]
+    return results
+
+
+def _for_users_cluster(result: CheckResult, lab: LabSpec) -> CheckResult:
+    """On plain nodes, `up` repairs only the machines. Replace it in the hint of any other failure.
+
+    The hint of the root cause takes its place, or else the command that shows more.
+    """
+    up = for_lab(lab.name, "labctl up")
+    if result.hint != up:
+        return result
+    for failure in (result, result.cause):
+        if failure and failure.hint and (failure.hint != up or failure.id in REPAIRED_ON_PLAIN_NODES):
+            return replace(result, hint=failure.hint)
+    return replace(result, hint=result.look)
 
 
 def _addressed(result: CheckResult, lab: LabSpec) -> CheckResult:

@@ -248,3 +248,24 @@ def test_restored_pcs_tokens_keep_the_users_own(tmp_path, damage):
             keys.pcs_token,
         )
         assert (hosts["data_version"], users[0]["token"]) == (7, "theirs")
+
+
+@pytest.mark.parametrize(
+    ("state", "hint"),
+    [
+        ("node3-stopped", "labctl exec node3 -- systemctl start corosync pacemaker"),
+        ("node4-off", "labctl up"),
+    ],
+)
+def test_up_is_advised_on_plain_nodes_only_if_a_machine_needs_it(state, hint):
+    def hints(lab):
+        results = validate(lab, recorded.facts(state), stage="nodes")
+        return {result.id: result.hint for result in results if result.failed}
+
+    nodes = tuple(node.model_copy(update={"base_image": "debian:13"}) for node in LAB.nodes)
+    on_plain_nodes = hints(LAB.model_copy(update={"nodes": nodes}))
+    assert hints(LAB)["nodes.online"] == "labctl up"
+    assert on_plain_nodes["nodes.online"] == hint
+    if state == "node3-stopped":  # this lab also has a wrong /etc/hosts, which `up` does repair
+        assert hints(LAB)["names.resolve"] == "labctl up"
+        assert [check for check, found in on_plain_nodes.items() if found == "labctl up"] == ["names.resolve"]

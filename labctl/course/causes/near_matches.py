@@ -108,7 +108,9 @@ class _Matcher:
         if word in self._known or len(word) < SHORTEST - 1 or NUMBER.fullmatch(word):
             return ""
         if word not in self._closest:
-            self._closest[word] = closest(word, self._required) or self._near_solution_name(word)
+            name = closest(word, self._required) or self._near_solution_name(word)
+            is_other_word = word.lower() in self._known and word.lower() != name.lower()
+            self._closest[word] = "" if is_other_word else name
         return self._closest[word] if len(self._closest[word]) >= SHORTEST else ""
 
     def _near_solution_name(self, word: str) -> str:

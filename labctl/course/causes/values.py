@@ -33,7 +33,7 @@ def leads(evidence: Evidence) -> Iterator[Lead]:
     given: dict[tuple[str, str], set[str]] = {}
     for edit in evidence.work.edits:
         for name, value in pairwise(tokens(edit.text)):
-            if name in expected_values:
+            if name in expected_values and not _is_list(name, value):
                 settings.append((edit, name, value))
                 given.setdefault((edit.node, name), set()).add(value)
     reported: set[str] = set()
@@ -56,6 +56,11 @@ def leads(evidence: Evidence) -> Iterator[Lead]:
                 )
                 yield Lead(failure.id, text, is_mistake=True, subject=frozenset(evidence.work.context(edit)))
                 break
+
+
+def _is_list(first: str, second: str) -> bool:
+    """Whether two words are items of a list, and not a name and its value."""
+    return _shape(first) in ("node", "address", "amount") and _shape(first) == _shape(second)
 
 
 def _is_alike(other: Edit, edit: Edit, setting: list[str], value: str) -> bool:

@@ -88,6 +88,7 @@ def choose(
     Raises HostLacks: no QEMU or libvirt, too little memory or disk.
     """
     from labctl.host import capacity
+    from labctl.image.vm_initramfs import without_udev
 
     base = base or _base_disk(image, store, say)
     acceleration = hypervisor.detect_acceleration(base, say, factor)
@@ -98,15 +99,17 @@ def choose(
     fit = capacity.fit(guests, host, acceleration.kind, disk=hypervisor.paths.root, disks_mib=disks_mib)
     if fit.reason:  # the VMs were made smaller to fit the host
         say(fit.reason)
-    kernel_arguments = ""
+    kernel_arguments, initramfs = "", base.initramfs
     if acceleration.kind != "kvm":  # these arguments speed up an emulated VM
         kernel_arguments = f"{EMULATED_KERNEL_ARGUMENTS} {hypervisor.clock_arguments()}"
+        if not base.source:  # the root file system of a cloud image may need udev
+            initramfs = without_udev(initramfs)
     # An unpacked kernel boots faster, but not every QEMU accepts one. The test of the acceleration tried it.
     kernel = base.unpacked_kernel if acceleration.unpacked and base.unpacked_kernel else base.kernel
     hardware = Hardware(
         disk=base.disk,
         kernel=kernel,
-        initramfs=base.initramfs,
+        initramfs=initramfs,
         cmdline=f"{base.cmdline} {kernel_arguments}".strip(),
         kind=acceleration.kind,
         pace=max(factor, measured_timeouts(acceleration, len(guests), host.processors).factor),

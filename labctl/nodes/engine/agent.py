@@ -33,8 +33,9 @@ ENVIRONMENT = [
     "LC_ALL=C.UTF-8",
 ]
 # The pause between two polls for a command's exit. A poll costs an emulated VM as much as a small
-# program, so the longest pause grows with the timeout factor.
-POLL_SECONDS, MAX_POLL_SECONDS, MAX_POLL_PER_FACTOR = 0.03, 0.5, 0.1
+# program, so the first and the longest pause grow with the timeout factor.
+POLL_SECONDS, POLL_PER_FACTOR = 0.03, 0.015
+MAX_POLL_SECONDS, MAX_POLL_PER_FACTOR = 0.5, 0.1
 
 CHUNK_BYTES = 1024 * 1024  # one of stdout and one of stderr fit a response in base64
 INPUT_CHUNK_BYTES = 64 * 1024
@@ -173,7 +174,7 @@ def _guest_exec(
         Text("{program} to exit", program=program or argv[0]),
         status_if_exited,
         timeout=Deadline.fixed(timeout),
-        every=POLL_SECONDS,
+        every=max(POLL_SECONDS, scaled(POLL_PER_FACTOR, timeout_factor)),
         at_most=longest_pause,
     )
     # Report a signal as shells do.

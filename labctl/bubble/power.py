@@ -131,7 +131,7 @@ class PowerSupply:
                 self._on_but_removed.add(name)
                 return
             cancelled = self._pending_starts[name] = threading.Event()
-        threading.Thread(target=self._start, args=(name, cancelled), daemon=True).start()
+        threading.Thread(target=self._start, args=(name, cancelled, by_bmc), daemon=True).start()
 
     def hold(self, name: str) -> None:
         """Keep a node from booting: power-on changes only its reported power state."""
@@ -141,7 +141,7 @@ class PowerSupply:
         """Allow a held node to boot."""
         self._boot_blocked.discard(name)
 
-    def _start(self, name: str, cancelled: threading.Event) -> None:
+    def _start(self, name: str, cancelled: threading.Event, by_bmc: bool) -> None:
         """Wait until the node may boot, then start it and attach its disks. Runs in its own thread."""
         try:
             while name in self._boot_blocked:  # a fault keeps it from booting
@@ -155,6 +155,7 @@ class PowerSupply:
                 addresses,
                 timeout_factor=self._timeout_factor,
                 is_vm=name in self._vms,
+                by_bmc=by_bmc,
             )
             while delay := gate.delay():
                 if cancelled.wait(host_seconds(delay)):

@@ -94,6 +94,18 @@ def member_states(cmap: str) -> dict[str, bool]:
     return states
 
 
+def loss_detection_seconds(cmap: str) -> float | None:
+    """The time after which a silent node is no member any more; None if the output does not tell.
+
+    It is the token timeout and then the consensus timeout, from `corosync-cmapctl runtime.config.totem.`.
+    """
+    values = _cmap_values(cmap)
+    timeouts_ms = [values.get(f"runtime.config.totem.{name}", "") for name in ("token", "consensus")]
+    if not all(timeout.isdecimal() for timeout in timeouts_ms):
+        return None
+    return sum(map(int, timeouts_ms)) / 1000
+
+
 def _cmap_values(cmap: str) -> dict[str, str]:
     return dict(re.findall(r"^(\S+) \(\w+\) = (.*)$", cmap, re.MULTILINE))
 

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import logging
+import math
 from collections.abc import Collection, Iterable, Sequence
 
-from labctl.base.deadline import Deadline
+from labctl.base.deadline import Deadline, monotonic, scaled
 from labctl.base.errors import LabError
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, NodeAccess, State
-from labctl.pacemaker.corosync_status import member_states
+from labctl.nodes.engine.emulated_boot import HEAD_START_DROP_IN, HEAD_START_SECONDS
+from labctl.pacemaker.corosync_status import loss_detection_seconds, member_states
 from labctl.pacemaker.idle import dc_is_busy
 
 log = logging.getLogger(__name__)
@@ -19,6 +21,8 @@ FENCING_SECONDS = 60.0
 RECOVERY_SECONDS = 15.0
 SHORT_POLL_SECONDS = 0.3
 POLL_SECONDS = 1.0
+# A lab's VMs are created alike, so the peer shows whether the node has the drop-in.
+TIMEOUTS_IF_HEAD_START = f"[ -e {HEAD_START_DROP_IN} ] && corosync-cmapctl runtime.config.totem."
 
 
 class BootGate:
@@ -27,6 +31,8 @@ class BootGate:
     - dropped it from the membership: otherwise it learns of its own fencing and leaves the cluster for good;
     - recovered its resources, because a node that joins interrupts the transition;
     - finished fencing, because a fence agent fails if the node is on before the agent has seen it off.
+
+    An emulated VM that its BMC powers on may boot during that time, if its corosync cannot start too early.
     """
 
     def __init__(
@@ -37,12 +43,14 @@ class BootGate:
         *,
         timeout_factor: float,
         is_vm: bool,
+        by_bmc: bool = False,
         peers: Collection[str] | None = None,
     ) -> None:
         """Prepare to delay one start of a node until its cluster is ready for it to rejoin.
 
         is_vm: the node is a VM. It does not wait for the recovery of its resources, because its boot takes
         longer than that.
+        by_bmc: the BMC has powered the node on, so no fence agent is still waiting to see it off.
         peers: the only nodes to ask (default: all).
         """
         self._engine, self._name, self._addresses = engine, name, frozenset(addresses)
@@ -51,6 +59,9 @@ class BootGate:
         self._recovery_seconds = 0.0 if is_vm else RECOVERY_SECONDS
         self._recovery_deadline: Deadline | None = None
         self._last_error = ""
+        self._created = monotonic()
+        self._may_have_head_start = is_vm and by_bmc
+        self._earliest_start: float | None = None
 
     def delay(self) -> float:
         """Return the seconds to wait before asking again, or 0 if the stopped node may start.
@@ -70,6 +81,8 @@ class BootGate:
         # No other node runs corosync, so there is no cluster to wait for.
         if peer is None:
             return 0
+        if is_member and self._is_within_head_start(peer):
+            return 0
         # Corosync still lists the stopped node. If it returned now, it would learn of its own fencing.
         if is_member and not is_overdue:
             return SHORT_POLL_SECONDS
@@ -82,6 +95,15 @@ class BootGate:
         if not is_overdue and _is_fencing(peer):
             return POLL_SECONDS
         return 0
+
+    def _is_within_head_start(self, peer: NodeAccess) -> bool:
+        """Whether the cluster will have dropped the node before its corosync starts, if it boots now."""
+        if not self._may_have_head_start:
+            return False
+        if self._earliest_start is None:
+            head_start = scaled(HEAD_START_SECONDS, self._timeout_factor)
+            self._earliest_start = self._created + _loss_detection_seconds(peer) - head_start
+        return monotonic() >= self._earliest_start
 
     def _running_peers(self) -> list[NodeAccess]:
         peers = []
@@ -111,6 +133,15 @@ def _peer_to_ask(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tupl
         if result.ok and fallback is None:
             fallback = peer
     return fallback, False
+
+
+def _loss_detection_seconds(peer: NodeAccess) -> float:
+    """How long the peer needs to drop a lost node. It is infinite if unknown, or if VMs get no head start."""
+    try:
+        result = peer.run(["sh", "-c", TIMEOUTS_IF_HEAD_START], timeout=5, check=False)
+    except LabError:
+        return math.inf
+    return loss_detection_seconds(result.stdout) or math.inf
 
 
 def _is_fencing(peer: NodeAccess) -> bool:

@@ -19,7 +19,7 @@ from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.host.libvirt_binding import agent_binding, binding
-from labctl.nodes.engine import agent, domain, pending, preloaded_pcs
+from labctl.nodes.engine import agent, domain, emulated_boot, pending, preloaded_pcs
 from labctl.nodes.engine.appliance_boot import appliance_files
 from labctl.nodes.engine.archive import pack
 from labctl.nodes.engine.base import Appliance, File, ObservedMachine, State
@@ -93,9 +93,9 @@ class LibvirtEngine(LibvirtConnection):
             tuning += [*cluster_timeout_files(self.timeout_factor), *peer_files()]
         if self._hardware and self._hardware.is_emulated:
             # An emulated CPU is slow, so it switches processes less often, and keeps pcs loaded.
-            tuning.append(long_time_slices())
+            tuning += [long_time_slices(), *emulated_boot.node_files()]
             if lab.cluster.enabled:
-                tuning += preloaded_pcs.files()
+                tuning += [*preloaded_pcs.files(), *emulated_boot.cluster_files(self.timeout_factor)]
         self._create(vm, [*identity_files(), *network_files(lab, node), *tuning, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:

@@ -23,7 +23,8 @@ RemoveOnStop=yes
 ExecStartPre=-/bin/sh -c 'for pcs in /usr/lib/python3*/*-packages/pcs; do \
 [ -e $$pcs/../labctl_pcs.pth ] || ln -s {DIRECTORY}/labctl_pcs* $$pcs/..; done'
 """
-# The server exits when pcs has changed, however often that happens.
+# The server exits when pcs has changed, however often that happens. Its import yields to other work; a call
+# runs with the weight of its caller.
 SERVICE_UNIT = f"""\
 [Unit]
 Description=Preloaded pcs, for an emulated machine
@@ -31,6 +32,7 @@ Requires={SOCKET}
 After={SOCKET} labctl-pcs-timeout.service
 StartLimitIntervalSec=0
 [Service]
+CPUWeight=10
 Environment=LC_ALL=C.UTF-8
 ExecStart=-/usr/bin/python3 -Es {DIRECTORY}/server.py /usr/sbin/pcs
 """

@@ -14,12 +14,12 @@ from tests.fakes.peer import Peer
 ADDRESS = "192.168.90.110"
 
 
-def seconds_closed(engine, *, timeout_factor=1.0, is_vm=False, peers=None):
+def seconds_closed(engine, *, timeout_factor=1.0, is_vm=False, **options):
     """How long the gate stays closed, by a clock that only its delays advance."""
     now = 0.0
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("labctl.base.deadline.time", SimpleNamespace(monotonic=lambda: now))
-        gate = BootGate(engine, "node1", [ADDRESS], timeout_factor=timeout_factor, is_vm=is_vm, peers=peers)
+        gate = BootGate(engine, "node1", [ADDRESS], timeout_factor=timeout_factor, is_vm=is_vm, **options)
         while (delay := gate.delay()) and now < 1000:
             now += delay
     return int(now)
@@ -43,6 +43,23 @@ def test_each_condition_has_a_limit_that_follows_the_timeout_factor(engine, stat
 def test_a_virtual_machine_does_not_wait_for_the_recovery(engine):
     Peer(engine, "node2", ADDRESS).dc_state = "S_TRANSITION_ENGINE"
     assert seconds_closed(engine, is_vm=True) == 0
+
+
+@pytest.mark.parametrize(
+    ("token_ms", "by_bmc", "seconds"),
+    [(10_000, True, 0), (20_000, True, 19), (None, True, 600), (10_000, False, 600)],
+)
+def test_an_emulated_vm_boots_during_its_fencing_if_its_corosync_cannot_be_early(
+    engine, token_ms, by_bmc, seconds
+):
+    """The head start is 25 s, and the cluster drops a node after 2.2 token timeouts."""
+    vars(Peer(engine, "node2", ADDRESS)).update(is_member=True, is_fencing=True, token_ms=token_ms)
+    assert seconds_closed(engine, timeout_factor=10, is_vm=True, by_bmc=by_bmc) == seconds
+
+
+def test_a_container_gets_no_head_start_from_an_emulated_peer(engine):
+    vars(Peer(engine, "node2", ADDRESS)).update(is_member=True, token_ms=1000)
+    assert seconds_closed(engine, by_bmc=True) == 60
 
 
 def test_a_node_that_corosync_does_not_know_waits_for_fencing(engine):

@@ -26,6 +26,7 @@ from typing import Any, NoReturn
 
 ENTRY_POINT = "pcs.entry_points.cli"  # pcs, setup.cfg
 LISTENING_DESCRIPTOR = 3
+PCSD_COPY = "/run/labctl-pcs-copy.socket"  # see pcsd_starter.py
 REQUEST_BYTES = 1 << 18  # more than a socket's send buffer
 MAX_DESCRIPTORS = 253  # SCM_MAX_FD in unix(7)
 # A caller that differs from the server in these links or fields of proc(5) starts pcs normally.
@@ -34,10 +35,13 @@ SAME_STATUS = ("Uid", "Gid", "CapEff", "CapBnd", "NoNewPrivs", "Seccomp", "Trace
 LIMITS = {value for name, value in vars(resource).items() if name.startswith("RLIMIT_")}
 
 
-def main(script: str) -> None:
+def main(script: str, copy_address: str = PCSD_COPY) -> None:
     """Serve calls until pcs has changed. systemd starts a new server for the next call."""
     listener = socket.socket(fileno=LISTENING_DESCRIPTOR)
     listener.setblocking(True)
+    if copy := _delegate(listener, copy_address):
+        select.select([copy], [], [])
+        return
     files = _preload(script)
     versions = _versions(files)
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # the kernel reaps the supervisors
@@ -49,6 +53,17 @@ def main(script: str) -> None:
             if os.fork() == 0:
                 listener.close()
                 _supervise(client, script)
+
+
+def _delegate(listener: socket.socket, address: str) -> int | None:
+    """Let a waiting copy of pcsd serve, which has pcs imported. Returns its pidfd; None if there is none."""
+    with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as connection:
+        try:
+            connection.connect(address)
+            socket.send_fds(connection, ["\0".join(sys.argv).encode()], [listener.fileno()])
+            return os.pidfd_open(int(connection.recv(64)))
+        except (OSError, ValueError):
+            return None
 
 
 def _preload(script: str) -> list[str]:
@@ -205,4 +220,4 @@ def _exit(code: int) -> NoReturn:
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main(*sys.argv[1:])

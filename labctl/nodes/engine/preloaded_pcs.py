@@ -23,8 +23,7 @@ RemoveOnStop=yes
 ExecStartPre=-/bin/sh -c 'for pcs in /usr/lib/python3*/*-packages/pcs; do \
 [ -e $$pcs/../labctl_pcs.pth ] || ln -s {DIRECTORY}/labctl_pcs* $$pcs/..; done'
 """
-# The server exits when pcs has changed, however often that happens. Its import yields to other work; a call
-# runs with the weight of its caller.
+# The server exits when pcs has changed, however often that happens.
 SERVICE_UNIT = f"""\
 [Unit]
 Description=Preloaded pcs, for an emulated machine
@@ -32,12 +31,18 @@ Requires={SOCKET}
 After={SOCKET} labctl-pcs-timeout.service
 StartLimitIntervalSec=0
 [Service]
-CPUWeight=10
 Environment=LC_ALL=C.UTF-8
 ExecStart=-/usr/bin/python3 -Es {DIRECTORY}/server.py /usr/sbin/pcs
 """
 # The import would delay the cluster's start. It follows pcsd's, or the first call if that comes earlier.
-WITH_PCSD = f"[Service]\nExecStartPost=-/usr/bin/systemctl start --no-block {SERVICE}\n"
+# The starter is named like pcsd, because the process gets its name.
+STARTER, STARTER_INTERPRETER = f"{DIRECTORY}/pcsd", "#!/usr/bin/python3 -Es\n"
+WITH_PCSD = f"""\
+[Service]
+ExecStart=
+ExecStart={STARTER} /usr/sbin/pcsd
+ExecStartPost=-/usr/bin/systemctl start --no-block {SERVICE}
+"""
 
 
 def files() -> list[File]:
@@ -48,6 +53,7 @@ def files() -> list[File]:
     return [
         File(f"{DIRECTORY}/server.py", source("pcs_server.py").encode()),
         File(f"{DIRECTORY}/labctl_pcs_client.py", source("pcs_client.py").encode()),
+        File(STARTER, (STARTER_INTERPRETER + source("pcsd_starter.py")).encode(), mode=0o755),
         File(f"{DIRECTORY}/labctl_pcs.pth", START_HOOK.encode()),
         File(f"{UNITS}/{SERVICE}", SERVICE_UNIT.encode()),
         File(f"{UNITS}/{SOCKET}", SOCKET_UNIT.encode()),

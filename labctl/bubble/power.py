@@ -11,7 +11,7 @@ import threading
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from labctl.base.deadline import Deadline, host_seconds
+from labctl.base.deadline import Deadline, host_seconds, monotonic
 from labctl.base.errors import LabError
 from labctl.bubble.settings import BubbleSettings
 from labctl.nodes.cluster.boot_gate import BootGate
@@ -65,6 +65,7 @@ class PowerSupply:
         # Nodes that their BMC has powered off. A fence agent polls until it sees "off", so a start that
         # something else requests is not reported before it happens.
         self._off_by_bmc: set[str] = set()
+        self._cut_by_bmc_at: dict[str, float] = {}  # monotonic(), until the node's next boot
         self._lock = threading.Lock()
         self.around_boot: Callable[[str], contextlib.AbstractContextManager[object]] = contextlib.nullcontext
 
@@ -98,6 +99,8 @@ class PowerSupply:
         if self._host_iscsi_sessions is not None:
             self._host_iscsi_sessions.cut(name)
         self._engine.power_off(name)
+        if by_bmc:
+            self._cut_by_bmc_at[name] = monotonic()
         self._abort_disk_io(self._addresses.get(name, ()))
         self._io_pending.discard(name)
 
@@ -131,7 +134,8 @@ class PowerSupply:
                 self._on_but_removed.add(name)
                 return
             cancelled = self._pending_starts[name] = threading.Event()
-        threading.Thread(target=self._start, args=(name, cancelled, by_bmc), daemon=True).start()
+        cycled_at = self._cut_by_bmc_at.get(name) if by_bmc else None
+        threading.Thread(target=self._start, args=(name, cancelled, cycled_at), daemon=True).start()
 
     def hold(self, name: str) -> None:
         """Keep a node from booting: power-on changes only its reported power state."""
@@ -141,7 +145,7 @@ class PowerSupply:
         """Allow a held node to boot."""
         self._boot_blocked.discard(name)
 
-    def _start(self, name: str, cancelled: threading.Event, by_bmc: bool) -> None:
+    def _start(self, name: str, cancelled: threading.Event, cycled_at: float | None) -> None:
         """Wait until the node may boot, then start it and attach its disks. Runs in its own thread."""
         try:
             while name in self._boot_blocked:  # a fault keeps it from booting
@@ -155,7 +159,7 @@ class PowerSupply:
                 addresses,
                 timeout_factor=self._timeout_factor,
                 is_vm=name in self._vms,
-                by_bmc=by_bmc,
+                cycled_at=cycled_at,
             )
             while delay := gate.delay():
                 if cancelled.wait(host_seconds(delay)):
@@ -189,6 +193,7 @@ class PowerSupply:
                     # From now on, is_on() reports the machine's actual state.
                     self._io_pending.discard(name)
                     self._off_by_bmc.discard(name)
+                    self._cut_by_bmc_at.pop(name, None)
                     return True
             except LabError as error:
                 if deadline.expired:

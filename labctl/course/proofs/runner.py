@@ -84,7 +84,7 @@ class Prover:
         if check.service:
             outcome = self._prove_service(check, check.service)
         else:
-            outcome = _prove(self._env, self._exercise, check, self._again, self._say)
+            outcome = _prove(self._env, self._exercise, check, self._repeat, self._say)
         if outcome.failed and not outcome.not_judged and (slowness := self._slowness()):
             return self._not_judged(check, slowness)
         return outcome
@@ -150,6 +150,13 @@ class Prover:
             if check.id in proof.checks and nodes:
                 wanted.append(check.model_copy(update={"on": nodes}))
         return [] if self._commands_pass(wanted) else _distinct_failures(self._again(wanted))
+
+    def _repeat(self, checks: Sequence[Check]) -> list[PointResult]:
+        """Repeat checks after a disturbance. The results may omit checks that pass."""
+        # Gathering the facts takes slow nodes ten times as long as the commands.
+        if self._env.is_slow and self._commands_pass(checks):
+            return []
+        return self._again(checks)
 
     def _commands_pass(self, checks: Sequence[Check]) -> bool:
         """Whether all checks are commands, and pass. They need new facts only to explain a failure."""

@@ -33,7 +33,7 @@ from labctl.nodes.cluster.files import PCSD_DIRECTORY, QNETD, SHARED, base_files
 from labctl.nodes.cluster.mixed_versions import older_members_first
 from labctl.nodes.cluster.secrets import Secrets
 from labctl.nodes.engine.base import Engine, File, existing_files
-from labctl.nodes.engine.emulated_boot import first_pcsd_files
+from labctl.nodes.engine.emulated_boot import boots_without_pcsd, first_pcsd_files
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.facts import NodeFacts
@@ -382,8 +382,7 @@ def _create(context: UpContext, node: NodeSpec, setup: ClusterSetup, join_files:
         files += _cluster_files(context, node, setup, join_files)
     elif not node.is_member and context.known.with_cluster and Service.CLUSTER in node.services:
         files += other_files(lab, node, context.secrets)  # for pcs, Pacemaker Remote or corosync-qnetd
-    boots_without_pcsd = node.runtime.boots_slowly and context.timeout_factor > EMULATED
-    if setup is ClusterSetup.FIRST and boots_without_pcsd and Service.PCSD in node.services:
+    if setup is ClusterSetup.FIRST and boots_without_pcsd(node, context.timeout_factor):
         files += first_pcsd_files()
     if driver:
         files += driver.node_files(lab, node, login=context.until.with_storage)

@@ -20,6 +20,7 @@ from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.engine.domain import SWITCHED_ON
+from labctl.nodes.engine.emulated_boot import AWAIT_FIRST_PACEMAKER, boots_without_pcsd
 from labctl.nodes.facts import NodeFacts
 from labctl.nodes.storage.base import TARGET
 from labctl.pacemaker.idle import is_idle
@@ -261,6 +262,11 @@ class _ClusterFormation:
         In a new cluster, raise ActionFailed if the node's console shows that its boot is stuck.
         """
         context = self._context
+        if self._is_new and boots_without_pcsd(node, context.timeout_factor):
+            # A probe would take seconds from the boot, only to find that Pacemaker has not started.
+            with contextlib.suppress(LabError):  # the probe reports a node that does not answer
+                argv = ["sh", "-c", AWAIT_FIRST_PACEMAKER]
+                context.engine.node(node.name).run(argv, timeout=state.WAIT_SECONDS, check=False)
         node_facts = state.ask_until(
             context.engine.node(node.name), lambda now: has_settled(now, context.fencing)
         )

@@ -43,14 +43,15 @@ class BootGate:
         *,
         timeout_factor: float,
         is_vm: bool,
-        by_bmc: bool = False,
+        cycled_at: float | None = None,
         peers: Collection[str] | None = None,
     ) -> None:
         """Prepare to delay one start of a node until its cluster is ready for it to rejoin.
 
         is_vm: the node is a VM. It does not wait for the recovery of its resources, because its boot takes
         longer than that.
-        by_bmc: the BMC has powered the node on, so no fence agent is still waiting to see it off.
+        cycled_at: monotonic() when the node's BMC cut its power, if the BMC has also powered it on again. No
+        fence agent is then still waiting to see it off.
         peers: the only nodes to ask (default: all).
         """
         self._engine, self._name, self._addresses = engine, name, frozenset(addresses)
@@ -59,8 +60,7 @@ class BootGate:
         self._recovery_seconds = 0.0 if is_vm else RECOVERY_SECONDS
         self._recovery_deadline: Deadline | None = None
         self._last_error = ""
-        self._created = monotonic()
-        self._may_have_head_start = is_vm and by_bmc
+        self._cycled_at = cycled_at if is_vm else None
         self._earliest_start: float | None = None
 
     def delay(self) -> float:
@@ -98,11 +98,11 @@ class BootGate:
 
     def _is_within_head_start(self, peer: NodeAccess) -> bool:
         """Whether the cluster will have dropped the node before its corosync starts, if it boots now."""
-        if not self._may_have_head_start:
+        if self._cycled_at is None:
             return False
         if self._earliest_start is None:
             head_start = scaled(HEAD_START_SECONDS, self._timeout_factor)
-            self._earliest_start = self._created + _loss_detection_seconds(peer) - head_start
+            self._earliest_start = self._cycled_at + _loss_detection_seconds(peer) - head_start
         return monotonic() >= self._earliest_start
 
     def _running_peers(self) -> list[NodeAccess]:

@@ -6,9 +6,16 @@ They change when a program starts and what waits for it, but not what it does.
 from __future__ import annotations
 
 import math
+from typing import TYPE_CHECKING
 
 from labctl.base.deadline import scaled
+from labctl.labfile.profile import Service
+from labctl.nodes.engine.appliance_boot import GENERATORS
 from labctl.nodes.engine.base import UNITS, File, at_boot
+from labctl.nodes.engine.timeout_factor import EMULATED
+
+if TYPE_CHECKING:
+    from labctl.labfile.model import NodeSpec
 
 # A login waits until the user's own systemd has started (pam_systemd(8)), which takes up to half a minute.
 USER_MANAGER_IN_BACKGROUND = "[Service]\nType=simple\nCPUWeight=10\n"
@@ -17,10 +24,12 @@ CHEAP_KEY_EXCHANGE = "KexAlgorithms ^curve25519-sha256\n"
 # LVM-activate adds this order at its first start after each boot, unless it is there, and then reloads
 # systemd (lvm_start() in the agent). That takes longer than the rest of the start.
 AFTER_BLOCK_DEVICES = "[Unit]\nAfter=blk-availability.service\n"
+# These generators read only kernel arguments that labctl never gives (systemd.generator(7)).
+IDLE_GENERATORS = ("systemd-debug-generator", "systemd-hibernate-resume-generator", "systemd-run-generator")
 
 # corosync starts no earlier than this after power-on, at factor 1. A boot normally takes longer anyway. With
 # this guarantee, a fenced node can boot while its cluster is still detecting the loss (BootGate).
-HEAD_START_SECONDS = 2.5
+HEAD_START_SECONDS = 2.0
 AWAIT_UPTIME = "/usr/lib/labctl/await-uptime"
 AWAIT_UPTIME_SCRIPT = """\
 #!/bin/sh
@@ -41,6 +50,7 @@ After=pacemaker.service
 Type=oneshot
 ExecStart=/bin/sh -c 'rm {FIRST_PCSD_PENDING} && systemctl start --no-block pcsd.service'
 """
+AWAIT_FIRST_PACEMAKER = f"while [ -e {FIRST_PCSD_PENDING} ]; do sleep 3; done"
 
 
 def node_files() -> list[File]:
@@ -50,6 +60,7 @@ def node_files() -> list[File]:
         File("/etc/ssh/ssh_config.d/labctl-emulated.conf", CHEAP_KEY_EXCHANGE.encode()),
         # systemd-logind would load the graphics subsystem, although the machine has no display.
         File(f"{UNITS}/modprobe@drm.service", b"", link_to="/dev/null"),
+        *(File(f"{GENERATORS}/{name}", b"", link_to="/dev/null") for name in IDLE_GENERATORS),
     ]
 
 
@@ -61,6 +72,11 @@ def cluster_files(timeout_factor: float) -> list[File]:
         File(AWAIT_UPTIME, AWAIT_UPTIME_SCRIPT.encode(), mode=0o755),
         File(HEAD_START_DROP_IN, f"[Service]\nExecStartPre=-{AWAIT_UPTIME} {head_start}\n".encode()),
     ]
+
+
+def boots_without_pcsd(node: NodeSpec, timeout_factor: float) -> bool:
+    """Whether the node is a slow VM whose pcsd starts only after its cluster."""
+    return node.runtime.boots_slowly and timeout_factor > EMULATED and Service.PCSD in node.services
 
 
 def first_pcsd_files() -> list[File]:

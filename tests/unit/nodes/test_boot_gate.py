@@ -46,20 +46,20 @@ def test_a_virtual_machine_does_not_wait_for_the_recovery(engine):
 
 
 @pytest.mark.parametrize(
-    ("token_ms", "by_bmc", "seconds"),
-    [(10_000, True, 0), (20_000, True, 19), (None, True, 600), (10_000, False, 600)],
+    ("token_ms", "cycled_at", "seconds"),
+    [(10_000, -5, 0), (10_000, 0, 2), (20_000, -5, 19), (None, 0, 600), (10_000, None, 600)],
 )
 def test_an_emulated_vm_boots_during_its_fencing_if_its_corosync_cannot_be_early(
-    engine, token_ms, by_bmc, seconds
+    engine, token_ms, cycled_at, seconds
 ):
-    """The head start is 25 s, and the cluster drops a node after 2.2 token timeouts."""
+    """The head start is 20 s, and the cluster drops a node after 2.2 token timeouts."""
     vars(Peer(engine, "node2", ADDRESS)).update(is_member=True, is_fencing=True, token_ms=token_ms)
-    assert seconds_closed(engine, timeout_factor=10, is_vm=True, by_bmc=by_bmc) == seconds
+    assert seconds_closed(engine, timeout_factor=10, is_vm=True, cycled_at=cycled_at) == seconds
 
 
 def test_a_container_gets_no_head_start_from_an_emulated_peer(engine):
     vars(Peer(engine, "node2", ADDRESS)).update(is_member=True, token_ms=1000)
-    assert seconds_closed(engine, by_bmc=True) == 60
+    assert seconds_closed(engine, cycled_at=0) == 60
 
 
 def test_a_node_that_corosync_does_not_know_waits_for_fencing(engine):

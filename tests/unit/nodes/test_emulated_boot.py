@@ -9,7 +9,7 @@ import pytest
 from labctl.nodes.engine import emulated_boot
 
 
-@pytest.mark.parametrize(("uptime", "slept"), [("10.97", "15"), ("24.99", "1"), ("25.00", ""), ("900.5", "")])
+@pytest.mark.parametrize(("uptime", "slept"), [("10.97", "10"), ("19.99", "1"), ("20.00", ""), ("900.5", "")])
 def test_corosync_waits_only_for_the_rest_of_the_head_start(tmp_path, uptime, slept):
     files = {file.path: file.content.decode() for file in emulated_boot.cluster_files(10)}
     program, seconds = files[emulated_boot.HEAD_START_DROP_IN].partition("ExecStartPre=-")[2].split()

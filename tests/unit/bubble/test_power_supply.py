@@ -216,6 +216,23 @@ def test_a_fence_agent_sees_off_and_on_before_the_node_starts(
     wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=30)
 
 
+@pytest.mark.parametrize("on_by_bmc", [True, False])
+def test_only_a_cycle_of_the_bmc_boots_an_emulated_vm_during_its_fencing(engine, target, on_by_bmc):
+    settings = BubbleSettings(
+        lab="power", root="/nowhere", socket="", podman=[], environment={}, outside=[], forwards=[], bmcs=[],
+        addresses=ADDRESSES, storage="userspace", subnets=[], machines=["node1", "node2"], pace=10,
+    )  # fmt: skip
+    supply, peer = PowerSupply(settings, engine, cut=target.cut), Peer(engine, "node2", ADDRESSES["node1"][0])
+    peer.is_member, peer.token_ms = True, 5000
+    supply.power_off("node1", by_bmc=True)
+    supply.power_on("node1", by_bmc=on_by_bmc)
+    if not on_by_bmc:
+        await_calls(engine, "observe", 3)
+        assert not engine.is_on("node1")
+        peer.is_member = False
+    wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=30)
+
+
 def test_a_user_can_start_a_node_that_its_bmc_switched_off(supply: PowerSupply, engine: FakeEngine) -> None:
     bmc = BmcPower(supply)
     bmc.power_off("node1")

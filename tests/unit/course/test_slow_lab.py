@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import threading
+from functools import partial
 
 import pytest
 
@@ -117,6 +118,39 @@ def test_the_verdict_on_a_proof_that_fails(messages, agent_rc, code, next_proof)
 
     assert (first.failed, first.not_judged and first.not_judged.code) == (True, code)
     assert second.status == next_proof
+
+
+@pytest.mark.parametrize(
+    ("is_slow", "rc_after_proof", "probes"), [(True, 0, 1), (True, 1, 2), (False, 0, 2), (False, 1, 2)]
+)
+def test_slow_nodes_are_probed_after_a_proof_only_if_a_command_fails(is_slow, rc_after_proof, probes):
+    engine, events = FakeEngine(on=ALL, strict=False), []
+
+    def probe(node, argv, _stdin):
+        events.append(node)
+        return RunResult(argv, 0, json.dumps(recorded.document("healthy", node)), "")
+
+    def disturb(argv, _stdin):
+        events.append("proof")
+        return RunResult(argv, 0, "", "")
+
+    def command(argv, _stdin):
+        return RunResult(argv, rc_after_proof if "proof" in events else 0, "", "")
+
+    for node in ALL:
+        engine.script(["python3", "-I"], partial(probe, node), node=node)
+    engine.script(["bash", "-c", PROBLEM + "disturb"], disturb)
+    engine.script(["bash", "-c", "works"], command)
+    checks = [
+        check("name", "command", run="works"),
+        check("proof", "again", run="disturb", on=["node4"], checks=["name"]),
+    ]
+    env = ExerciseEnv(LAB, FakeLabControl(engine), of_lab(LAB, {"unit": UNITS}), UNITS, is_slow)
+
+    proof = grade(env, made(checks=checks))[-1]
+
+    assert proof.failed == bool(rc_after_proof)
+    assert min(events.count("node1"), 2) == probes
 
 
 @pytest.mark.parametrize(

@@ -14,8 +14,8 @@ from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.timeout_factor import REFERENCE_BOOT_SECONDS, measured_timeouts
 
 EMULATED_BOOT_SECONDS = 3.0  # the boot time of the emulated test VM on a server's CPU core
-# Day 3's lab takes about 450 s at a timeout factor of 19. `ci/bench.py gfs2` measures it.
-BASE_SECONDS, SECONDS_PER_FACTOR = 30, 20
+# Day 3's lab takes about 220 s at a timeout factor of 17. `ci/bench.py gfs2` measures it.
+BASE_SECONDS, SECONDS_PER_FACTOR = 45, 10
 SLOW_HOST = 3  # a slow host takes this many times as long
 
 

@@ -143,7 +143,8 @@ def _single_commands(commands: Sequence[str]) -> Iterator[str]:
 
 def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
     """Record the nodes' files. A node that does not answer merely gives no evidence later."""
-    request = {"record": True, "paths": Vocabulary(exercise, env.variables).paths}
+    paths = Vocabulary(exercise, env.variables).paths
+    request = {"record": True, "paths": paths, "background": env.is_slow}  # emulated nodes need seconds
     in_parallel(lambda name: _run(env.node(name), request), exercise.nodes)
 
 

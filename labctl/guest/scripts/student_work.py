@@ -1,7 +1,8 @@
 """Records a node's files at the start of an exercise, and later reports what the student has changed.
 
-Argument: JSON with "paths", those that the exercise names, and "record": true for the start. A report's
-request may have "cib" (return the start's CIB), "since" (the journal from that time) and "units" (their logs).
+Argument: JSON with "paths", those that the exercise names, and "record": true for the start, possibly in the
+"background". A report's request may have "cib" (return the start's CIB), "since" (the journal from that time)
+and "units" (their logs).
 """
 
 from __future__ import annotations
@@ -41,9 +42,21 @@ JOURNAL_SECONDS = 20
 
 def main(request: Mapping[str, Any]) -> None:
     if request.get("record"):
+        if request.get("background"):
+            detach()
         record(request["paths"])
     else:
         print(json.dumps(report(request)))
+
+
+def detach() -> None:
+    """Continue in a process of the lowest priority, for which the caller does not wait."""
+    if os.fork():
+        os._exit(0)
+    os.setsid()
+    os.nice(19)
+    for descriptor in (0, 1, 2):
+        os.dup2(os.open(os.devnull, os.O_RDWR), descriptor)
 
 
 def record(paths: Sequence[str]) -> None:

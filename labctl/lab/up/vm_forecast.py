@@ -48,7 +48,7 @@ class VmForecast:
             )
         ]
         sizes += [
-            Text("One more machine with {memory} MiB serves the shared disks.", memory=target.memory_mib)
+            Text("One more VM with {memory} MiB serves the shared disks.", memory=target.memory_mib)
             for target in iscsi_targets
         ]
         memory = Text(
@@ -60,16 +60,16 @@ class VmForecast:
         kvm = {
             True: Text("KVM works on this host."),
             False: Text(
-                "KVM does not work on this host, so the machines are emulated, and commands take seconds."
+                "KVM does not work on this host, so the VMs are emulated, and commands take seconds."
             ),
             None: Text(
-                "KVM is present, but untested; if its test fails, the machines are emulated and slow."
+                "KVM is present, but untested; if its test fails, the VMs are emulated and slow."
             ),
         }[self.kvm]
         least, most = self.minutes
         duration = Text(
             "Creating the lab takes about {least} to {most} minutes. The first time, downloading and building"
-            " the machines' disk takes a few minutes more.",
+            " the VMs' disk takes a few minutes more.",
             least=least,
             most=most,
         )

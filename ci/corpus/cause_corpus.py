@@ -42,7 +42,7 @@ from tests.rig.course import COURSE, IN_DEFAULT_LAB
 from tests.rig.mistakes import Mistake, in_order
 
 STEP_SECONDS = 90  # a step may wait in vain for what the mistake prevents
-WAIT_SECONDS = 20
+WAIT_SECONDS = 25
 REMEMBER = 'printf "#%s\\n%s\\n" "$(($(date +%s) + 1))" "$0" >>~/.bash_history'
 
 
@@ -63,12 +63,12 @@ class MistakeTrial(Frozen):
 
 def type_in(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> None:
     """Run a step as a student's shell does, which keeps it in its history and continues after an error."""
-    typed = {"run": f"set +e +o pipefail\n{step.run}\ntrue", "unless": None, "until": None}
+    typed = {"run": f"set +e +o pipefail\n{step.run}\ntrue", "unless": None, "until": None, "settle": False}
     with contextlib.suppress(LabError):
         outputs = run_step(env, exercise, step.model_copy(update={**typed, "timeout": STEP_SECONDS}))
         for output in outputs:
             env.node(output.node).run(["sh", "-c", REMEMBER, env.fill(step.run)], timeout=STEP_SECONDS)
-    if step.until:
+    if step.until or step.settle:
         waiting = step.model_copy(update={"run": "true", "unless": None, "timeout": WAIT_SECONDS})
         with contextlib.suppress(LabError):
             run_step(env, exercise, waiting)

@@ -17,7 +17,7 @@ from labctl.nodes.engine.node_disk import DiskSettings
 from labctl.nodes.engine.podman import PodmanEngine
 
 # The disks of new containers whose lab file names none (docs/adr/0090-node-disks.md).
-DEFAULT_DISK = DiskSettings(size_mib=16384)  # the size of a VM's disk
+DEFAULT_DISK = DiskSettings(size_mib=16384, fits_host=True)  # the size of a VM's disk
 # With a protected cache, a power loss that the teacher causes does not discard a student's last edit.
 DISK_IN_CLASS = DiskSettings(size_mib=2048, protected_cache=True)
 

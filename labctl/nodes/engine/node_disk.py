@@ -44,14 +44,31 @@ MKE2FS = (
 MOUNT_OPTIONS = "noinit_itable,discard,errors=remount-ro"
 PROTECTED_CACHE, RESERVE = "protected-cache", "reserve"  # files beside the layer
 RESERVE_BYTES = 1024**2
+SMALLEST_MIB = 1024
 
 
 @dataclass(frozen=True)
 class DiskSettings:
-    """The settings of a new disk. protected_cache: unsynced writes survive a power loss."""
+    """The settings of a new disk.
+
+    protected_cache: unsynced writes survive a power loss.
+    fits_host: the disk gets at most half of the host's free space. A node that fills its disk then gets "No
+    space left", and not the I/O errors of a sparse image that cannot grow.
+    """
 
     size_mib: int
     protected_cache: bool = False
+    fits_host: bool = False
+
+    def size_in(self, directory: Path) -> int:
+        """The size in MiB for a disk in this directory. Raises HostLacks if it would be too small."""
+        if not self.fits_host:
+            return self.size_mib
+        half_of_free_mib = shutil.disk_usage(directory).free // 1024**2 // 2
+        if half_of_free_mib < SMALLEST_MIB:
+            reason = Text("the host has less than {size} MiB of free disk space", size=2 * SMALLEST_MIB)
+            raise _unavailable(reason, Text("free up disk space on the host"))
+        return min(self.size_mib, half_of_free_mib)
 
 
 @dataclass(frozen=True)
@@ -90,10 +107,11 @@ class NodeDisk:
                 Text("the program mke2fs is not installed"), Text("install the package e2fsprogs")
             )
         self.remove()
+        size_mib = settings.size_in(self.image.parents[1])
         self.image.parent.mkdir(mode=0o700, exist_ok=True)
         try:
             self.image.touch(mode=0o600)
-            os.truncate(self.image, settings.size_mib * 1024**2)
+            os.truncate(self.image, size_mib * 1024**2)
             run([*MKE2FS, self.image], timeout=SECONDS)
             self.mount()
             # These become the upper and work directories of the container's overlay, and its

@@ -8,6 +8,7 @@ import pytest
 
 from labctl import Lab
 from labctl.base.errors import HOST_LACKS
+from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.lab.up import defaults
 from labctl.lab.up.options import LabOptions
@@ -186,6 +187,35 @@ def test_a_host_that_cannot_create_disks_still_gets_a_lab(driver, lab_file, tmp_
     assert result.stderr.count("ext4 is not supported") == 1
     refused(fault(driver, "inject", "stall-disk", "node1", check=False), HOST_LACKS, "node1")
     driver.down()
+
+
+@pytest.fixture
+def small_host(driver):
+    """The lab's directory is a file system of 3 GiB."""
+    driver.down()
+    driver.paths.root.mkdir(mode=0o700, parents=True)
+    run(["mount", "-t", "tmpfs", "-o", "mode=700,size=3g", "small", driver.paths.root], timeout=10)
+    yield driver
+    driver("down", "--keep", check=False)
+    run(["umount", driver.paths.root], timeout=30, check=False)
+    driver.down()
+
+
+def test_a_node_cannot_fill_a_small_host_and_recovers_from_a_full_one(small_host):
+    lab = small_host
+    lab.up("--nodes", "2", "--storage", "none", "--until", "nodes", "--no-snapshot")
+    shell(lab, "echo mine >/root/work; sync")
+    assert "No space left" in shell(lab, "dd if=/dev/zero of=/root/big bs=1M conv=fsync", check=False).stderr
+    shell(lab, "rm /root/big; sync")
+
+    filler = lab.paths.logs / "filler"
+    lab.disconnect()
+    run(["dd", "if=/dev/zero", f"of={filler}", "bs=1M"], timeout=120, check=False)
+    lab("ssh", "node1", "--", "dd if=/dev/urandom of=/root/more bs=1M count=20 conv=fsync", check=False)
+    filler.unlink()
+    lab.up()
+    shell(lab, "touch /root/writable; sync /root/writable")
+    assert shell(lab, "cat /root/work").stdout == "mine\n"
 
 
 def test_a_students_node_has_a_small_disk_that_keeps_unsynced_writes(driver):

@@ -83,6 +83,7 @@ class LabPaths:
     logs = _Child("log")
     concealed = _Child("log/concealed")  # exists while an exercise hides the state from the web page
     intent = _Child("log/intent.json")  # labctl.diagnose.intent
+    mirror_test = _Child("log/mirror.json")  # labctl.course.mirror
     course = _Child("log/course.json")  # the active exercise; no snapshot brings logs back
     exam = _Child("log/exam.json")  # exists while an exam is open
     boot = _Child("log/boot.json")  # labctl.lab.power_cycle

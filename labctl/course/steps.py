@@ -19,6 +19,8 @@ from labctl.pacemaker.idle import wait_until_idle
 UNLESS_SECONDS = 30.0
 UNTIL = 'until eval "$1"; do sleep 1; done >/dev/null 2>&1'
 REPORT = "labctl doctor --report report.json"
+# Only a login shell has the host's proxy in its environment, where dnf looks for it.
+AS_LOGGED_IN = ("bash", "--login", "-c", 'exec "$@"', "bash")
 MAX_OUTPUT = 2000  # characters in an error's details
 
 
@@ -90,7 +92,7 @@ def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[S
     """Run a step on all its nodes in parallel. Raises LabError."""
     if step.on == (HOST,):
         return [_on_host(env, env.fill(step.run))]
-    return in_parallel(lambda node: _on_node(env, step, node), _nodes_of(env, exercise, step))
+    return in_parallel(lambda node: _on_node(env, exercise, step, node), _nodes_of(env, exercise, step))
 
 
 def _nodes_of(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> Sequence[str]:
@@ -131,14 +133,16 @@ def _on_host(env: ExerciseEnv, command: str) -> StepOutput:
     return StepOutput(node=HOST, skipped=False, stdout="", stderr="")
 
 
-def _on_node(env: ExerciseEnv, step: ExerciseStep, name: str) -> StepOutput:
+def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str) -> StepOutput:
     node, command = env.node(name), env.fill(step.run)
     if (
         step.unless
         and node.run(["bash", "-c", env.fill(step.unless)], timeout=UNLESS_SECONDS, check=False).ok
     ):
         return StepOutput(node=name, skipped=True, stdout="", stderr="")
-    result = node.run(["bash", "-e", "-o", "pipefail", "-c", command], timeout=step.timeout, check=False)
+    login = AS_LOGGED_IN if exercise.needs_mirror else ()
+    argv = [*login, "bash", "-e", "-o", "pipefail", "-c", command]
+    result = node.run(argv, timeout=step.timeout, check=False)
     if result.ok and step.until:
         condition = env.fill(step.until)
         awaited = node.run(["bash", "-c", UNTIL, "bash", condition], timeout=step.timeout, check=False)

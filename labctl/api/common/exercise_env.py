@@ -7,9 +7,10 @@ from contextlib import contextmanager
 from functools import cache
 
 from labctl.api.common.handle import LabHandle
-from labctl.base.errors import BadFile
+from labctl.base.errors import BadFile, HostLacks
 from labctl.course import needs
 from labctl.course.environment import ExerciseEnv
+from labctl.course.files.exercise import Exercise
 from labctl.course.files.variables import of_lab
 from labctl.lab import engine
 from labctl.lab.snapshots import snapshot, swap
@@ -89,6 +90,17 @@ def connected(lab: LabHandle, *, lock_timeout: float = 0.0) -> Iterator[Exercise
         yield env
     finally:
         env.disconnect()
+
+
+def mirror_refusal(lab: LabHandle, exercise: Exercise) -> HostLacks | None:
+    """The error for an exercise that needs a package mirror which the lab cannot reach. Changes no node."""
+    if not exercise.needs_mirror:
+        return None
+    from labctl.course import mirror
+
+    with connected(lab) as env:
+        is_missing = mirror.is_missing(env, lab.paths, is_running=lab.running)
+    return mirror.refusal(exercise, env.lab, lab.paths) if is_missing else None
 
 
 def refresh_advice(env: ExerciseEnv) -> None:

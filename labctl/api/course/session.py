@@ -17,7 +17,7 @@ from labctl.api.course.offline import valid_language
 from labctl.api.course.students import revision_of
 from labctl.base.errors import ActionFailed, LabError, UsageError
 from labctl.base.text import Text
-from labctl.course import attempt, attempt_notes, hints, next_exercise, shell_history
+from labctl.course import attempt, attempt_notes, hints, mirror, next_exercise, shell_history
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import Proof
 from labctl.course.files.exercise import Exercise
@@ -317,6 +317,7 @@ class Course:
         resolved = home.resolved()
         course = selection.load_catalog(self.context, selection.directories_for(self.directories, record))
         exercise = course.find(name)
+        course = mirror.usable_part(course, home.paths)
         record = record.model_copy(update={"active": ""}) if home is not lab else record
         choice = next_exercise.of_day(course.of_day(exercise.day), record, resolved.lab)
         complete = choice.exercise is None

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from labctl.api.common import resuming
 from labctl.api.common.exam_rules import refuse_during_exam
-from labctl.api.common.exercise_env import connected, environment_of, refresh_advice
+from labctl.api.common.exercise_env import connected, environment_of, mirror_refusal, refresh_advice
 from labctl.api.common.handle import LabHandle
 from labctl.api.course import convert, other_labs, results, selection
 from labctl.base.errors import HostLacks
@@ -30,6 +30,7 @@ class Choice:
     lab: the home lab, or the second lab if the exercise is active there.
     exercise: None if the lab can run nothing more of the day.
     track, day: the name and its exercises, if it is a day or the path.  skipped: those the lab cannot run.
+    no_mirror: why the exercises that need a package mirror were passed over.
     """
 
     home: LabHandle
@@ -40,6 +41,7 @@ class Choice:
     track: str = ""
     day: tuple[Exercise, ...] = ()
     skipped: tuple[Exercise, ...] = ()
+    no_mirror: HostLacks | None = None
 
     @property
     def elsewhere(self) -> Exercise | None:
@@ -89,11 +91,17 @@ def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, 
     basis = CourseProgress(lab=home.name) if reset else selection.load_record(home, student)
     ahead = next_exercise.path_ahead(course, basis) if name == catalog.PATH else day
     found = next_exercise.of_day(ahead, basis, description)
+    no_mirror = None
+    if found.exercise and found.exercise.id != basis.active:
+        no_mirror = mirror_refusal(home, found.exercise)
+    if no_mirror:
+        without_mirror = [candidate for candidate in ahead if not candidate.needs_mirror]
+        found = next_exercise.of_day(without_mirror, basis, description)
     unfit = tuple(candidate for candidate in day if needs.unmet(candidate, description))
     if found.skipped and unfit == day:
         return Choice(home, home, student, directories, found.skipped[0], name, day)
     skipped = tuple(candidate for candidate in unfit if not basis.of(candidate.id).passed)
-    return Choice(home, home, student, directories, found.exercise, name, day, skipped)
+    return Choice(home, home, student, directories, found.exercise, name, day, skipped, no_mirror)
 
 
 def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabOffer | None:
@@ -209,6 +217,9 @@ class StartOptions:
 def start(choice: Choice, options: StartOptions) -> results.Started:
     home, lab, exercise, created = choice.home, choice.lab, choice.exercise, False
     skipped, other_lab = choice.skipped, options.other_lab
+    if error := choice.no_mirror:
+        warning = Text("{reason} It is left out. To do it, {fix}.", reason=error.message, fix=error.fix)
+        home.context.warn(warning)
     provide = partial(
         _provide, choice, reset=options.reset, power_off=options.power_off, wait=options.lock_timeout
     )
@@ -286,6 +297,8 @@ def _begin(
     """Start a new attempt."""
     from labctl.api.course import saving
 
+    if refusal := mirror_refusal(lab, exercise):
+        raise refusal
     record = selection.load_record(lab)
     lab_state = {"assigned": record.assigned, **_link(choice, exercise, lab, record)}
     exercise = cases.to_start(exercise, selection.load_record(lab, choice.student))

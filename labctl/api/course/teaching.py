@@ -176,6 +176,8 @@ def require_known(name: str, courses: Iterable[Path | str] = ()) -> None:
 def _needs(exercise: Exercise) -> str:
     if needs_vms(exercise):
         return Text("virtual machines")
+    if exercise.needs_mirror:
+        return Text("a package mirror")
     return NEED_SCENARIO.get(scenario_of(exercise), "")
 
 

@@ -8,6 +8,7 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, Self
 
+from labctl.api.common.exercise_env import mirror_refusal
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course import examples
 from labctl.api.course.contract import Clause, Contract, Depth
@@ -143,6 +144,8 @@ class ExerciseTester:
             result = result.model_copy(update={"lab": self._lab.name, "family": family})
             if reason := self._choice.obstacle(exercise, family):
                 return result.model_copy(update={"status": "skipped", "message": reason})
+            if refusal := mirror_refusal(self._lab, exercise):
+                return result.model_copy(update={"status": "skipped", "message": refusal.message})
             fitted = sizes.fitted(exercise, self._lab.description())
             errors = (self._verify(exercise, clause, steps) for clause in clauses(fitted))
             error = next(filter(None, errors), None)

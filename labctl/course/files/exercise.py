@@ -21,7 +21,7 @@ ALL: Final = "all"
 EXERCISE_ID: Final = rf"^{ID}/{ID}$"
 CASE, CASES = "{case.name}", "{case.names}"
 
-Need = Literal["block", "lvm", "nfs", "pr", "dlm", "drbd", "vm", "qdevice", "dr", "booth"]
+Need = Literal["block", "lvm", "nfs", "pr", "dlm", "drbd", "vm", "qdevice", "dr", "booth", "mirror"]
 Start = Literal["nodes", "cluster", "fresh"]
 Stage = Literal["lessons", "basics", "exam"]
 NodeName = Annotated[str, Field(pattern=r"^node[1-9][0-9]?$", examples=["node3"])]
@@ -206,6 +206,10 @@ class Exercise(Frozen):
         copy = self.model_copy()
         copy._directory = directory
         return copy
+
+    @property
+    def needs_mirror(self) -> bool:
+        return "mirror" in self.needs
 
     @property
     def day(self) -> str:

@@ -69,6 +69,10 @@ values:
   web_status_url: http://127.0.0.1/server-status
   pcs_web_ui: "yes"
   qemu_iscsi: "yes"
+  package_manager: dnf
+  package_refresh: makecache
+  cluster_install_option: --enablerepo=highavailability
+  pacemaker_tools: pacemaker-cli
 # What the acceptance test demands of a node, besides the units and paths above.
 programs: [
   booth, chronyc, cibadmin, cmp, corosync-cfgtool, corosync-quorumtool, crm_mon, crm_simulate, curl, diff,

@@ -71,6 +71,10 @@ values:
   web_status_url: http://127.0.0.1/server-status
   pcs_web_ui: "no"
   qemu_iscsi: "yes"
+  package_manager: apt-get
+  package_refresh: update
+  cluster_install_option: --install-recommends
+  pacemaker_tools: pacemaker-cli-utils
 # What the acceptance test demands of a node, besides the units and paths above.
 programs: [
   booth, chronyc, cibadmin, cmp, corosync-cfgtool, corosync-quorumtool, crm_mon, crm_simulate, curl, diff,

@@ -80,7 +80,7 @@ def rules(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
 
 
 def _uses_apt(family: Family) -> bool:
-    return not {"debian", "ubuntu"}.isdisjoint(family.os_ids)
+    return bool(family.suite) or not {"debian", "ubuntu"}.isdisjoint(family.os_ids)
 
 
 def _missing_programs(family: Family) -> Iterator[Rule]:
@@ -90,8 +90,8 @@ def _missing_programs(family: Family) -> Iterator[Rule]:
     the command, the advice, and optionally a command to suggest and a shell test that must also succeed.
     """
     install = "apt-get update && apt-get install PACKAGE" if _uses_apt(family) else "dnf install PACKAGE"
-    installed = Text("Everything that the course needs is installed, so skip this step. For other packages:")
-    yield Rule("missing", "dnf|yum|zypper|repoquery|pip3", installed, install)
+    other_manager = Text("Exercise day1/install practises the installation. On this node, use:")
+    yield Rule("missing", "dnf|yum|zypper|repoquery|pip3", other_manager, install)
     yield Rule("missing", "rpm", Text("On this node, use:"), "dpkg -l PACKAGE")
     yield Rule(
         "missing",

@@ -220,5 +220,8 @@ def test_the_stand_in_for_enterprise_linux_has_the_names_of_centos(monkeypatch):
         for key, value in getattr(centos, part).items()
         if getattr(stand_in, part)[key] != value
     }
-    assert different == {"units.dbus", "values.mail_server", "values.pcs_web_ui"}
+    of_apt = {"package_manager", "package_refresh", "cluster_install_option", "pacemaker_tools"}
+    assert different == {"units.dbus", "values.mail_server", "values.pcs_web_ui"} | {
+        f"values.{key}" for key in of_apt
+    }
     assert stand_in.capabilities == centos.capabilities

@@ -29,7 +29,7 @@ from tests.rig.errors import raises_code
 VARIABLES = variable_names()
 OWN = catalog.load(variables=VARIABLES)
 DAYS = {
-    "day1": "snapshot network names time ssh firewall cluster cluster-lab add-remove",
+    "day1": "snapshot network names time ssh firewall install cluster cluster-lab add-remove",
     "day2": (
         "iscsi-target iscsi-chap iscsi-initiator iscsi-repair iscsi-grow multipath pcs-lab inspect "
         "first-resource fence-ipmi fence-levels fence-scsi fence-sbd stonith-file acl client-auth "
@@ -37,7 +37,9 @@ DAYS = {
         "qdevice dr booth node-states config constraints scores properties resource-classes"
     ),
     "day3": "ha-lvm lvm-shared nfs apache apache-second tomcat mariadb postgresql gfs2 gfs2-grow drbd",
-    "day4": "health thresholds nines second-link two-node last-man split-brain logging break-fix",
+    "day4": (
+        "health thresholds nines second-link two-node last-man split-brain logging rolling-update break-fix"
+    ),
 }
 NAMES = catalog.OWN / "day1" / "names.yaml"
 EXAMPLE = Path(__file__).parents[3] / "docs" / "how-to" / "writing-exercises.md"

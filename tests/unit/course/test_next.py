@@ -95,6 +95,14 @@ def test_the_path_continues_after_a_jump_and_returns_to_the_rest_at_its_end():
     assert next_on_path(passed(COURSE.of_day("path")[-1].id)) == next_on_path(NOTHING) == "concepts/failover"
 
 
+def test_a_student_who_had_finished_the_path_gets_only_its_new_exercises():
+    new = ["day4/break-fix", "day1/install", "day4/rolling-update"]
+    known = passed(*(exercise.id for exercise in COURSE.of_day("path") if exercise.id not in new))
+    for day, expected in enumerate(new, start=2):
+        assert next_on_path(known) == expected
+        known = known.with_record(expected, passed=f"2026-01-0{day}")
+
+
 def test_a_record_without_lessons_continues_with_stage_2():
     basics = (exercise.id for exercise in COURSE.of_day("path") if exercise.stage == "basics")
     assert COURSE.find(next_on_path(passed(*basics))).stage == "exam"

@@ -4,6 +4,8 @@ title:
   en: Something is broken
   ko: 고장 난 클러스터 고치기
 minutes: 30
+path: 290
+stage: exam
 aim:
   en: >-
     In real life nobody tells you what is broken, and a restart hides the cause. Look first, name the cause, and
@@ -11,6 +13,7 @@ aim:
   ko: >-
     실제로는 무엇이 고장 났는지 아무도 알려 주지 않으며, 다시 시작하면 원인이 가려집니다. 먼저 살펴보고, 원인을 밝힌
     다음, 그것만 고치세요. 이 클러스터에서는 작은 쇼핑몰을 운영하는데, 문제가 생겼습니다.
+worked_example: leftovers
 tasks:
   - en: >-
       Investigate the problem, and find its cause. Then choose the word that fits it best, and write it into

@@ -218,8 +218,9 @@ class TaskMark(Result):
     text: Message
     status: Status | None = Field(description="The worst result of its checks; null if it has none.")
     state: TaskState = Field(
-        description="`blocked`: a check waits for another one, or fails because of it. `ready`: only proofs are left, which a full"
-        " grading runs. `unchecked`: it has no check, and is `done` with the whole exercise."
+        description="`blocked`: a check waits for another one, or fails because of it. `ready`: only proofs"
+        " are left, which a full grading runs. `unchecked`: it has no check, and is `done` with the whole"
+        " exercise."
     )
     problems: list[Problem]
 

@@ -62,9 +62,7 @@ class VmForecast:
             False: Text(
                 "KVM does not work on this host, so the VMs are emulated, and commands take seconds."
             ),
-            None: Text(
-                "KVM is present, but untested; if its test fails, the VMs are emulated and slow."
-            ),
+            None: Text("KVM is present, but untested; if its test fails, the VMs are emulated and slow."),
         }[self.kvm]
         least, most = self.minutes
         duration = Text(

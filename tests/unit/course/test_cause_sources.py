@@ -63,7 +63,8 @@ def explained(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes
 
 
 def configured(resources="", constraints=""):
-    xml = f"<configuration><resources>{resources}</resources><constraints>{constraints}</constraints></configuration>"
+    sections = f"<resources>{resources}</resources><constraints>{constraints}</constraints>"
+    xml = f"<configuration>{sections}</configuration>"
     return StudentWork({}, settings_of(read_configuration(xml)), frozenset())
 
 
@@ -156,7 +157,8 @@ def test_a_concealed_exercise_does_not_reveal_the_words_of_its_solution():
 
 
 def test_a_stopped_resource_is_blamed_on_the_task_that_has_stopped_it():
-    rule = '<rsc_location id="location-portal" rsc="portal"><rule id="r"><expression id="e" attribute="ping"/></rule></rsc_location>'
+    condition = '<rule id="r"><expression id="e" attribute="ping"/></rule>'
+    rule = f'<rsc_location id="location-portal" rsc="portal">{condition}</rsc_location>'
     student = configured(resource(migration_threshold=7), rule)
     cause = [ShownCause(["portal is stopped by the rule of location-portal"])]
     failing, diagnoses = {"limit": "stopped", "rule": "stopped"}, {"limit": cause, "rule": cause}
@@ -216,7 +218,8 @@ def test_an_address_outside_the_subnet_of_its_interface_gets_a_warning(interface
     nics[nic.name] = replace(nic, addresses=(*nic.addresses, f"{address}/24"))
     xml = (
         '<configuration><resources><primitive id="vip"><instance_attributes id="a">'
-        f'<nvpair id="p" name="ip" value="{address}"/></instance_attributes></primitive></resources></configuration>'
+        f'<nvpair id="p" name="ip" value="{address}"/></instance_attributes>'
+        "</primitive></resources></configuration>"
     )
     warnings = list(stray_addresses(LAB, {node.name: NodeFacts(nics=nics, configuration_xml=xml)}))
     assert [nic.name in warning for warning in warnings] == [True] * is_stray

@@ -28,6 +28,7 @@ from labctl.course.steps import run_preparation, run_steps
 from labctl.diagnose import intent
 from labctl.diagnose.checks.intended import Intent
 from labctl.nodes.cluster.pcs import await_pcsd
+from labctl.nodes.engine.flush import flush_system_disks
 
 BACKUP = "before-course"
 
@@ -125,7 +126,7 @@ def reset_for(
     shell_history.start_recording(env)
     work.record_start(env, exercise)
     journal.mark_start(env, exercise)
-    env.flush_system_disks()  # the first task may be to fence a node
+    flush_system_disks(env.engine, env.node_names)  # the first task may be to fence a node
     paths.boot.unlink(missing_ok=True)  # the preparation came after that boot
     return saved
 

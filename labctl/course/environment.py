@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-import contextlib
 import re
 import threading
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from labctl.base.errors import LabError
 from labctl.base.paths import for_lab
 from labctl.base.text import MappedText, Text
-from labctl.base.threads import in_parallel
 from labctl.course.files.variables import fill
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine, NodeAccess
 
-FLUSH_SECONDS = 60.0
 LABCTL_COMMAND = re.compile(r"`(labctl [^`]*)`")
 
 
@@ -89,18 +85,6 @@ class ExerciseEnv:
 
     def node(self, name: str) -> NodeAccess:
         return self.engine.node(name)
-
-    def flush_system_disks(self) -> None:
-        """Save the latest changes of the nodes' files, which a power loss would otherwise discard.
-
-        Other file systems are left alone, because a proof must find the writes that a service loses there.
-        """
-
-        def flush(name: str) -> None:
-            with contextlib.suppress(LabError):  # the exercise may leave a node off
-                self.node(name).run(["sync", "--file-system", "/etc"], timeout=FLUSH_SECONDS)
-
-        in_parallel(flush, [name for name in self.node_names if self.engine.has_disk(name)])
 
     def fill(self, text: str, *, shell: bool = True) -> str:
         return fill(text, self.variables, shell=shell)

@@ -32,6 +32,7 @@ from labctl.course.proofs.service_proof import ServiceProof, TooFewWrites
 from labctl.course.proofs.slow_boot import slow_boot
 from labctl.course.proofs.slow_fencing import slow_fencing
 from labctl.diagnose.checks.cluster import views
+from labctl.nodes.engine.flush import flush_system_disks
 from labctl.nodes.facts import NodeFacts
 
 BOOT_SECONDS = 180.0
@@ -72,7 +73,8 @@ class Prover:
     def prove(self, check: Proof) -> PointResult:
         is_stable = True
         if not self._number:
-            self._env.flush_system_disks()  # a proof may cut the power right after an edit
+            # A proof may cut the power right after the student's last edit.
+            flush_system_disks(self._env.engine, self._env.node_names)
             self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
             self._cleanup.callback(self._end_service)
         elif not self._continues_service(check):

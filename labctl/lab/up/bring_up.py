@@ -33,12 +33,13 @@ from labctl.lab.up.heal import heal, repairs, unrepaired
 from labctl.lab.up.node_images import NodeImages
 from labctl.lab.up.observe import ObservedLab, ObservedStorage, observe
 from labctl.lab.up.options import settled
-from labctl.lab.up.plan import Do, PlanAction, Until, limited_to_boot, plan
+from labctl.lab.up.plan import BOOTING, Do, PlanAction, Until, limited_to_boot, plan
 from labctl.lab.up.request import UpRequest, asked_for
 from labctl.lab.up.resolve import hypervisor_for, kept_image, resolve
 from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import secrets
+from labctl.nodes.engine.flush import flush_system_disks
 from labctl.nodes.engine.hypervisor import Hypervisor
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.timeout_factor import EMULATED
@@ -167,6 +168,8 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         with progress.during(Text("snapshot")):
             progress.say(Text("taking a snapshot of the initial state"))
             capture.snapshot_initial_state(paths, known, say=progress.say)
+    elif not request.boot_only and any(action.do not in BOOTING for action in actions):
+        flush_system_disks(context.engine, [node.name for node in lab.nodes])  # a fault may follow at once
 
     # Check and repair an existing lab. A roster describes one cluster; its view is Pacemaker's status.
     clusters = observed.rosters(lab)

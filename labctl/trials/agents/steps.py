@@ -16,6 +16,7 @@ from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.paths import LabPaths
 from labctl.base.text import Joined, Text
 from labctl.bubble.switch import switch
+from labctl.nodes.engine.flush import flush_system_disks
 from labctl.pacemaker.status import Resource
 from labctl.trials.agents import notifications
 from labctl.trials.agents.agent import AgentUnderTest, output
@@ -202,6 +203,7 @@ class AgentTestSteps:
         self.cluster.await_successor(before)
         host, began = self.cluster.host((before.promoted or before.nodes)[0]), time.monotonic()
         configuration = self.agent.configuration
+        flush_system_disks(self.agent.engine, [host.name])  # the agent and its files have just been installed
         self.cluster.powered_off = host
         switch(self.paths, "off", host.name)
         self.cluster.observe()  # finds a node that is still there

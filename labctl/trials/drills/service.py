@@ -20,6 +20,7 @@ from labctl.base.wait import wait_until
 from labctl.diagnose.ledger import Run
 from labctl.guest import scripts
 from labctl.nodes.engine.base import UNITS, WANTS, File, at_boot
+from labctl.nodes.engine.flush import flush_system_disks
 from labctl.nodes.engine.timeout_factor import ClusterTimeouts
 from labctl.nodes.storage import saveconfig
 from labctl.nodes.storage.base import NONE
@@ -73,10 +74,9 @@ def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
     def install_on(node: str) -> None:
         members.engine.node(node).put(files)
         members.on(node, "sh", "-c", f"systemctl daemon-reload && systemctl start {UNIT}")
-        if members.engine.has_disk(node):  # the first fault may be a power loss
-            members.on(node, "sync", "--file-system", DIRECTORY)
 
     in_parallel(install_on, members.traced)
+    flush_system_disks(members.engine, members.traced)  # the first fault may be a power loss
 
 
 def uninstall(members: Members) -> None:

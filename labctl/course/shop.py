@@ -1,17 +1,23 @@
-"""Installs the lessons' web shop (labctl.guest.scripts.shop), and reads its orders and receipts."""
+"""Installs the lessons' web shop (labctl.guest.scripts.shop), and reads what its customers have seen."""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator
-from typing import Final, NamedTuple
+from collections.abc import Collection, Iterator, Sequence
+from typing import Final, Literal, NamedTuple
 
-from labctl.base.errors import ActionFailed, LabError
+from pydantic import ValidationError
+
+from labctl.base import files
+from labctl.base.errors import ActionFailed, LabError, suppress_full_disk
+from labctl.base.paths import LabPaths
 from labctl.base.text import Text
+from labctl.course import attempt_notes
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import ALL, ExerciseStep
 from labctl.course.files.experiment import ShopOutcome
 from labctl.course.files.variables import used
+from labctl.diagnose import ledger
 from labctl.guest import scripts
 from labctl.labfile.sections import Frozen
 
@@ -23,6 +29,7 @@ PROGRAM: Final = f"/usr/bin/env PYTHONPATH={DIRECTORY} python3 -S -m labctl.gues
 CUSTOMERS: Final = {"node2": "{disk.sdc}", "node4": "{disk.sdd}"}
 RECENT_SECONDS: Final = 3.0
 READ_SECONDS: Final = 15.0
+VIEW_FILE: Final = "shop.json"  # in the lab's logs
 
 UNIT: Final = f"""\
 [Unit]
@@ -94,6 +101,53 @@ class ShopRecords(Frozen):
             return "stops"
         return "stays" if self.servers[0] in serving else "moves"
 
+    def outage(self, began: float) -> ledger.Gap:
+        """The longest wait since the fault of the last customer, who is far from node1."""
+        replies = (ledger.ServiceReply(receipt.order, receipt.at) for receipt in self.receipts[-1])
+        return ledger.from_fault(ledger.longest_gap(replies, began, self.now), began)
+
+
+class ShopPeriod(Frozen):
+    """A time in which a customer got the same answer. begin, end: seconds since the first order.
+
+    lost: the orders were confirmed, but are not on the disk.  server: the node that confirmed them.
+    """
+
+    state: Literal["confirmed", "lost", "waiting"]
+    server: str | None
+    begin: float
+    end: float
+
+
+class CustomerView(Frozen):
+    """node: on which the customer runs.  is_off: that node has lost power, so the customer orders no more."""
+
+    node: str
+    is_off: bool
+    confirmed: int
+    periods: tuple[ShopPeriod, ...]
+
+
+class ShopView(Frozen):
+    """What the customers have seen so far. seconds, fault: now and the fault, counted from the first order.
+
+    outage, confirmed, lost: as in Measurements.
+    """
+
+    seconds: float
+    fault: float | None
+    outage: float
+    confirmed: int
+    lost: int
+    customers: tuple[CustomerView, ...]
+
+
+class StoredShopView(Frozen):
+    """attempt: the one in which it was measured, as attempt_notes.beginning() names it."""
+
+    attempt: str
+    view: ShopView
+
 
 def installation() -> tuple[ExerciseStep, ...]:
     """The steps that leave the shop running on node1."""
@@ -122,3 +176,57 @@ def read(env: ExerciseEnv) -> ShopRecords:
             output = env.node(node).run(["sh", "-c", command], timeout=READ_SECONDS).stdout
             return ShopRecords.model_validate_json(output)
     raise ActionFailed(Text("No node can read the shop's disks."), code="lesson.unexpected_outcome")
+
+
+def view_of(records: ShopRecords, began: float | None, off: Collection[str] = ()) -> ShopView:
+    """began: the time of the fault, once it is injected.  off: the nodes without power."""
+    opened = min((receipt.at for receipt in records.confirmed), default=records.now)
+    views = []
+    for node, receipts in zip(CUSTOMERS, records.receipts, strict=True):
+        periods = _periods(receipts, records.orders, opened)
+        last_answer, now = (periods[-1].end if periods else 0.0), records.now - opened
+        if node not in off and now - last_answer >= ledger.OUTAGE_SECONDS:
+            periods.append(ShopPeriod(state="waiting", server=None, begin=last_answer, end=now))
+        views.append(
+            CustomerView(node=node, is_off=node in off, confirmed=len(receipts), periods=tuple(periods))
+        )
+    return ShopView(
+        seconds=records.now - opened,
+        fault=None if began is None else began - opened,
+        outage=0.0 if began is None else round(records.outage(began).seconds, 1),
+        confirmed=len(records.confirmed),
+        lost=records.lost,
+        customers=tuple(views),
+    )
+
+
+def _periods(receipts: Sequence[Receipt], orders: Collection[int], opened: float) -> list[ShopPeriod]:
+    """One customer's receipts, joined while the same node answers without a gap, and with the same result."""
+    periods: list[ShopPeriod] = []
+    for receipt in receipts:
+        at = receipt.at - opened
+        begin = periods[-1].end if periods else at
+        if at - begin >= ledger.OUTAGE_SECONDS:
+            periods.append(ShopPeriod(state="waiting", server=None, begin=begin, end=at))
+            begin = at
+        state: Literal["confirmed", "lost"] = "confirmed" if receipt.order in orders else "lost"
+        if periods and (periods[-1].state, periods[-1].server) == (state, receipt.node):
+            begin = periods.pop().begin
+        periods.append(ShopPeriod(state=state, server=receipt.node, begin=begin, end=at))
+    return periods
+
+
+def save_view(paths: LabPaths, view: ShopView) -> None:
+    """Keep the view for the lab's web pages. A full disk does not end the experiment."""
+    stored = StoredShopView(attempt=attempt_notes.beginning(paths), view=view)
+    with suppress_full_disk():
+        files.write(paths.logs / VIEW_FILE, stored.model_dump_json())
+
+
+def load_view(paths: LabPaths) -> ShopView | None:
+    """The view that was saved last, unless it belongs to an earlier attempt."""
+    try:
+        stored = StoredShopView.model_validate_json(files.read(paths.logs / VIEW_FILE))
+    except ValidationError:  # no experiment has run yet
+        return None
+    return stored.view if stored.attempt == attempt_notes.beginning(paths) else None

@@ -27,7 +27,6 @@ from labctl.course.files.experiment import OBSERVED_FILE, Experiment, LessonObse
 from labctl.course.records.exam_record import StoredText
 from labctl.course.shop import ShopRecords
 from labctl.course.steps import run_steps
-from labctl.diagnose import ledger
 from labctl.diagnose.checks.timeline import sentence
 from labctl.lab import lock
 from labctl.nodes import fault_history
@@ -94,7 +93,7 @@ def _observe(
     run_steps(env, exercise, shop.customers(scaled(2 * OPENING_SECONDS + seconds, env.engine)))
     wait_until(
         Text("a reply from the service"),
-        lambda: all(shop.read(env).receipts),
+        lambda: all(_read_and_show(lab, env, None).receipts),
         timeout=Deadline(OPENING_SECONDS, env.engine),
         every=1,
     )
@@ -108,7 +107,7 @@ def _observe(
     deadline, state, since = Deadline(seconds, env.engine), "stays", began
     while True:
         lab.context.cancel.sleep(1)
-        records = shop.read(env)
+        records = _read_and_show(lab, env, began)
         if records.outcome != state:
             state, since = records.outcome, records.now
             lab.context.note(Text("Now {state}.", state=STATES[state]))
@@ -125,13 +124,23 @@ def _observe(
             ]
             if not problems:
                 if state == "moves":
-                    gap = _outage(records, began)
+                    gap = records.outage(began)
                     fault_history.append(
                         lab.paths, MeasuredOutage(shop.RESOURCE, gap.begin - ahead, gap.end - ahead)
                     )
                 return observation
         if deadline.expired:
             raise ActionFailed(problems[0])
+
+
+def _read_and_show(lab: LabHandle, env: ExerciseEnv, began: float | None) -> ShopRecords:
+    """Read the shop's records, and pass them on to the web page. began: the time of the fault, if any."""
+    records = shop.read(env)
+    off = []
+    with contextlib.suppress(LabError):  # the measurement does not depend on it
+        off = [node for node in shop.CUSTOMERS if not env.engine.is_on(node)]
+    shop.save_view(lab.paths, shop.view_of(records, began, off))
+    return records
 
 
 def _clock_offset(env: ExerciseEnv) -> float:
@@ -157,19 +166,13 @@ def _events(
     return [record for record in records if record.event.at >= began]
 
 
-def _outage(records: ShopRecords, began: float) -> ledger.Gap:
-    """That of the last customer, who is far from node1."""
-    replies = (ledger.ServiceReply(receipt.order, receipt.at) for receipt in records.receipts[-1])
-    return ledger.from_fault(ledger.longest_gap(replies, began, records.now), began)
-
-
 def observation_of(records: ShopRecords, events: Sequence[ExerciseEvent], began: float) -> LessonObservation:
     """began: the time of the fault."""
 
     def times(*kinds: str) -> list[float]:
         return [round(record.event.at - began, 1) for record in events if record.event.kind in kinds]
 
-    gap = _outage(records, began)
+    gap = records.outage(began)
     measured = Measurements(
         before=records.servers[0],
         after=records.servers[-1],

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Collection
+from typing import Any
 
 from pydantic import Field
 
@@ -13,7 +14,9 @@ from labctl.api.common.result import Result
 from labctl.api.course import other_labs, selection, starting
 from labctl.api.course.results import LabOffer, Started
 from labctl.api.course.session import Course
+from labctl.base import files
 from labctl.base.times import epoch
+from labctl.course import shop
 from labctl.course.files import cases
 from labctl.course.records.record import is_unfinished
 
@@ -46,6 +49,22 @@ def attempt_state(home: LabHandle) -> AttemptState:
 
 
 @operation
+def running_start(home: LabHandle) -> dict[str, Any] | None:
+    """The exercise that some process is starting now: by language, its Briefing's document with `steps`."""
+    logs = home.paths.logs
+    notice = files.read_object(logs / starting.NOTICE_FILE)
+    if not notice or not files.is_open_in(logs / starting.NOTICE_LOCK, notice["pid"]):
+        return None
+    return dict(notice["languages"])
+
+
+@operation
+def shop_view(lab: LabHandle) -> shop.ShopView | None:
+    """The latest measurements of the active lesson's customers; None before its experiment."""
+    return shop.load_view(lab.paths)
+
+
+@operation
 def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
     """This lab, and those that continue its course. One of `earlier` stays until someone else uses it."""
     student = selection.student_of(home)
@@ -55,14 +74,6 @@ def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
         if state.home == home.name or (other.name in earlier and not state.home and state.belongs_to(student))
     ]
     return [home.name, *others]
-
-
-@operation
-def require_known(course: Course, name: str) -> None:
-    """Raises LabError unless `labctl exercise` accepts the name. The lab need not exist."""
-    exercises = selection.load_catalog(course.context, course.directories, only=[name])
-    if not exercises.is_day(name):
-        exercises.find(name)
 
 
 @operation

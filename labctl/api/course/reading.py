@@ -1,21 +1,27 @@
-"""Reading the course without a lab and without root: single exercises, and the whole course as a book."""
+"""Reading the course without a running lab: single exercises, and the whole course as a book."""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.api.common.handle import LabHandle
-from labctl.api.course.selection import load_catalog
+from labctl.api.common import exercise_env
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.course import convert, results
+from labctl.api.course.examples import of_exercise
+from labctl.api.course.selection import load_catalog, load_record
 from labctl.api.course.teaching import Handout, Sheet, handout_of
 from labctl.base.context import Context
-from labctl.base.errors import LabError
-from labctl.course import catalog, guide
+from labctl.base.errors import BadFile, LabError
+from labctl.course import catalog, guide, next_exercise
+from labctl.course.environment import ExerciseEnv
+from labctl.course.files import cases, sizes
 from labctl.course.files.exercise import Exercise
-from labctl.course.needs import absent_from
-from labctl.labfile.family import auto_families, fallback_family, load_family
+from labctl.course.needs import absent_from, unmet
+from labctl.labfile.family import AUTO, auto_families, fallback_family, load_family
+from labctl.labfile.load import load_lab
 
 
 @dataclass(frozen=True)
@@ -66,6 +72,49 @@ def _family_of(lab: LabHandle) -> str:
     with contextlib.suppress(LabError, OSError):
         return lab.description().family
     return fallback_family()
+
+
+def briefing(env: ExerciseEnv, exercise: Exercise) -> results.Briefing:
+    """The exercise as the learner will find it after its start. It asks no node."""
+    assignment = convert.assignment(env, exercise)
+    if assignment.experiment:  # the lab still holds the result of the previous lesson
+        question = assignment.experiment.model_copy(update={"result": None})
+        assignment = assignment.model_copy(update={"experiment": question})
+    try:
+        example = of_exercise(exercise, env.variables)
+    except BadFile:  # the exercise can be done without it, and `exercise show --example` names the error
+        example = None
+    return results.Briefing(exercise=assignment, example=example)
+
+
+def expected_environment(lab: LabHandle, options: Mapping[str, str | int]) -> ExerciseEnv:
+    """The lab that `up` will probably create with these options. `auto` may yet choose another family."""
+    scenario, count = options.get("scenario"), options.get("nodes")
+    spec = load_lab(
+        lab.name, scenario=str(scenario) if scenario else None, nodes=int(count) if count else None
+    )
+    family = options.get("family", AUTO)
+    if family == AUTO:
+        family = auto_families()[0]
+    nodes = tuple(node.model_copy(update={"mode": options.get("mode", node.mode)}) for node in spec.nodes)
+    spec = spec.model_copy(update={"family": family, "nodes": nodes})
+    control = exercise_env.LocalLab(lab, lock_timeout=0)
+    return ExerciseEnv(spec, control, exercise_env.described_variables(spec), units={})
+
+
+@operation
+def first_briefing(lab: LabHandle, name: str, directories: Sequence[Path]) -> results.Briefing | None:
+    """The exercise that a name will start once `up` has created the lab; None if that lab cannot run it."""
+    env, record = expected_environment(lab, {}), load_record(lab)
+    course = load_catalog(lab.context, directories, only=[name])
+    if course.is_day(name):
+        ahead = next_exercise.path_ahead(course, record) if name == catalog.PATH else course.of_day(name)
+        exercise = next_exercise.of_day(ahead, record, env.lab).exercise
+    else:
+        exercise = course.find(name)
+    if exercise is None or unmet(exercise, env.lab):
+        return None
+    return briefing(env, cases.to_start(sizes.fitted(exercise, env.lab), record))
 
 
 def contents(context: Context) -> BookContents:

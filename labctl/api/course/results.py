@@ -331,6 +331,35 @@ class Example(Result):
         return self.recorded_on or Text("The output of this example has not been recorded.")
 
 
+class Briefing(Result):
+    """The texts to read while the lab is being prepared for an exercise."""
+
+    exercise: Assignment
+    example: Example | None
+
+
+class ResetStep(Result):
+    """A step on the way to the start of an exercise."""
+
+    id: str
+    title: Message
+    state: Literal["done", "current", "todo", "failed"]
+
+
+@dataclass(frozen=True)
+class ExerciseChosen(Event):
+    """The lab is about to be prepared for an exercise; the message is its title."""
+
+    briefing: Briefing
+
+
+@dataclass(frozen=True)
+class ResetAdvanced(Event):
+    """Another step of that preparation has begun; the message is its title."""
+
+    steps: tuple[ResetStep, ...]
+
+
 class Solution(Result):
     """The reference solution."""
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -15,6 +16,7 @@ from labctl.base.text import Joined, Text
 from labctl.cli.course_commands import exercise_show, exercise_test, lesson, second_lab
 from labctl.cli.output import console, course_output
 from labctl.cli.output.course_output import RESULTS
+from labctl.cli.output.start_output import StartOutput
 from labctl.cli.output.work_questions import NoSaveOption, replacing_work, wants_to_continue
 from labctl.cli.parsing.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.parsing.help import add
@@ -24,7 +26,6 @@ from labctl.cli.parsing.options import (
     WaitOption,
     mention_power_off,
     open_lab,
-    showing_progress,
 )
 
 if TYPE_CHECKING:
@@ -198,8 +199,9 @@ def start(
     session = open_course(lab, course, lang)
     agreed = yes or power_off or bool(other_lab)
     can_ask = console.can_ask() and not as_json
+    output = StartOutput()
     if can_ask and name and not session.lab.exists and session.active_lab() == lab:
-        if not second_lab.create_first_lab(session, name, yes=agreed):
+        if not second_lab.create_first_lab(session, name, output, yes=agreed):
             return
         session = open_course(lab, course, lang)  # the new lab stores the language
 
@@ -218,8 +220,8 @@ def start(
         resume = work is not None and wants_to_continue(work)
 
     def start_exercise(save: bool | None) -> Started:
-        with showing_progress(f"labctl exercise {name or ''}", quiet=as_json) as context:
-            return session.with_context(on_event=context.on_event).start(
+        with nullcontext(console.show_event) if as_json else output.following() as on_event:
+            return session.with_context(on_event=on_event).start(
                 name,
                 reset=reset,
                 other_lab=second,
@@ -238,7 +240,7 @@ def start(
     elif result.exercise is None:
         course_output.day_complete(name or "", lab, result.skipped)
     else:
-        course_output.assignment(result.exercise, _remarks(result, result.exercise.id, name or "", lab))
+        output.conclude(result.exercise, _remarks(result, result.exercise.id, name or "", lab))
 
 
 def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Text]:

@@ -13,16 +13,18 @@ from labctl.cli.parsing.options import open_lab, showing_progress
 if TYPE_CHECKING:
     from labctl.api.course.results import LabOffer
     from labctl.api.course.session import Course
+    from labctl.cli.output.start_output import StartOutput
 
 
-def create_first_lab(course: Course, name: str, *, yes: bool) -> bool:
+def create_first_lab(course: Course, name: str, output: StartOutput, *, yes: bool) -> bool:
     """Offer to create the course's lab, as `up` would. Returns whether the user has agreed."""
-    from labctl.api.course.following import require_known
+    from labctl.api.course.reading import first_briefing
     from labctl.api.up import up
     from labctl.cli.lab_commands.up import NEW_LAB_STAGES, print_notes, warn_of_no_disks
 
     lab = course.lab
-    require_known(_silent(course), name)  # a typing error must not cost a build
+    # This also refuses an unknown name, so that a typing error does not cost a build.
+    briefing = first_briefing(_silent(course).lab, name, course.directories)
     if not yes:
         console.prose(
             Text(
@@ -33,6 +35,8 @@ def create_first_lab(course: Course, name: str, *, yes: bool) -> bool:
         if not console.confirm(Text("Create lab {lab} now?", lab=lab.name)):
             console.prose(Text("No lab was created. `{up}` creates one.", up=f"labctl up{lab.flag}"))
             return False
+    if briefing:
+        output.brief(briefing)
     title = Text("{command}, lab {lab}", command="labctl up", lab=lab.name)
     with showing_progress(title, stages=NEW_LAB_STAGES) as context:
         result = up(open_lab(lab.name, context))

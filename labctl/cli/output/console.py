@@ -352,16 +352,21 @@ class ProgressDisplay:
     """Progress of a long action: the stage, its latest message and the elapsed time.
 
     stages: those that it can have, in order. A terminal shows how far it has come.
+    plain: print lines on a terminal, too. While a spinner turns, rich sends standard output to the terminal.
     """
 
-    def __init__(self, what: str, *, quiet: bool = False, stages: Sequence[str] = ()) -> None:
+    def __init__(
+        self, what: str, *, quiet: bool = False, plain: bool = False, stages: Sequence[str] = ()
+    ) -> None:
         self._stages, self._reached = stages, 0
         self._what = what
         self._quiet = quiet
         self._stage = ""
         self._began = time.monotonic()
         self._last = ("", 0.0)  # the last printed line, and when
-        self._status = _err().status(translate(what)) if _err().is_interactive and not quiet else None
+        self._status = (
+            _err().status(translate(what)) if _err().is_interactive and not (quiet or plain) else None
+        )
 
     def __enter__(self) -> ProgressDisplay:
         if self._status:
@@ -417,6 +422,39 @@ def _status_line(words: str, measured: Measured | None) -> Styled | Table:
     row = Table.grid(padding=(0, 1))
     row.add_row(label, ProgressBar(measured.total or None, measured.done, BAR_COLUMNS), measured.amount)
     return row
+
+
+def can_redraw() -> bool:
+    """Whether lines of progress can be replaced. Results that come through a pipe could get between them."""
+    return _err().is_interactive and is_terminal()
+
+
+def is_terminal() -> bool:
+    """Whether the results go to a terminal."""
+    return bool(sys.stdout and sys.stdout.isatty())
+
+
+@contextlib.contextmanager
+def redrawn() -> Iterator[Callable[[Sequence[Line]], None]]:
+    """Lines of progress that each call replaces, and that disappear after the block. See can_redraw().
+
+    Nothing moves in between, because any output makes some terminals jump back from their scrollback.
+    """
+    from rich.console import Group
+    from rich.live import Live
+
+    def draw(lines: Sequence[Line]) -> None:
+        rows = [_styled(*parts) for parts in lines]
+        for row in rows:
+            row.truncate(progress_columns() - 1, overflow="ellipsis")
+        live.update(Group(*rows), refresh=True)
+
+    with Live(console=_err(), auto_refresh=False, transient=True, redirect_stdout=False) as live:
+        yield draw
+
+
+def progress_columns() -> int:
+    return _err().width
 
 
 @contextlib.contextmanager

@@ -40,8 +40,30 @@ def document(result: Result) -> None:
 
 
 def assignment(exercise: results.Assignment, remarks: Iterable[str] = ()) -> None:
+    """The exercise, and how to work on it. remarks: printed before the tasks."""
+    exercise_text(exercise, [*_example_advice(exercise), *remarks])
+    console.line("")
+    how_to_work(exercise)
+
+
+def _language_option() -> str:
+    code = console.language().code
+    return "" if code == "en" else f" --lang {code}"
+
+
+def example_command(exercise: results.Assignment) -> str:
+    return f"{exercise.example}{_language_option()}"
+
+
+def _example_advice(exercise: results.Assignment) -> list[Text]:
+    if not exercise.example:
+        return []
+    command = example_command(exercise)
+    return [Text("Read the worked example first; it does not count as help: `{command}`", command=command)]
+
+
+def exercise_text(exercise: results.Assignment, remarks: Iterable[str] = ()) -> None:
     """The tasks come last, so that they stay on a small screen. remarks: printed before them."""
-    flag = lab_flag(exercise.lab)
     console.heading(Text("Exercise {id}: {title}", id=exercise.id, title=exercise.title))
     console.line("")
     console.prose(exercise.aim)
@@ -53,30 +75,36 @@ def assignment(exercise: results.Assignment, remarks: Iterable[str] = ()) -> Non
     if exercise.slide:
         facts.append(Text("  From the slides: {slide}", slide=exercise.slide))
     facts += [Text("  Manual: {link}", link=link) for link in exercise.links]
-    code = console.language().code
-    language = "" if code == "en" else f" --lang {code}"
     if exercise.guide:
-        command = f"labctl guide {exercise.guide}{language}"
+        command = f"labctl guide {exercise.guide}{_language_option()}"
         facts.append(Joined("", ["  ", Text("Background reading: `{guide}`", guide=command)]))
     for fact in facts:
         console.prose(fact, under=4)
-    if exercise.example:
-        console.line("")
-        command = f"{exercise.example}{language}"
-        console.prose(
-            Text("Read the worked example first; it does not count as help: `{command}`", command=command)
-        )
     for remark in remarks:
         console.line("")
         console.prose(remark)
     console.line("")
     if exercise.experiment:
-        _question(exercise.tasks[0], exercise.experiment.choices, flag)
+        console.heading(Text("Your prediction"))
+        console.prose(exercise.tasks[0])
+    else:
+        console.heading(Text("Tasks"))
+    items = exercise.experiment.choices if exercise.experiment else exercise.tasks
+    for number, item in enumerate(items, start=1):
+        console.prose(Joined("", [f"  {number}. ", item]), under=5)
+
+
+def how_to_work(exercise: results.Assignment) -> None:
+    """The commands with which the learner goes on."""
+    flag = lab_flag(exercise.lab)
+    if exercise.experiment:
+        console.prose(
+            Text(
+                "`{predict}` causes the fault, and shows what happens. A wrong prediction costs nothing.",
+                predict=f"labctl exercise predict NUMBER{flag}",
+            )
+        )
         return
-    console.heading(Text("Tasks"))
-    for number, task in enumerate(exercise.tasks, start=1):
-        console.prose(Joined("", [f"  {number}. ", task]), under=5)
-    console.line("")
     values = {name: f"labctl {name}{flag}" for name in ("work", "check", "hint", "solve")}
     values |= {"node": exercise.node, "ssh": f"labctl {exercise.access} {exercise.node}{flag}"}
     if os.environ.get(console.IN_PAGE):
@@ -96,20 +124,6 @@ def assignment(exercise: results.Assignment, remarks: Iterable[str] = ()) -> Non
         )
     console.prose(where)
     console.prose(Text("`{check}` grades your work. If you are stuck, use `{hint}` or `{solve}`.", **values))
-
-
-def _question(question: str, choices: Sequence[str], flag: str) -> None:
-    console.heading(Text("Your prediction"))
-    console.prose(question)
-    for number, choice in enumerate(choices, start=1):
-        console.prose(Joined("", [f"  {number}. ", choice]), under=5)
-    console.line("")
-    console.prose(
-        Text(
-            "`{predict}` causes the fault, and shows what happens. A wrong prediction costs nothing.",
-            predict=f"labctl exercise predict NUMBER{flag}",
-        )
-    )
 
 
 def left_out(skipped: Sequence[results.Unavailable], command: str) -> Iterator[Text]:

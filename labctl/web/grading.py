@@ -26,7 +26,10 @@ MAX_REST_SECONDS = 60.0
 
 
 class LiveGrading:
-    """may_grade: whether the lab is running and nothing is replacing it.  on_start: of an exercise."""
+    """may_grade: whether the lab is running and nothing is replacing it.  on_start: of an exercise.
+
+    last_entered: when a command was last entered in a terminal, in seconds since the epoch.
+    """
 
     def __init__(
         self,
@@ -36,9 +39,10 @@ class LiveGrading:
         *,
         may_grade: Callable[[], bool],
         on_start: Callable[[], object],
+        last_entered: Callable[[], float],
     ) -> None:
         self._lab, self._settings, self._board = lab, settings, board
-        self._may_grade, self._on_start = may_grade, on_start
+        self._may_grade, self._on_start, self._last_entered = may_grade, on_start, last_entered
         self._wake = asyncio.Event()
         self._due = self._rest_until = 0.0
         self._follow_ups = 0
@@ -76,9 +80,9 @@ class LiveGrading:
                 self._on_start()
             state = CourseState()
             self.after_command()
-        return state.model_copy(
-            update={**dict(attempt), "problem": state.problem if attempt.active else None}
-        )
+        has_typed = attempt.started is not None and self._last_entered() > attempt.started
+        problem = state.problem if attempt.active else None
+        return state.model_copy(update={**dict(attempt), "has_typed": has_typed, "problem": problem})
 
     async def _graded(self, course: Course, state: CourseState) -> CourseState:
         began, self._due = time.monotonic(), math.inf

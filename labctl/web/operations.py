@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from labctl.api.course.results import StepFinished, StepStarted
+from labctl.api.course.results import ExerciseChosen, ResetAdvanced, StepFinished, StepStarted
 from labctl.api.lab import Lab
 from labctl.api.trials.drill_result import FaultMeasured
 from labctl.base import events
@@ -27,12 +27,22 @@ MAX_RUNNING, MAX_KEPT, MAX_LOG_ENTRIES = 8, 20, 300
 
 
 class Operations:
-    """The operations of one lab, which outlive the tab that started them. on_end: called after each."""
+    """The operations of one lab, which outlive the tab that started them.
+
+    on_start, on_end: called before and after each.
+    """
 
     def __init__(
-        self, lab: Lab, settings: WebSettings, board: MessageBoard, on_end: Callable[[], object]
+        self,
+        lab: Lab,
+        settings: WebSettings,
+        board: MessageBoard,
+        *,
+        on_start: Callable[[], object],
+        on_end: Callable[[], object],
     ) -> None:
-        self._lab, self._settings, self._board, self._on_end = lab, settings, board, on_end
+        self._lab, self._settings, self._board = lab, settings, board
+        self._on_start, self._on_end = on_start, on_end
         self._all: dict[str, Operation] = {}
         self._running: dict[str, tuple[Cancellation, asyncio.Task[None]]] = {}
 
@@ -61,6 +71,7 @@ class Operations:
         )
         self._running[name] = cancel, asyncio.create_task(self._run(name, action, cancel, language))
         self._change(name)
+        self._on_start()
         for old in [operation for operation in self._all if operation not in self._running][:-MAX_KEPT]:
             del self._all[old]
             self._board.remove(old)
@@ -104,6 +115,8 @@ class Operations:
 
     def _note(self, name: str, event: events.Event) -> None:
         if name not in self._running:
+            return
+        if isinstance(event, ExerciseChosen | ResetAdvanced):  # CourseActivity posts those of any process
             return
         if isinstance(event, events.Progress):
             self._change(

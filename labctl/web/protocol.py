@@ -55,6 +55,7 @@ class CourseState(AttemptState):
     """The active exercise and its live grade."""
 
     marks: Marks | None = None
+    has_typed: bool = Field(default=False, description="Whether a command was entered during this attempt.")
     problem: ErrorMessage | None = None
 
 

@@ -14,6 +14,7 @@ from labctl.base.context import Cancellation
 from labctl.base.errors import LabError
 from labctl.web.board import MessageBoard
 from labctl.web.calls import call
+from labctl.web.course_activity import CourseActivity
 from labctl.web.exam import ExamClock
 from labctl.web.grading import LiveGrading
 from labctl.web.operations import Operations
@@ -29,10 +30,22 @@ class LabSession:
     def __init__(self, lab: Lab, settings: WebSettings) -> None:
         self.lab, self.board = lab, MessageBoard()
         self._grading = LiveGrading(
-            lab, settings, self.board, may_grade=self._may_grade, on_start=self._renew_shells
+            lab,
+            settings,
+            self.board,
+            may_grade=self._may_grade,
+            on_start=self._renew_shells,
+            last_entered=lambda: self.terminals.last_entered,
         )
-        self.terminals = Terminals(lab, settings, self.board, self._grading.after_command)
-        self.operations = Operations(lab, settings, self.board, self._grading.after_command)
+        self._activity = CourseActivity(lab, settings.home, self.board, is_busy=self._is_busy)
+        self.terminals: Terminals = Terminals(lab, settings, self.board, self._grading.after_command)
+        self.operations = Operations(
+            lab,
+            settings,
+            self.board,
+            on_start=self._activity.after_change,
+            on_end=self._grading.after_command,
+        )
         self.service_client, self.service_requests = ServiceClient(lab), asyncio.Semaphore(SERVICE_REQUESTS)
         self._exam = ExamClock(
             lab, self.board, self.operations, is_idle=self._may_grade, on_start=self._renew_shells
@@ -53,7 +66,7 @@ class LabSession:
                 self._linger.cancel()
             if self._cancel is None:
                 self._cancel = Cancellation()
-                for work in (self._observe, self._grading.run, self._exam.run):
+                for work in (self._observe, self._grading.run, self._activity.run, self._exam.run):
                     self._tasks.add(task := asyncio.create_task(work(self._cancel)))
                     task.add_done_callback(self._tasks.discard)
             await self._observed.wait()
@@ -73,7 +86,7 @@ class LabSession:
         self._cancel = self._state = None
         self._observed.clear()
         self.terminals.follow(None)
-        for key in ("state", "timeline", "course", "exam"):
+        for key in ("state", "timeline", "course", "activity", "exam"):
             self.board.remove(key)
 
     async def _observe(self, cancel: Cancellation) -> None:
@@ -95,11 +108,15 @@ class LabSession:
             self.board.post("timeline", dict(update.timeline))
             self.terminals.follow(update.state)
             self._grading.after_change()
+            self._activity.after_change()
             self._observed.set()
 
     def _renew_shells(self) -> None:
         """An exercise's setup changes the shells' profile, after the terminals have reconnected."""
         self.terminals.renew_unused()
+
+    def _is_busy(self) -> bool:
+        return bool(self.operations.running() or (self._state and self._state.busy))
 
     def _may_grade(self) -> bool:
         if self._state is None or self._state.phase != "running" or self._state.busy:

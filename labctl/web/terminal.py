@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
+import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
@@ -50,6 +51,7 @@ class Terminal:
     ) -> None:
         self.state: TerminalState = "connecting"
         self.ended = False
+        self.last_entered = 0.0  # when Enter was last pressed, in seconds since the epoch
         self._connect, self._size = connect, size
         self._on_state, self._on_command = on_state, on_command
         self._powered = self._ready = self._used = self._renewing = False
@@ -116,6 +118,7 @@ class Terminal:
             self._used |= b"\r" in data
             self._write()
             if b"\r" in data:
+                self.last_entered = time.time()
                 self._on_command()
         return True
 

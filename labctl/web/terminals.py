@@ -35,6 +35,11 @@ class Terminals:
         self._state: LiveState | None = None
         self._post()
 
+    @property
+    def last_entered(self) -> float:
+        """When Enter was last pressed in any terminal, in seconds since the epoch; 0 if never."""
+        return max((terminal.last_entered for terminal in self._terminals.values()), default=0.0)
+
     def open(self, name: str, size: tuple[int, int]) -> Terminal:
         """The terminal with this id, created if necessary. Raises UsageError, Busy."""
         if name in self._terminals:

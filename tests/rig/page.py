@@ -146,6 +146,13 @@ class Tab:
         self.finished("course.start")
         self.see(assignment=name)
 
+    def open_findings(self, task: int) -> Locator:
+        """Open the findings of a failed task, which are closed until the student has begun."""
+        missing = self.find(self.see(task=task, state="failed"), missing=True)
+        expect(missing).not_to_have_attribute("open", "")
+        missing.locator("summary").click()
+        return self.find(missing, check=True)
+
     def assert_no_markup(self) -> None:
         assert self.page.locator("#injected, img[src=x]").count() == 0, "MARKUP was parsed"
 

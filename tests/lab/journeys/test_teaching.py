@@ -104,18 +104,27 @@ class TestLearner:
         tab.assert_accessible()
 
     def test_a_lesson_on_the_page(self, user, tab):
-        tab.start_exercise("concepts/two-owners")
+        tab.choose_exercise("concepts/two-owners")
+        tab.agree("exercise", "concepts/two-owners")
+        tab.see(briefing="concepts/two-owners")
         tab.find(choice=1).click()
+        tab.see(reset="cluster", state="done")
+        tab.finished("course.start")
+        tab.see(storefront="true")
         tab.press("predict")
+        tab.see(shop="live")
         tab.see(prediction="wrong")
         tab.see(do="start-next")
         result = user.json("./lab exercise predict 2")
         assert (result["prediction"], result["measured"]["lost"] > 0) == (1, True)
+        for figure in ("confirmed", "lost"):
+            expect(tab.see(figure=figure)).to_have_text(str(result["measured"][figure]))
+        tab.see(orders="lost")
 
     def test_an_exercise_on_the_page(self, user, tab):
         name = "day2/first-resource"
         tab.start_exercise(name)
-        expect(tab.find(tab.see(task=1, state="failed"), check=True).first).to_be_visible()
+        expect(tab.open_findings(1).first).to_be_visible()
         tasks = tab.find(task=True).count()
         tab.press("hint")
         tab.see(hint=1)

@@ -383,6 +383,7 @@ def test_a_drill_reports_each_fault_and_can_be_cancelled(lab, server, tab):
 
 def test_markup_in_exercises_and_journals_stays_text(lab, tab):
     tab.start_exercise("own/markup")
+    tab.open_findings(1)
     expect(tab.see(check="done")).to_contain_text(MARKUP)
     tab.press("hint")
     expect(tab.see(hint=1)).to_have_text(MARKUP)

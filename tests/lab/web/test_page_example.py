@@ -133,7 +133,7 @@ def test_a_literal_is_copied_and_so_is_a_command_for_a_busy_terminal(lab, tab):
     tab.type("clear; echo reading-$?; cat >/root/pasted")
     expect(rows).to_contain_text("reading-0")
 
-    literal = tab.find(tab.see(task=1), literal=True)
+    literal = tab.find(tab.see(next=1), literal=True)
     literal.click()
     expect(literal).to_have_attribute("data-literal", "copied")
     tab.page.keyboard.press("Control+v")  # the terminal has kept the focus

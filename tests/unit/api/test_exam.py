@@ -346,7 +346,9 @@ def test_a_teachers_exam_replaces_practice_and_is_not_repeated(exam, nodes, tmp_
 def test_an_open_page_submits_when_the_time_is_up(exam, paths):
     async def follow():
         lab, board, cancel = Lab("x"), MessageBoard(), Cancellation()
-        operations = Operations(lab, WebSettings(lab, (), "labctl"), board, lambda: None)
+        operations = Operations(
+            lab, WebSettings(lab, (), "labctl"), board, on_start=lambda: None, on_end=lambda: None
+        )
         clock = ExamClock(lab, board, operations, is_idle=lambda: True, on_start=lambda: None)
         task, states = asyncio.create_task(clock.run(cancel)), []
         with board.reader("en") as reader:

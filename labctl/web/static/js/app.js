@@ -3,10 +3,14 @@ import { AuditView } from "./actions/audit.js";
 import { DrillView } from "./actions/drill.js";
 import { FaultsView } from "./actions/faults.js";
 import { SnapshotsView } from "./actions/snapshots.js";
+import { useAssignment } from "./course/assignment.js";
+import { Customers } from "./course/customers.js";
 import { ExamplePane, exampleIsShown } from "./course/example.js";
 import { ExerciseView } from "./course/exercise.js";
 import { GuideView } from "./course/guide.js";
 import { CourseView } from "./course/listing.js";
+import { Preparation } from "./course/preparation.js";
+import { examIsOpen } from "./exam/sitting.js";
 import { ExamView } from "./exam/view.js";
 import { ConnectionBanner, Gate, VisitorBanner } from "./frame/gate.js";
 import { Rail } from "./frame/rail.js";
@@ -19,7 +23,7 @@ import { useQuery } from "./state/query.js";
 import { ofLab } from "./state/server.js";
 import { isLarge, state } from "./state/store.js";
 import { currentView } from "./state/views.js";
-import { TerminalPane } from "./terminal/pane.js";
+import { TerminalPane, TerminalSwitch } from "./terminal/pane.js";
 import { html } from "./ui/html.js";
 import { Splitter } from "./ui/splitter.js";
 
@@ -34,6 +38,7 @@ const VIEWS = {
   drill: DrillView,
   audit: AuditView,
 };
+const COURSE_VIEWS = ["course", "exercise", "guide"];
 
 export function App() {
   if (state.connection === "unauthorized" || !state.live)
@@ -49,7 +54,9 @@ function Workspace() {
   const view = currentView();
   const { course, live } = state;
   const listing = useQuery(course && ofLab("course/exercises"), { revision: [course?.revision, live.phase] });
-  const pictureHeight = preferences.pictureHeight ?? (isLarge() || exampleIsShown() ? 58 : 50);
+  const assignment = useAssignment();
+  const showsExample = exampleIsShown(assignment.exercise);
+  const sideWidth = showsExample ? "exampleWidth" : "panelWidth";
   return html`
     <div class="app" data-connection=${state.connection}>
       <${Rail} view=${preferences.panel && view} />
@@ -60,11 +67,17 @@ function Workspace() {
           <section
             class="panel"
             data-view=${view}
-            hidden=${!preferences.panel}
+            hidden=${!preferences.panel || showsExample}
             style=${{ "--size": `${preferences.panelWidth}%` }}
           >
-            <${VIEWS[view]} listing=${listing} />
+            <${VIEWS[view]} listing=${listing} assignment=${assignment} />
           </section>
+          <${ExamplePane}
+            key=${`${course?.active} ${course?.started}`}
+            exercise=${assignment.exercise}
+            isShown=${showsExample}
+            width=${preferences.exampleWidth}
+          />
           ${preferences.panel &&
           html`
             <${Splitter}
@@ -72,29 +85,11 @@ function Workspace() {
               orientation="vertical"
               min=${20}
               max=${60}
-              value=${preferences.panelWidth}
-              onChange=${(panelWidth) => prefer({ panelWidth })}
+              value=${preferences[sideWidth]}
+              onChange=${(percent) => prefer({ [sideWidth]: percent })}
             />
           `}
-          <div
-            class="work ${preferences.largeDetails ? "large-details" : ""}"
-            style=${{ "--size": `${pictureHeight}%` }}
-          >
-            <${ExamplePane} key=${`${course?.active} ${course?.started}`} />
-            ${!exampleIsShown() &&
-            html`
-              <${PicturePane} />
-            `}
-            <${Splitter}
-              label=${t("Height of the picture")}
-              orientation="horizontal"
-              min=${15}
-              max=${85}
-              value=${pictureHeight}
-              onChange=${(percent) => prefer({ pictureHeight: percent })}
-            />
-            <${TerminalPane} />
-          </div>
+          <${WorkArea} assignment=${assignment} isNarrow=${showsExample} />
         </main>
         <${StatusBar} />
       </div>
@@ -102,6 +97,49 @@ function Workspace() {
       html`
         <${state.dialog} />
       `}
+    </div>
+  `;
+}
+
+/** The picture above the terminals. A start and a lesson need no terminal, and use its space. */
+function WorkArea({ assignment: { exercise, start, held }, isNarrow }) {
+  const inCourse = COURSE_VIEWS.includes(currentView()) && !examIsOpen();
+  const reading = inCourse && (start ?? held);
+  const experiment = inCourse && exercise?.lab === state.lab && exercise.experiment;
+  const hasTerminals = state.terminalAsked || !(reading || experiment);
+  const layout = [
+    "work",
+    !hasTerminals && (reading ? "undivided" : "undivided lesson"),
+    isNarrow && "narrow",
+    preferences.largeDetails && "large-details",
+  ];
+  const pictureHeight = preferences.pictureHeight ?? (isLarge() ? 58 : 50);
+  return html`
+    <div class=${layout.filter(Boolean).join(" ")} style=${{ "--size": `${pictureHeight}%` }}>
+      ${reading
+        ? html`
+            <${Preparation} key=${reading.exercise.id} start=${reading} isReady=${!start} />
+          `
+        : html`
+            <${PicturePane} isNarrow=${isNarrow} tools=${experiment && TerminalSwitch()}>
+              ${!hasTerminals &&
+              html`
+                <${Customers} experiment=${experiment} />
+              `}
+            <//>
+          `}
+      ${hasTerminals &&
+      html`
+        <${Splitter}
+          label=${t("Height of the picture")}
+          orientation="horizontal"
+          min=${15}
+          max=${85}
+          value=${pictureHeight}
+          onChange=${(percent) => prefer({ pictureHeight: percent })}
+        />
+      `}
+      <${TerminalPane} key="terminals" hidden=${!hasTerminals} />
     </div>
   `;
 }

@@ -1,4 +1,4 @@
-// The worked example. It takes the picture's place, so that the tasks and a terminal stay in view.
+// The worked example. It takes the side panel's place, so that the picture and a terminal stay in view.
 import { examIsOpen } from "../exam/sitting.js";
 import { t } from "../state/language.js";
 import { useQuery } from "../state/query.js";
@@ -11,31 +11,23 @@ import { Icon } from "../ui/icons.js";
 import { Loaded } from "../ui/problem.js";
 import { Prose } from "../ui/prose.js";
 import { Steps } from "./steps.js";
+import { NextTask } from "./tasks.js";
 
-/** The other views work with the picture. */
-export const exampleIsShown = () =>
-  state.exampleOpen && Boolean(state.course?.active) && currentView() === "exercise" && !examIsOpen();
+export const exampleIsShown = (exercise) =>
+  state.exampleOpen && Boolean(exercise?.example) && currentView() === "exercise" && !examIsOpen();
 
 const toggle = () => update({ exampleOpen: !state.exampleOpen });
 
 /** For the panel's bar, which does not scroll away. */
 export function ExampleButton() {
   return html`
-    <${Button} kind="quiet" icon="book" data-do="example" aria-pressed=${state.exampleOpen} onClick=${toggle}>
-      ${t("Example")}
-    <//>
+    <${Button} kind="quiet" icon="book" data-do="example" onClick=${toggle}>${t("Example")}<//>
   `;
 }
 
 export function ExampleOffer() {
   return html`
-    <button
-      type="button"
-      class="offer row"
-      data-do="read-example"
-      aria-pressed=${state.exampleOpen}
-      onClick=${toggle}
-    >
+    <button type="button" class="offer row" data-do="read-example" onClick=${toggle}>
       <span class="grow">
         <b>${t("Read the worked example first")}</b>
         <span class="small">${t("It shows the commands that you need, and does not count as help.")}</span>
@@ -46,8 +38,7 @@ export function ExampleOffer() {
 }
 
 /** It stays in the document while it is hidden, and so keeps the reader's position. */
-export function ExamplePane() {
-  const isShown = exampleIsShown();
+export function ExamplePane({ exercise, isShown, width }) {
   const example = useQuery(isShown ? ofLab("course/example") : null);
   const latest = useRef(null);
   latest.current = examIsOpen() ? null : (example.data ?? latest.current);
@@ -57,35 +48,41 @@ export function ExamplePane() {
   }, [isShown]);
   const title = latest.current ? t("Worked example: {title}", latest.current) : t("Example");
   return html`
-    <section class="example" aria-label=${t("Example")} hidden=${!isShown}>
+    <section class="example" aria-label=${t("Example")} hidden=${!isShown} style=${{ "--size": `${width}%` }}>
       <header class="bar">
-        <h2 class="grow">${title}</h2>
+        <h2 class="grow" title=${title}>${title}</h2>
         <${Button} kind="quiet" icon="close" data-do="close-example" onClick=${toggle}>
-          ${t("Back to the cluster")}
+          ${t("Back to the tasks")}
         <//>
       </header>
       <div class="scroll padded" tabindex="0" role="group" aria-label=${title} ref=${content}>
         <${Loaded} query=${{ ...example, data: latest.current }}>
           ${(data) => html`
-            <${Example} ...${data} />
+            <${Example} ...${data} isLive />
           `}
         <//>
       </div>
+      ${isShown &&
+      html`
+        <${NextTask} exercise=${exercise} />
+      `}
     </section>
   `;
 }
 
-function Example({ name, intro, recorded_on: recordedOn, steps, failure }) {
+/** isLive: the lab is ready for its commands. */
+export function Example({ name, intro, recorded_on: recordedOn, steps, failure, isLive }) {
   const remarks = [
     t("The names and values differ from those of your tasks."),
-    t("Click a command to put it at the prompt, where you can edit it; it runs when you press Enter."),
+    isLive &&
+      t("Click a command to put it at the prompt, where you can edit it; it runs when you press Enter."),
     recordedOn ?? t("The output of this example has not been recorded."),
   ];
   return html`
     <div class="stack loose" data-example=${name}>
       <div class="stack">
         <p><${Prose} text=${intro} /></p>
-        <p class="small muted">${remarks.join(" ")}</p>
+        <p class="small muted">${remarks.filter(Boolean).join(" ")}</p>
       </div>
       <${Steps} steps=${steps} />
       ${failure.length > 0 &&

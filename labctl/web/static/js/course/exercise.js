@@ -1,4 +1,4 @@
-// The active exercise.
+// The active exercise, or the one that is being started.
 import { Progress } from "../actions/progress.js";
 import { openLab } from "../state/connection.js";
 import { t } from "../state/language.js";
@@ -11,22 +11,25 @@ import { Button, IconButton, Notice, Section } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Panel } from "../ui/panel.js";
 import { Loaded } from "../ui/problem.js";
-import { ExternalLink, Prose } from "../ui/prose.js";
+import { Prose } from "../ui/prose.js";
 import { Debrief } from "./debrief.js";
 import { ExampleButton, ExampleOffer } from "./example.js";
 import { Hints, Revealed, Solution, showSolution } from "./help.js";
-import { Lesson } from "./lesson.js";
+import { Lesson, Question } from "./lesson.js";
 import { NextUp } from "./listing.js";
-import { STARTING, finishExercise, restartExercise } from "./start.js";
-import { Tasks } from "./tasks.js";
+import { Manual } from "./manuals.js";
+import { finishExercise, restartExercise } from "./start.js";
+import { Tasks, UpcomingTasks } from "./tasks.js";
 
-export function ExerciseView({ listing }) {
-  const { active, revision } = state.course ?? {};
-  const changing = runningOperation(...STARTING, "course.finish");
-  const current = useQuery(active && !changing && ofLab("course/current"), { revision: [active, revision] });
-  if (current.data && current.data.id === active)
+/** assignment: see useAssignment(). */
+export function ExerciseView({ listing, assignment: { exercise, start, held, query, changing } }) {
+  if (start)
     return html`
-      <${Exercise} exercise=${current.data} listing=${listing} />
+      <${Briefing} exercise=${start.exercise} />
+    `;
+  if (exercise)
+    return html`
+      <${Exercise} exercise=${exercise} listing=${listing} isReading=${Boolean(held)} />
     `;
   const title =
     changing?.action === "course.finish" ? t("Ending the exercise") : t("Preparing the lab for the exercise");
@@ -36,9 +39,9 @@ export function ExerciseView({ listing }) {
         ? html`
             <${Progress} operation=${changing} title=${title} />
           `
-        : active
+        : state.course?.active
           ? html`
-              <${Loaded} query=${{ ...current, data: null }} />
+              <${Loaded} query=${{ ...query, data: null }} />
             `
           : html`
               <p class="muted">${t("No exercise is in progress.")}</p>
@@ -52,6 +55,38 @@ export function ExerciseView({ listing }) {
   `;
 }
 
+/** The text of an exercise while its lab is being prepared. */
+function Briefing({ exercise }) {
+  const { experiment, tasks } = exercise;
+  return html`
+    <${Panel} title=${experiment ? t("Lesson") : t("Exercise")}>
+      <div class="stack" data-briefing=${exercise.id}>
+        <${Title} exercise=${exercise} />
+        <p class="aim"><${Prose} text=${exercise.aim} /></p>
+      </div>
+      ${experiment
+        ? html`
+            <${Question} exercise=${exercise} />
+          `
+        : html`
+            <${UpcomingTasks} tasks=${tasks} />
+          `}
+      <${Notes} exercise=${exercise} />
+      <${Reading} exercise=${exercise} />
+    <//>
+  `;
+}
+
+function Notes({ exercise }) {
+  return exercise.notes.map(
+    (note) => html`
+      <${Notice} tone="neutral">
+        <p class="small"><${Prose} text=${note} /></p>
+      <//>
+    `,
+  );
+}
+
 /** The newest result of an action, if it belongs to the current attempt. */
 function ofAttempt(action) {
   const operation = lastOperation(action);
@@ -60,7 +95,8 @@ function ofAttempt(action) {
   return current ? operation : null;
 }
 
-function Exercise({ exercise, listing }) {
+/** isReading: the worked example is still beside the tasks, as during the start. */
+function Exercise({ exercise, listing, isReading }) {
   const { passed, revision } = state.course;
   const hints = useQuery(ofLab("course/hints"), { revision });
   const hint = ofAttempt("course.hint");
@@ -76,6 +112,7 @@ function Exercise({ exercise, listing }) {
 
   const tools = html`
     ${exercise.example &&
+    !isReading &&
     html`
       <${ExampleButton} />
     `}
@@ -94,13 +131,7 @@ function Exercise({ exercise, listing }) {
       onClick=${() => finishExercise(exercise)}
     />
   `;
-  const notes = exercise.notes.map(
-    (note) => html`
-      <${Notice} tone="neutral">
-        <p class="small"><${Prose} text=${note} /></p>
-      <//>
-    `,
-  );
+  const notes = Notes({ exercise });
   if (exercise.experiment)
     return html`
       <${Lesson}
@@ -146,6 +177,7 @@ function Exercise({ exercise, listing }) {
       `}
       ${exercise.example &&
       !passed &&
+      !isReading &&
       html`
         <${ExampleOffer} />
       `}
@@ -184,19 +216,25 @@ function Exercise({ exercise, listing }) {
   `;
 }
 
-function Heading({ exercise }) {
-  const elsewhere = exercise.lab !== state.lab;
+function Title({ exercise }) {
   const facts = [
     exercise.id,
     exercise.minutes && t("{minutes} min", exercise),
     !exercise.experiment && t("Terminal: {name}", { name: exercise.on_host ? "labctl" : exercise.node }),
   ];
   return html`
+    <div>
+      <h2>${exercise.title}</h2>
+      <p class="small muted">${facts.filter(Boolean).join(" · ")}</p>
+    </div>
+  `;
+}
+
+function Heading({ exercise }) {
+  const elsewhere = exercise.lab !== state.lab;
+  return html`
     <div class="stack" data-assignment=${exercise.id}>
-      <div>
-        <h2>${exercise.title}</h2>
-        <p class="small muted">${facts.filter(Boolean).join(" · ")}</p>
-      </div>
+      <${Title} exercise=${exercise} />
       ${elsewhere &&
       html`
         <${Notice} tone="warn">
@@ -248,11 +286,13 @@ function Reading({ exercise: { guide, links, slide, id } }) {
       html`
         <p class="small muted">${t("If your class uses the slides: {slide}", { slide })}</p>
       `}
-      ${links.map(
-        (href) => html`
-          <p class="small"><${ExternalLink} href=${href}>${href}<//></p>
-        `,
-      )}
+      <ul class="stack">
+        ${links.map(
+          (href) => html`
+            <${Manual} href=${href} />
+          `,
+        )}
+      </ul>
     <//>
   `;
 }

@@ -1,34 +1,23 @@
 // A lesson: predict, break, watch, explain.
 import { Progress } from "../actions/progress.js";
-import { client, noteSeen, open } from "../service/client.js";
-import { Periods } from "../service/view.js";
 import { seconds, t } from "../state/language.js";
 import { run, runningOperation } from "../state/operations.js";
-import { labRuns, state } from "../state/store.js";
+import { labRuns, state, update } from "../state/store.js";
 import { Button, Facts, Notice, Section } from "../ui/controls.js";
-import { html, useEffect, useState } from "../ui/html.js";
+import { html } from "../ui/html.js";
 import { Panel } from "../ui/panel.js";
 import { Prose } from "../ui/prose.js";
 import { Review, useNextExercise } from "./debrief.js";
 import { startExercise } from "./start.js";
 
-let watchedAttempt;
+const choiceIn = ({ id }) => (state.prediction?.lesson === id ? state.prediction.choice : null);
 
 /** heading, children: what every exercise shows above and below its tasks. */
 export function Lesson({ exercise, listing, tools, heading, children }) {
-  const { choices, service, result } = exercise.experiment;
-  const [choice, setChoice] = useState(null);
+  const { choices, result } = exercise.experiment;
+  const choice = choiceIn(exercise);
   const running = runningOperation("course.predict");
   const next = useNextExercise(exercise, listing);
-  useEffect(() => {
-    if (watchedAttempt !== state.course.started) {
-      watchedAttempt = state.course.started;
-      client().periods = [];
-      open(service);
-    }
-    const timer = setInterval(noteSeen, 500);
-    return () => clearInterval(timer);
-  }, []);
 
   // An interruption may have come between the measurement and the pass. Another prediction completes it.
   const isPassed =
@@ -58,27 +47,18 @@ export function Lesson({ exercise, listing, tools, heading, children }) {
       ${heading}
       ${running
         ? html`
-            <${Progress} operation=${running} title=${t("Watch the picture, and who answers")} />
+            <${Section} title=${t("Your prediction")}>
+              <p><${Prose} text=${choices[running.request.choice - 1] ?? ""} /></p>
+            <//>
+            <${Progress} operation=${running} title=${t("Watch the picture and the customers")} />
           `
         : isExplained
           ? html`
               <${Explanation} choices=${choices} result=${result} />
             `
           : html`
-              <${Question}
-                text=${exercise.tasks[0]}
-                choices=${choices}
-                choice=${choice}
-                onChoose=${setChoice}
-              />
+              <${Question} exercise=${exercise} />
             `}
-      ${client().periods.length > 0 &&
-      html`
-        <${Periods} periods=${client().periods} timed=${false} />
-        <p class="small muted">
-          ${t("These are this page's requests. Unlike a customer, it reaches both sides of a split.")}
-        </p>
-      `}
       ${isExplained &&
       html`
         <${Review} exercise=${exercise} />
@@ -88,7 +68,11 @@ export function Lesson({ exercise, listing, tools, heading, children }) {
   `;
 }
 
-function Question({ text, choices, choice, onChoose }) {
+export function Question({ exercise }) {
+  const [text] = exercise.tasks;
+  const { choices } = exercise.experiment;
+  const choice = choiceIn(exercise);
+  const onChoose = (number) => update({ prediction: { lesson: exercise.id, choice: number } });
   return html`
     <div class="stack" role="radiogroup" aria-labelledby="question">
       <b id="question"><${Prose} text=${text} /></b>

@@ -11,7 +11,7 @@ import { Loaded } from "../ui/problem.js";
 import { STARTING, nextOf, startExercise } from "./start.js";
 
 const passed = (exercises) => exercises.filter((exercise) => exercise.state === "done").length;
-const canStart = () => labRuns() && !runningOperation(...STARTING);
+const canStart = () => labRuns() && !runningOperation(...STARTING) && !state.activity?.start;
 
 export function CourseView({ listing }) {
   return html`

@@ -5,7 +5,7 @@ import { language, t } from "../state/language.js";
 import { ofLab, request } from "../state/server.js";
 import { state, update } from "../state/store.js";
 import { showView } from "../state/views.js";
-import { LABCTL, showTerminal } from "../terminal/terminals.js";
+import { LABCTL, selectTerminal } from "../terminal/terminals.js";
 import { Button, Notice } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Prose } from "../ui/prose.js";
@@ -120,7 +120,7 @@ export async function startExercise({ id, title, needs, track }) {
   const started = await askToStart({ id, title, track }, offer, saved);
   if (!started?.exercise) return;
   if (started.lab !== state.lab) openLab(started.lab);
-  showTerminal(started.exercise.on_host ? LABCTL : started.exercise.node);
+  if (!started.exercise.experiment) selectTerminal(started.exercise.on_host ? LABCTL : started.exercise.node);
 }
 
 export const restartExercise = ({ id, title }) =>

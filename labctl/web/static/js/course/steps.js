@@ -31,7 +31,7 @@ function hostsOf(name) {
 
 /** The terminals in which a step belongs. An example may name nodes that this lab lacks. */
 function terminalsOf({ nodes, running }) {
-  if (state.course.lab !== state.lab) return [];
+  if (state.activity?.start || state.course?.lab !== state.lab) return [];
   if (nodes[0] === HOST) return [LABCTL];
   const hosts = running ? hostsOf(running) : [];
   const existing = state.live.nodes.map(({ name }) => name);

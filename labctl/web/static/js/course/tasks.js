@@ -34,6 +34,8 @@ export function Tasks({ exercise, graded, checking, children }) {
   const current = tasks.find((task) => task.state === "failed");
   const unrepeated = graded?.problems.filter((problem) => !live || skipped(live, problem)) ?? [];
   const others = passed ? [] : [...(live?.problems ?? []), ...unrepeated];
+  // Before any work, everything is missing, and the list would only push the other tasks out of view.
+  const hasBegun = state.course.has_typed || Boolean(graded);
   const ready = live?.ok && !current && !others.length;
   return html`
     <section class="stack">
@@ -44,13 +46,13 @@ export function Tasks({ exercise, graded, checking, children }) {
       <ol class="stack">
         ${tasks.map(
           (task) => html`
-            <${Task} key=${task.number} task=${task} current=${task === current} />
+            <${Task} key=${task.number} task=${task} current=${task === current} hasBegun=${hasBegun} />
           `,
         )}
       </ol>
       ${others.length > 0 &&
       html`
-        <details class="card" open=${!current}>
+        <details class="card" open=${!current && hasBegun}>
           <summary class="small">${t("Further requirements")}</summary>
           ${others.map(
             (finding) => html`
@@ -78,7 +80,37 @@ export function Tasks({ exercise, graded, checking, children }) {
   `;
 }
 
-function Task({ task: { number, text, state: mark, problems }, current }) {
+/** The tasks of an exercise that is being started. */
+export function UpcomingTasks({ tasks }) {
+  return html`
+    <section class="stack">
+      <h3 class="eyebrow">${t("Tasks")}</h3>
+      <ol class="stack">
+        ${tasks.map(
+          (text, index) => html`
+            <${Task} task=${{ number: index + 1, text, state: "upcoming", problems: [] }} />
+          `,
+        )}
+      </ol>
+    </section>
+  `;
+}
+
+/** The first task that is not done, for a place without room for all. */
+export function NextTask({ exercise }) {
+  const { marks, passed } = state.course;
+  const live = marks?.exercise === exercise.id ? marks : null;
+  const number = live ? live.tasks.find((task) => ["failed", "blocked"].includes(task.state))?.number : 1;
+  if (passed || !number) return null;
+  return html`
+    <div class="panel-footer next-task stack" tabindex="0" data-next=${number}>
+      <h3 class="eyebrow">${t("Your task {number} of {total}", { number, total: exercise.tasks.length })}</h3>
+      <p><${Prose} text=${exercise.tasks[number - 1]} /></p>
+    </div>
+  `;
+}
+
+function Task({ task: { number, text, state: mark, problems }, current, hasBegun }) {
   const remark = {
     blocked: t("Depends on another task."),
     unchecked: t("This task has no check of its own."),
@@ -101,7 +133,7 @@ function Task({ task: { number, text, state: mark, problems }, current }) {
         `}
         ${problems.length > 0 &&
         html`
-          <details open=${current}>
+          <details open=${current && hasBegun} data-missing>
             <summary class="small muted">${t("What is missing")}</summary>
             ${problems.map(
               (problem) => html`

@@ -7,7 +7,7 @@ import { Dialog } from "../ui/dialog.js";
 import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 
-const term = (icon, name, meaning) => [
+export const term = (icon, name, meaning) => [
   html`
     <${Icon} name=${icon} />
     ${" "}
@@ -22,8 +22,9 @@ const key = (name, meaning) => [
   meaning,
 ];
 
-export function Help() {
-  const terms = [
+/** The rows of a list of facts. */
+export function pictureTerms() {
+  return [
     term("server", t("Node"), t("A Linux machine. Select one to switch its power or to read its journal.")),
     term(
       "play",
@@ -53,6 +54,9 @@ export function Help() {
       t("Disks that every node can reach, so that a service finds its data anywhere."),
     ),
   ];
+}
+
+export function Help() {
   const keys = [
     key("Shift+Tab", t("Leaves the terminal. The arrow keys then select another one.")),
     key("Ctrl+C", t("Copies the selected text. Without a selection, it interrupts the program.")),
@@ -61,7 +65,7 @@ export function Help() {
   ];
   return html`
     <${Dialog} name="help" wide title=${t("Help")} onClose=${closeDialog}>
-      <${Section} title=${t("The picture")}><${Facts} rows=${terms} /><//>
+      <${Section} title=${t("The picture")}><${Facts} rows=${pictureTerms()} /><//>
       <${Section} title=${t("Keyboard")}><${Facts} rows=${keys} /><//>
       <label class="row">
         <input

@@ -18,10 +18,11 @@ import { isSplit } from "./words.js";
 
 const ICONS = { good: "done", warn: "alert", bad: "alert", info: "info", neutral: "info" };
 
-export function PicturePane() {
+/** isNarrow: the timeline gives way unless the user wants it.  tools: for the bar.  children: a further pane. */
+export function PicturePane({ isNarrow, tools, children }) {
   const { live, selection } = state;
   const split = live.clusters.some(isSplit);
-  const timeline = preferences.timeline ?? (!isLarge() || split);
+  const timeline = preferences.timeline ?? (!isNarrow && (!isLarge() || split));
   const runs = labRuns() && live.nodes.length > 0;
   const covered = live.concealed && !state.course?.passed && !state.uncovered;
   const drawn = runs && !covered && !live.connecting;
@@ -52,11 +53,13 @@ export function PicturePane() {
             ${t("Timeline")}
           <//>
         `}
+        ${tools}
       </header>
       ${drawn
         ? html`
             <div class="stage">
               <${Topology} live=${live} />
+              ${children}
               ${selection
                 ? html`
                     <${Details} key=${`${selection.kind}/${selection.name}`} ...${selection} />

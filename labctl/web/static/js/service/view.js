@@ -163,8 +163,8 @@ function Outcome({ visitor: { answer, problem, repeat } }) {
   `;
 }
 
-/** timed: with their lengths, which are only as exact as one request a second allows. */
-export function Periods({ periods, timed = true }) {
+/** Their lengths are only as exact as one request a second allows. */
+function Periods({ periods }) {
   const icons = { good: "done", warn: "alert", bad: "failed" };
   const titleOf = (period) =>
     [
@@ -183,8 +183,7 @@ export function Periods({ periods, timed = true }) {
               <${Icon} name=${icons[toneOf(period)]} tone=${toneOf(period)} />
               <span class="muted">${timeOfDay(period.from)}</span>
               <b class="grow">${period.status ? titleOf(period) : t("No answer")}</b>
-              ${timed &&
-              t("about {seconds} s", { seconds: Math.max(1, Math.round(period.to - period.from)) })}
+              ${t("about {seconds} s", { seconds: Math.max(1, Math.round(period.to - period.from)) })}
             </li>
           `,
         )}

@@ -70,6 +70,8 @@ function receive(message) {
       return update({ timeline: message });
     case "course":
       return progressed(message);
+    case "activity":
+      return receiveActivity(message);
     case "exam":
       return receiveExam(message);
     case "student":
@@ -104,6 +106,15 @@ function progressed(course) {
   if (isNew) prefer({ panel: true });
   const view = isNew ? "exercise" : (state.view ?? (course.active ? "exercise" : "course"));
   update({ course, view, uncovered: state.uncovered && !isNew, exampleOpen: state.exampleOpen && !isNew });
+}
+
+/** A start is shown from its beginning, whoever has asked for it. */
+function receiveActivity(activity) {
+  if (activity.start && !state.activity?.start) {
+    prefer({ panel: true });
+    update({ view: "exercise", exampleOpen: false, heldStart: null, prediction: null, terminalAsked: false });
+  }
+  update({ activity });
 }
 
 function observed(live) {

@@ -30,6 +30,7 @@ export const preferences = {
   theme: "system",
   panel: true,
   panelWidth: 31,
+  exampleWidth: 47, // at 1366 pixels, this leaves the terminals 80 columns
   pictureHeight: null, // by default it depends on the number of nodes
   timeline: null, // by default shown unless the picture needs the room
   largeDetails: false,

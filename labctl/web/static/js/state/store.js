@@ -5,6 +5,7 @@ export const labDefaults = () => ({
   live: null, // the event socket's last message of each type
   timeline: null,
   course: null,
+  activity: null, // {start, shop}: the exercise that is being started, and a lesson's measurements
   exam: null,
   examProblem: null,
   terminals: [],
@@ -13,7 +14,10 @@ export const labDefaults = () => ({
   visitors: 0, // in a class, 1 while the teacher is in the lab
   student: null, // in a class: {id, name}
   uncovered: false, // the user has asked for the picture that the exercise conceals
-  exampleOpen: false, // the worked example is in the picture's place
+  exampleOpen: false, // the worked example is in the side panel's place
+  heldStart: null, // a start whose example the user is reading; it stays when the lab is ready
+  prediction: null, // {lesson, choice}; it can be made while the lab is being prepared
+  terminalAsked: false, // the user has opened the terminals during a start or in a lesson
   drillTarget: null, // {resource, url}, from the service view
   selection: null, // {kind, name}: what the details panel shows
 });

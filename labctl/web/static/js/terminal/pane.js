@@ -25,7 +25,25 @@ import {
 
 const nodeOf = (id) => state.live.nodes.find((node) => node.name === targetOf(id));
 
-export function TerminalPane() {
+/** For the layouts in which the terminals appear only on request. */
+export function TerminalSwitch() {
+  const toggle = () =>
+    state.terminalAsked ? update({ terminalAsked: false }) : showTerminal(shownTerminal());
+  return html`
+    <${Button}
+      kind="quiet"
+      icon="terminal"
+      data-do="terminals"
+      aria-pressed=${state.terminalAsked}
+      onClick=${toggle}
+    >
+      ${t("Terminal")}
+    <//>
+  `;
+}
+
+/** While it is hidden, it keeps its shells, but opens no new one. */
+export function TerminalPane({ hidden }) {
   const ids = terminalIds();
   const shown = shownTerminal();
   const tabs = ids.map((id) => ({
@@ -36,7 +54,7 @@ export function TerminalPane() {
     `,
   }));
   return html`
-    <section class="terminals" aria-label=${t("Terminals")}>
+    <section class="terminals" aria-label=${t("Terminals")} hidden=${hidden}>
       <div class="bar">
         <span class="leave muted small" hidden=${isLarge()}>
           <kbd>Shift+Tab</kbd>
@@ -65,10 +83,10 @@ export function TerminalPane() {
       </div>
       <div id="screens" role="tabpanel" aria-label=${titleOf(shown)}>
         ${ids
-          .filter((id) => id === shown || sessions.has(id))
+          .filter((id) => (id === shown && !hidden) || sessions.has(id))
           .map(
             (id) => html`
-              <${Screen} key=${id} id=${id} shown=${id === shown} />
+              <${Screen} key=${id} id=${id} shown=${id === shown && !hidden} />
             `,
           )}
         <div class="overlay" role="status"><${Status} id=${shown} /></div>

@@ -33,10 +33,16 @@ export function shownTerminal() {
   return ids.includes(shown.get()) ? shown.get() : (ids.find((id) => targetOf(id) !== LABCTL) ?? LABCTL);
 }
 
-export function showTerminal(id, focus = true) {
+/** Selects a terminal without opening the terminals where they are put away, as in a lesson. */
+export function selectTerminal(id, focus = true) {
   shown.set(id);
   if (focus) wishes.push({});
   update();
+}
+
+export function showTerminal(id, focus = true) {
+  selectTerminal(id, focus);
+  update({ terminalAsked: true });
 }
 
 /** Shows a terminal of the target, and puts a command at its prompt without running it. */

@@ -11,7 +11,7 @@ from pydantic import Field
 from labctl.api.common.exam_rules import refuse_during_exam
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import Result
-from labctl.api.course import other_labs, selection, starting
+from labctl.api.course import other_labs, selection, start_report, starting
 from labctl.api.course.results import LabOffer, Started
 from labctl.api.course.session import Course
 from labctl.base import files
@@ -52,8 +52,8 @@ def attempt_state(home: LabHandle) -> AttemptState:
 def running_start(home: LabHandle) -> dict[str, Any] | None:
     """The exercise that some process is starting now: by language, its Briefing's document with `steps`."""
     logs = home.paths.logs
-    notice = files.read_object(logs / starting.NOTICE_FILE)
-    if not notice or not files.is_open_in(logs / starting.NOTICE_LOCK, notice["pid"]):
+    notice = files.read_object(logs / start_report.NOTICE_FILE)
+    if not notice or not files.is_open_in(logs / start_report.NOTICE_LOCK, notice["pid"]):
         return None
     return dict(notice["languages"])
 

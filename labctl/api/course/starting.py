@@ -1,62 +1,28 @@
-"""Chooses an exercise and its lab, starts or resumes it, and reports how far the start has come."""
+"""Chooses an exercise and its lab, and starts or resumes it."""
 
 from __future__ import annotations
 
 import contextlib
-import json
-import os
 import shlex
-import threading
-from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from pathlib import Path
-from typing import Final
 
 from labctl.api.common import resuming
 from labctl.api.common.exam_rules import refuse_during_exam
 from labctl.api.common.exercise_env import connected, environment_of, mirror_refusal, refresh_advice
 from labctl.api.common.handle import LabHandle
 from labctl.api.course import convert, other_labs, results, selection
-from labctl.base import events, files
-from labctl.base.errors import HostLacks, TimedOut
-from labctl.base.language import CODES
+from labctl.api.course.start_report import StartReport, preparation_steps, reset_steps
+from labctl.base.errors import HostLacks
 from labctl.base.text import Text
 from labctl.course import attempt, catalog, needs, next_exercise
-from labctl.course.environment import ExerciseEnv
 from labctl.course.files import cases, sizes
 from labctl.course.files.exercise import Exercise
 from labctl.course.records import progress
 from labctl.course.records import student as students
 from labctl.course.records.progress import CourseProgress
 from labctl.lab.up import defaults
-
-NOTICE_FILE: Final = (
-    "starting.json"  # in the logs of the home lab, for pages that have not asked for the start
-)
-NOTICE_LOCK: Final = ".starting.lock"  # the notice is valid while its process has this file open
-STEP_TITLES: Final = {  # in their order
-    "create": Text("Create the lab"),
-    "save": Text("Save your work"),
-    "reset": Text("Reset the lab"),
-    "boot": Text("Boot the nodes"),
-    "cluster": Text("Start the cluster"),
-    "prepare": Text("Prepare the exercise"),
-    "undo": Text("Return to your work"),
-}
-STEP_OPENINGS: Final = {  # by the template of the progress message with which a step begins
-    "starting lab {lab} for {id}": "create",
-    "saving the unfinished work": "save",
-    "saving the lab as snapshot {name} before the first exercise": "save",
-    "resetting the lab for {id}": "reset",
-    "stopping the lab and replacing its files with the snapshot": "reset",
-    "starting the lab's namespaces and services": "boot",
-    "waiting for the cluster: members, quorum, DC": "cluster",
-    "waiting for the cluster: members, quorum, DC, fencing": "cluster",
-    "preparing {id}": "prepare",
-    "preparing {id}; the first time, this can take minutes": "prepare",
-    "returning to the previous work": "undo",
-}
 
 
 @dataclass(frozen=True)
@@ -215,7 +181,7 @@ def _provide(
                 upcoming = cases.to_start(
                     sizes.fitted(exercise, env.lab), selection.load_record(lab, choice.student)
                 )
-                report.announce(env, upcoming, ["create", *_preparation_steps(upcoming)])
+                report.announce(env, upcoming, ["create", *preparation_steps(upcoming)])
                 return other_labs.create(home, exercise, plan, wait)
             if _resumes(lab, exercise, reset=reset):  # otherwise the reset starts the lab
                 active = cases.last_started(
@@ -375,8 +341,8 @@ def _begin(
     record = selection.load_record(lab)
     lab_state = {"assigned": record.assigned, **_link(choice, exercise, lab, record)}
     exercise = cases.to_start(exercise, selection.load_record(lab, choice.student))
-    steps = [] if is_new else _reset_steps(exercise)
-    report.announce(environment_of(lab), exercise, [*steps, *_preparation_steps(exercise)])
+    steps = [] if is_new else reset_steps(exercise)
+    report.announce(environment_of(lab), exercise, [*steps, *preparation_steps(exercise)])
     replacement = saving.Replacement(lab, options.save)
     with replacement.running(), connected(lab) as env:
         backup = attempt.start(
@@ -425,104 +391,3 @@ def _link(choice: Choice, exercise: Exercise, lab: LabHandle, record: CourseProg
             home = progress.of_lab(choice.home.paths)
             link |= {"lang": home.lang or record.lang, "assigned": home.assigned or record.assigned}
     return link
-
-
-def _reset_steps(exercise: Exercise) -> list[str]:
-    return ["reset", "boot"] if exercise.start == "nodes" else ["reset", "boot", "cluster"]
-
-
-def _preparation_steps(exercise: Exercise) -> list[str]:
-    """All cases of an exercise have the same steps, so that these do not tell them apart."""
-    return ["prepare"] if exercise.prepare or exercise.experiment or exercise.cases else []
-
-
-class StartReport:
-    """Tells the caller and the lab's web pages which exercise is starting, and which step it has reached.
-
-    The caller gets the events ExerciseChosen and ResetAdvanced. The pages read NOTICE_FILE.
-    """
-
-    def __init__(self, home: LabHandle) -> None:
-        self._home = home
-        self._briefing: results.Briefing | None = None
-        self._planned: set[str] = set()
-        self._entered: list[str] = []
-        self._failed = ""
-        self._advancing = threading.Lock()  # the nodes report their progress from several threads
-        self._notice = contextlib.ExitStack()
-        self._owns_notice = False
-
-    def announce(self, env: ExerciseEnv, exercise: Exercise, steps: Sequence[str]) -> None:
-        """Report the texts and the steps ahead. After a lab was created, another call corrects them."""
-        from labctl.api.course.reading import briefing  # slow to import
-
-        self._briefing = briefing(env, exercise)
-        self._planned.update(steps)
-        self._home.context.emit(results.ExerciseChosen(exercise.title.text, self._briefing))
-        self._publish(self._briefing)
-
-    def follow(self, event: events.Event) -> None:
-        """Pass an event on to the caller, after the step that it opens."""
-        if isinstance(event, events.Progress) and self._briefing:
-            step = STEP_OPENINGS.get(getattr(event.message, "template", ""))
-            with self._advancing:
-                if step and self._advance_to(step):
-                    self._publish(self._briefing)
-        self._home.context.emit(event)
-
-    def close(self) -> None:
-        self._notice.close()
-
-    @property
-    def _reached(self) -> str:
-        return self._entered[-1] if self._entered else ""
-
-    def _advance_to(self, step: str) -> bool:
-        """Returns False for a step that is past or not planned, such as a boot while a lab is created."""
-        order = list(STEP_TITLES)
-        if self._reached and order.index(step) <= order.index(self._reached):
-            return False
-        if step == "undo":
-            self._failed = self._reached
-            self._planned = {*self._entered, step}
-        elif step == "save" and not self._reached:  # only its message tells that there is work to save
-            self._planned.add(step)
-        if step not in self._planned:
-            return False
-        self._entered.append(step)
-        return True
-
-    def _steps(self) -> list[results.ResetStep]:
-        names = [name for name in STEP_TITLES if name in self._planned]
-        current = names.index(self._reached) if self._reached else 0
-        steps = []
-        for index, name in enumerate(names):
-            step = results.ResetStep(id=name, title=STEP_TITLES[name], state="todo")
-            if name == self._failed:
-                step = step.model_copy(update={"state": "failed"})
-            elif index <= current:
-                step = step.model_copy(update={"state": "done" if index < current else "current"})
-            steps.append(step)
-        return steps
-
-    def _publish(self, briefing: results.Briefing) -> None:
-        steps = self._steps()
-        title = next(step.title for step in steps if step.state == "current")
-        self._home.context.emit(results.ResetAdvanced(title, tuple(steps)))
-        by_language = {
-            code: briefing.document(code) | {"steps": [step.document(code) for step in steps]}
-            for code in CODES
-        }
-        # The start goes on without a notice if the disk is full, or another start has published one.
-        with contextlib.suppress(OSError, TimedOut):
-            self._write_notice(json.dumps({"pid": os.getpid(), "languages": by_language}))
-
-    def _write_notice(self, content: str) -> None:
-        logs = self._home.paths.logs
-        if not self._owns_notice:
-            self._notice.enter_context(
-                files.locked(logs / NOTICE_LOCK, Text("exclusive access to the lab"), timeout=0)
-            )
-            self._notice.callback((logs / NOTICE_FILE).unlink, missing_ok=True)
-            self._owns_notice = True
-        files.write(logs / NOTICE_FILE, content)

@@ -22,6 +22,7 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -216,9 +217,19 @@ class TraceFile:
 
     def __init__(self, path: str) -> None:
         self._file = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)
-        self.last = float(os.pread(self._file, HEAD, 0) or 0)
-        self._end = max(HEAD, os.lseek(self._file, 0, os.SEEK_END))
+        # A power loss can leave an incomplete line, or zeros in place of the last writes.
+        intact = _read(path).partition(b"\0")[0]
+        self.last = float(intact[:HEAD]) if len(intact) >= HEAD else 0.0
+        self._end = max(HEAD, intact.rfind(b"\n") + 1)
+        os.ftruncate(self._file, min(self._end, len(intact)))
         self._waiting = b""
+
+    def keep_on_disk(self, every: float) -> None:
+        """Flush the file again and again, so that a power loss discards at most its last look."""
+        while True:
+            with contextlib.suppress(OSError):
+                os.fdatasync(self._file)
+            time.sleep(every)
 
     def clear(self) -> None:
         os.ftruncate(self._file, HEAD)
@@ -238,6 +249,8 @@ class TraceFile:
 def watch(configuration: Mapping[str, Any], path: str) -> None:
     pace = configuration["pace"]
     record, asked = TraceFile(path), StatusPoller(configuration["crm_mon"], pace)
+    # In a thread, because a slow disk must not delay a look.
+    threading.Thread(target=record.keep_on_disk, args=(LOOK_SECONDS * pace,), daemon=True).start()
     afresh: list[bool] = []
     signal.signal(signal.SIGUSR1, lambda *_: afresh.append(True))
     runs: list[str] | None = None

@@ -9,7 +9,7 @@ from labctl import Context, Lab
 from labctl.api import up
 from labctl.api.common import exercise_env
 from labctl.api.common.handle import LabHandle
-from labctl.api.course import free_memory, reading, saving, starting
+from labctl.api.course import free_memory, reading, saving, start_report, starting
 from labctl.api.course.experiment import observation_of
 from labctl.api.course.following import running_start
 from labctl.api.course.results import ExerciseChosen, ResetAdvanced
@@ -106,7 +106,7 @@ def test_the_steps_follow_the_reset(course, seen):
     assert [name for name, _ in last_steps(seen)] == ["reset", "boot", "prepare"]
 
 
-@pytest.mark.parametrize("template", starting.STEP_OPENINGS)
+@pytest.mark.parametrize("template", start_report.STEP_OPENINGS)
 def test_labctl_still_has_the_message_that_opens_a_step(template):
     """The catalogue has exactly the messages of the source."""
     assert load("ko").translate(template) != template
@@ -147,7 +147,7 @@ def test_other_processes_find_the_start_in_both_languages_but_not_its_case(cours
 
 
 def test_the_notice_of_a_killed_start_does_not_count(course, paths, monkeypatch):
-    notice = paths.logs / starting.NOTICE_FILE
+    notice = paths.logs / start_report.NOTICE_FILE
     found = during_the_preparation(monkeypatch, notice.read_text)
     course.start(SSH)
     notice.write_text(found[0])

@@ -208,3 +208,16 @@ def test_a_witness_finds_a_unit_in_any_slice(tmp_path, parent, unit) -> None:
 def test_the_status_of_a_large_cluster_is_not_cut_short() -> None:
     asked = drill_watch.StatusPoller(("head", "-c", "20000000", "/dev/zero"), pace=10)
     assert len(wait_until("the answer", asked.answer, timeout=100)) == 20_000_000
+
+
+@pytest.mark.parametrize(
+    "damage", [b"\0" * 32, b"%31.3f\n" % 5 + b'{"at": 1, "ru', b"%31.3f\n" % 5 + b"\0" * 9]
+)
+def test_a_trace_continues_after_a_power_loss_has_damaged_its_end(tmp_path, damage):
+    path = tmp_path / "seen"
+    path.write_bytes(damage)
+    trace = drill_watch.TraceFile(str(path))
+    trace.add(7.0, before=6.0, runs=["web"])
+    trace.looked(8.0)
+    head, *lines = path.read_text().splitlines()
+    assert (float(head), [json.loads(line)["runs"] for line in lines]) == (8.0, [["web"]])

@@ -1,0 +1,146 @@
+"""Reports which exercise is starting, and how far the reset of its lab has come."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import threading
+from collections.abc import Sequence
+from typing import Final
+
+from labctl.api.common.handle import LabHandle
+from labctl.api.course import results
+from labctl.base import events, files
+from labctl.base.errors import TimedOut
+from labctl.base.language import CODES
+from labctl.base.text import Text
+from labctl.course.environment import ExerciseEnv
+from labctl.course.files.exercise import Exercise
+
+# In the logs of the home lab, for pages that have not asked for the start.
+NOTICE_FILE: Final = "starting.json"
+NOTICE_LOCK: Final = ".starting.lock"  # the notice is valid while its process has this file open
+STEP_TITLES: Final = {  # in their order
+    "create": Text("Create the lab"),
+    "save": Text("Save your work"),
+    "reset": Text("Reset the lab"),
+    "boot": Text("Boot the nodes"),
+    "cluster": Text("Start the cluster"),
+    "prepare": Text("Prepare the exercise"),
+    "undo": Text("Return to your work"),
+}
+STEP_OPENINGS: Final = {  # by the template of the progress message with which a step begins
+    "starting lab {lab} for {id}": "create",
+    "saving the unfinished work": "save",
+    "saving the lab as snapshot {name} before the first exercise": "save",
+    "resetting the lab for {id}": "reset",
+    "stopping the lab and replacing its files with the snapshot": "reset",
+    "starting the lab's namespaces and services": "boot",
+    "waiting for the cluster: members, quorum, DC": "cluster",
+    "waiting for the cluster: members, quorum, DC, fencing": "cluster",
+    "preparing {id}": "prepare",
+    "preparing {id}; the first time, this can take minutes": "prepare",
+    "returning to the previous work": "undo",
+}
+
+
+def reset_steps(exercise: Exercise) -> list[str]:
+    return ["reset", "boot"] if exercise.start == "nodes" else ["reset", "boot", "cluster"]
+
+
+def preparation_steps(exercise: Exercise) -> list[str]:
+    """All cases of an exercise have the same steps, so that these do not tell them apart."""
+    return ["prepare"] if exercise.prepare or exercise.experiment or exercise.cases else []
+
+
+class StartReport:
+    """Tells the caller and the lab's web pages which exercise is starting, and which step it has reached.
+
+    The caller gets the events ExerciseChosen and ResetAdvanced. The pages read NOTICE_FILE.
+    """
+
+    def __init__(self, home: LabHandle) -> None:
+        self._home = home
+        self._briefing: results.Briefing | None = None
+        self._planned: set[str] = set()
+        self._entered: list[str] = []
+        self._failed = ""
+        self._advancing = threading.Lock()  # the nodes report their progress from several threads
+        self._notice = contextlib.ExitStack()
+        self._owns_notice = False
+
+    def announce(self, env: ExerciseEnv, exercise: Exercise, steps: Sequence[str]) -> None:
+        """Report the texts and the steps ahead. After a lab was created, another call corrects them."""
+        from labctl.api.course.reading import briefing  # slow to import
+
+        self._briefing = briefing(env, exercise)
+        self._planned.update(steps)
+        self._home.context.emit(results.ExerciseChosen(exercise.title.text, self._briefing))
+        self._publish(self._briefing)
+
+    def follow(self, event: events.Event) -> None:
+        """Pass an event on to the caller, after the step that it opens."""
+        if isinstance(event, events.Progress) and self._briefing:
+            step = STEP_OPENINGS.get(getattr(event.message, "template", ""))
+            with self._advancing:
+                if step and self._advance_to(step):
+                    self._publish(self._briefing)
+        self._home.context.emit(event)
+
+    def close(self) -> None:
+        self._notice.close()
+
+    @property
+    def _reached(self) -> str:
+        return self._entered[-1] if self._entered else ""
+
+    def _advance_to(self, step: str) -> bool:
+        """Returns False for a step that is past or not planned, such as a boot while a lab is created."""
+        order = list(STEP_TITLES)
+        if self._reached and order.index(step) <= order.index(self._reached):
+            return False
+        if step == "undo":
+            self._failed = self._reached
+            self._planned = {*self._entered, step}
+        elif step == "save" and not self._reached:  # only its message tells that there is work to save
+            self._planned.add(step)
+        if step not in self._planned:
+            return False
+        self._entered.append(step)
+        return True
+
+    def _steps(self) -> list[results.ResetStep]:
+        names = [name for name in STEP_TITLES if name in self._planned]
+        current = names.index(self._reached) if self._reached else 0
+        steps = []
+        for index, name in enumerate(names):
+            step = results.ResetStep(id=name, title=STEP_TITLES[name], state="todo")
+            if name == self._failed:
+                step = step.model_copy(update={"state": "failed"})
+            elif index <= current:
+                step = step.model_copy(update={"state": "done" if index < current else "current"})
+            steps.append(step)
+        return steps
+
+    def _publish(self, briefing: results.Briefing) -> None:
+        steps = self._steps()
+        title = next(step.title for step in steps if step.state == "current")
+        self._home.context.emit(results.ResetAdvanced(title, tuple(steps)))
+        by_language = {
+            code: briefing.document(code) | {"steps": [step.document(code) for step in steps]}
+            for code in CODES
+        }
+        # The start goes on without a notice if the disk is full, or another start has published one.
+        with contextlib.suppress(OSError, TimedOut):
+            self._write_notice(json.dumps({"pid": os.getpid(), "languages": by_language}))
+
+    def _write_notice(self, content: str) -> None:
+        logs = self._home.paths.logs
+        if not self._owns_notice:
+            self._notice.enter_context(
+                files.locked(logs / NOTICE_LOCK, Text("exclusive access to the lab"), timeout=0)
+            )
+            self._notice.callback((logs / NOTICE_FILE).unlink, missing_ok=True)
+            self._owns_notice = True
+        files.write(logs / NOTICE_FILE, content)

@@ -118,7 +118,12 @@ class _Matcher:
         if word in self._ids or word in self._file_names:
             return ""
         name = closest(word, self._vocabulary.solution_names)
-        return "" if _differ_in_digits(word.lower(), name.lower()) else name
+        is_inflected = word.lower() in (f"{name}s", f"{name}d") or name in (
+            f"{word.lower()}s",
+            f"{word.lower()}d",
+        )
+        is_other_word = (is_inflected and word.isalpha()) or word[:1].isupper() != name[:1].isupper()
+        return "" if is_other_word or _differ_in_digits(word.lower(), name.lower()) else name
 
     def _is_mistake(self, edit: Edit, word: str, name: str, previous: str) -> bool:
         """Whether the word stands in place of the name, and not beside it."""

@@ -10,9 +10,9 @@ from labctl.base.text import Text
 from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
 from labctl.course.causes.words import words
 from labctl.course.causes.work import FileChange
+from labctl.course.files.exercise import Exercise
 
 MAX_QUOTED = 60
-LEAST_PEERS = 2  # if the check has passed on no node, so many must agree
 
 
 def leads(evidence: Evidence, failure: FailedCheck) -> Iterator[Lead]:
@@ -20,13 +20,14 @@ def leads(evidence: Evidence, failure: FailedCheck) -> Iterator[Lead]:
     nodes = evidence.work.nodes
     failing = failure.nodes or [name for name in nodes if _is_named(evidence, failure, name)]
     peers = [name for name in failure.passed_on or nodes if name in nodes and name not in failing]
-    least = len(peers) if failure.passed_on else LEAST_PEERS
     for node in (name for name in failing if name in nodes):
+        alike = [peer for peer in peers if _have_same_work(evidence.vocabulary.exercise, node, peer)]
         differences: list[tuple[int, str]] = []
         for path in dict.fromkeys(path for peer in peers for path in nodes[peer].files):
             having = [peer for peer in peers if path in nodes[peer].files]
             relevance = _relevance(evidence, failure, path)
-            if len(having) < least or not relevance:
+            is_on_all_passing = bool(failure.passed_on) and having == peers
+            if not relevance or not (is_on_all_passing or set(having) & set(alike)):
                 continue
             others = [nodes[peer].files[path] for peer in having]
             if text := _difference(node, nodes[node].files.get(path), others, ", ".join(having)):
@@ -34,6 +35,11 @@ def leads(evidence: Evidence, failure: FailedCheck) -> Iterator[Lead]:
         if differences:
             yield Lead(failure.id, max(differences, key=lambda difference: difference[0])[1])
             return
+
+
+def _have_same_work(exercise: Exercise, first: str, second: str) -> bool:
+    """Whether the exercise has work to do on both nodes. A client differs from the servers anyway."""
+    return any({first, second} <= set(exercise.targets(step.on)) for step in exercise.solution)
 
 
 def _is_named(evidence: Evidence, failure: FailedCheck, node: str) -> bool:

@@ -14,6 +14,7 @@ import re
 import stat
 import sys
 import zlib
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
@@ -25,6 +26,8 @@ RUNNING_UNITS = "/run/systemd/units"  # has a link for each unit from its start 
 SEARCHED = ("/etc", "/root", "/home", "/srv", "/opt", "/usr/local", "/usr/lib/ocf/resource.d")
 MAX_DEPTH, NAMED_DEPTH = 6, 2  # below SEARCHED, and below a directory that the exercise names
 MAX_ENTRIES, MAX_FILE_BYTES, MAX_CHANGES, MAX_LINES, MAX_LINE_LENGTH = 20_000, 65_536, 300, 200, 1000
+# A directory with more new files is a program's data, in which only the settings are read.
+MOST_WRITTEN_BY_HAND, SETTINGS_SUFFIXES = 15, (".conf", ".cnf")
 # Programs write these by themselves, or they are large and never part of a task.
 IGNORED = re.compile(
     r"^/(?:dev|proc|sys)(?:/|$)|^/etc/(?:ssl|pki|alternatives|selinux|mtab|adjtime|lvm/(?:archive|backup))\b"
@@ -133,12 +136,18 @@ def changed_files(start: Mapping[str, list[Any]], current: Mapping[str, os.stat_
     old_names: dict[str, list[str]] = {}
     for path in start:
         old_names.setdefault(os.path.dirname(path), []).append(os.path.basename(path))
+    new_counts = Counter(os.path.dirname(path) for path in current if path not in start)
     changes = []
     for path, status in current.items():
         old_signature, *old_lines = start.get(path, [""])
         if old_signature == signature(status) or path == START_FILE:
             continue
-        added = [line for line in lines_of(path, status) if checksum(line) not in old_lines]
+        is_data = new_counts[os.path.dirname(path)] > MOST_WRITTEN_BY_HAND and not path.endswith(
+            SETTINGS_SUFFIXES
+        )
+        added = [
+            line for line in ([] if is_data else lines_of(path, status)) if checksum(line) not in old_lines
+        ]
         if added or not old_signature.startswith(f"{access(status)} "):
             changes.append(
                 {

@@ -210,9 +210,7 @@ def test_the_status_of_a_large_cluster_is_not_cut_short() -> None:
     assert len(wait_until("the answer", asked.answer, timeout=100)) == 20_000_000
 
 
-@pytest.mark.parametrize(
-    "damage", [b"\0" * 32, b"%31.3f\n" % 5 + b'{"at": 1, "ru', b"%31.3f\n" % 5 + b"\0" * 9]
-)
+@pytest.mark.parametrize("damage", [b"\0" * 32, b"%31d\n" % 5 + b'{"at": 1, "ru', b"%31d\n" % 5 + b"\0" * 9])
 def test_a_trace_continues_after_a_power_loss_has_damaged_its_end(tmp_path, damage):
     path = tmp_path / "seen"
     path.write_bytes(damage)

@@ -17,7 +17,7 @@ from labctl.base.text import Text
 from labctl.base.threads import in_parallel
 from labctl.course import shell_history
 from labctl.course.causes.vocabulary import Vocabulary
-from labctl.course.causes.words import tokens, words
+from labctl.course.causes.words import words
 from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise
@@ -110,7 +110,8 @@ class StudentWork:
                 edits += [Edit("line", name, file.path, line) for line in file.lines]
         for name, node in self.nodes.items():
             for command in _single_commands(node.commands):
-                edits.append(Edit("command", name, " ".join(tokens(command)[:COMMAND_WORDS]), command))
+                start = " ".join(command.replace("`", "'").split()[:COMMAND_WORDS])
+                edits.append(Edit("command", name, start, command))
         return edits
 
     def context(self, edit: Edit) -> set[str]:

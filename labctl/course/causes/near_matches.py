@@ -16,6 +16,7 @@ from labctl.pacemaker.cib.settings import RULE_ATTRIBUTE
 # Shorter words are often near each other by chance, as `vim` and `vip` are. They need more evidence.
 DISTINCT_LENGTH = 6
 SHORTEST = 3
+SAME_COMMAND = 0.75  # the share of a command's words that its repetition has
 DIGITS = re.compile(r"\d")
 NUMBER = re.compile(r"\d+[a-zA-Z]*")
 
@@ -146,12 +147,14 @@ class _Matcher:
         return name not in self._on_node[edit.node]
 
     def _is_corrected(self, command: Edit, word: str, name: str) -> bool:
-        """Whether the student has typed the same command on that node with the right name."""
-        start = command.place.replace(word, name)
-        return any(
-            (other.node, other.place) == (command.node, start) and name in words(other.text)
-            for other in self._commands
-        )
+        """Whether the student has typed much the same command on that node with the right name."""
+        intended = set(tokens(command.text.replace(word, name)))
+        for other in self._commands:
+            is_similar = len(intended.intersection(tokens(other.text))) >= SAME_COMMAND * len(intended)
+            is_right = name in words(other.text) and word not in words(other.text)
+            if other.node == command.node and is_similar and is_right:
+                return True
+        return False
 
 
 def _differ_in_digits(first: str, second: str) -> bool:

@@ -117,8 +117,13 @@ def _wrong_values(exercise, variables, graded):
             changed = _with(exercise.solution, index, run=re.sub(pattern, other, step.run))
             steps = tuple(each.model_copy(update={"run": fill(each.run, variables)}) for each in changed)
             wrong = fill(other, variables)
-            marks = (wrong, f"{wrong}000") if value.isdecimal() else (wrong, fill(value, variables))
-            marks = marks[:1] if value.startswith("{") else marks
+            marks = (wrong, f"{wrong}000")
+            if value.startswith("node"):  # the step may have the node's name, or only its address
+                used = {
+                    fill(word, variables) for word in re.findall(rf"{{{other}\.\w+}}", changed[index].run)
+                }
+                is_by_name = any(other in word for word in used)
+                marks = (*used, other, value) if is_by_name else tuple(used)
             yield Mistake(exercise, "value", f"{index + 1}:{value}-as-{other}", steps, marks)
 
 

@@ -16,7 +16,6 @@ from labctl.pacemaker.cib.settings import RULE_ATTRIBUTE
 # Shorter words are often near each other by chance, as `vim` and `vip` are. They need more evidence.
 DISTINCT_LENGTH = 6
 SHORTEST = 3
-SAME_COMMAND = 0.75  # the share of a command's words that its repetition has
 DIGITS = re.compile(r"\d")
 NUMBER = re.compile(r"\d+[a-zA-Z]*")
 
@@ -42,6 +41,8 @@ def leads(evidence: Evidence) -> Iterator[Lead]:
         subject = frozenset(work.context(edit))
         stating = [task for task, names in evidence.vocabulary.task_names.items() if match.name in names]
         failure = evidence.failure_for(subject, match.name, stating)
+        if failure is None and edit.kind == "command":  # a later task may use the name, too
+            failure = evidence.failure_for(subject)
         if failure is None or any(word in earlier or earlier in word for earlier in reported):
             continue
         reported.add(word)
@@ -70,7 +71,6 @@ class _Matcher:
             if edit.kind != "command":
                 self._in_place.setdefault((edit.node, edit.place), set()).update(words(edit.text))
                 self._on_node.setdefault(edit.node, set()).update(words(edit.text))
-        self._commands = [edit for edit in work.edits if edit.kind == "command"]
         self._closest: dict[str, str] = {}
 
     def matches(self, edit: Edit) -> Iterator[NearMatch]:
@@ -141,20 +141,10 @@ class _Matcher:
         if len(name) < DISTINCT_LENGTH - is_required and not follows_same_word:
             return False
         if edit.kind == "command":
-            return not self._is_corrected(edit, word, name)
+            return not self._work.is_corrected(edit, word, name)
         if is_required:
             return name not in self._in_place[edit.node, edit.place]
         return name not in self._on_node[edit.node]
-
-    def _is_corrected(self, command: Edit, word: str, name: str) -> bool:
-        """Whether the student has typed much the same command on that node with the right name."""
-        intended = set(tokens(command.text.replace(word, name)))
-        for other in self._commands:
-            is_similar = len(intended.intersection(tokens(other.text))) >= SAME_COMMAND * len(intended)
-            is_right = name in words(other.text) and word not in words(other.text)
-            if other.node == command.node and is_similar and is_right:
-                return True
-        return False
 
 
 def _differ_in_digits(first: str, second: str) -> bool:

@@ -44,7 +44,11 @@ def leads(evidence: Evidence) -> Iterator[Lead]:
         others = given[edit.node, name] | given.get(("", name), set())
         for expected in sorted(expected_values[name]):
             is_comparable = _shape(value) == _shape(expected) and bool(is_assignment or _shape(value))
-            if not is_comparable or any(_is_same(other, expected) for other in others):
+            if edit.kind == "command" and _shape(value) in ("address", "node"):
+                is_replaced = evidence.work.is_corrected(edit, value, expected)  # many commands name these
+            else:
+                is_replaced = any(_is_same(other, expected) for other in others)
+            if not is_comparable or is_replaced:
                 continue
             if failure := _failure(evidence, edit, name, expected):
                 reported.add(value)
@@ -72,6 +76,9 @@ def _failure(evidence: Evidence, edit: Edit, name: str, expected: str) -> Failed
     stating = [task for task, names in evidence.vocabulary.task_names.items() if _is_stated(expected, names)]
     if stating:
         failure = evidence.failure_for(evidence.work.context(edit), name, stating)
+        # A later task may use a node or address without stating it again.
+        if edit.kind == "command" and _shape(expected) in ("address", "node"):
+            return failure or evidence.failure_for(evidence.work.context(edit))
         return failure if failure and (failure.check.task in stating or OPTION_NAME.fullmatch(name)) else None
     if OPTION_NAME.fullmatch(name):
         return next((failure for failure in evidence.failures if evidence.mentions(failure, name)), None)

@@ -17,7 +17,7 @@ from labctl.base.text import Text
 from labctl.base.threads import in_parallel
 from labctl.course import shell_history
 from labctl.course.causes.vocabulary import Vocabulary
-from labctl.course.causes.words import words
+from labctl.course.causes.words import tokens, words
 from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise
@@ -29,6 +29,7 @@ from labctl.pacemaker.cib.settings import CibSetting, settings_of
 
 SECONDS = 15.0
 MAX_FAILED_UNITS = 3
+SAME_COMMAND = 0.8  # the share of a command's words that its repetition has
 COMMAND_WORDS = 3  # that identify a command, as in `pcs resource create`
 
 
@@ -113,6 +114,21 @@ class StudentWork:
                 start = " ".join(command.replace("`", "'").split()[:COMMAND_WORDS])
                 edits.append(Edit("command", name, start, command))
         return edits
+
+    def is_corrected(self, command: Edit, wrong: str, right: str) -> bool:
+        """Whether the student has later typed much the same command on that node, with the right word."""
+        intended = set(tokens(command.text.replace(wrong, right)))
+        for later in self.edits[self.edits.index(command) + 1 :]:
+            is_similar = len(intended.intersection(tokens(later.text))) >= SAME_COMMAND * len(intended)
+            later_words = words(later.text)
+            if (
+                later.node == command.node
+                and is_similar
+                and right in later_words
+                and wrong not in later_words
+            ):
+                return True
+        return False
 
     def context(self, edit: Edit) -> set[str]:
         """The words that tell what an edit is about."""

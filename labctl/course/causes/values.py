@@ -56,10 +56,15 @@ def leads(evidence: Evidence) -> Iterator[Lead]:
                 text = Text(
                     "{place} has `{setting}`",
                     place=describe_place(edit, list(dict.fromkeys(nodes))),
-                    setting=f"{name}={value}" if is_assignment else f"{name} {value}",
+                    setting=_as_written(edit.text, name, value),
                 )
                 yield Lead(failure.id, text, is_mistake=True, subject=frozenset(evidence.work.context(edit)))
                 break
+
+
+def _as_written(text: str, name: str, value: str) -> str:
+    written = re.search(rf"-*{re.escape(name)}[\s=:]+{re.escape(value)}", text)
+    return written[0] if written else f"{name}={value}"
 
 
 def _is_list(first: str, second: str) -> bool:

@@ -101,7 +101,7 @@ def repeat(
             engine,
             [node.name for node in description.nodes],
             judge,
-            timeout=Deadline(DEFAULT_SECONDS, engine) if timeout is None else Deadline.fixed(timeout),
+            deadline=Deadline(DEFAULT_SECONDS, engine) if timeout is None else Deadline.fixed(timeout),
             every=0.2,
             at_most=1.0,
             fix=f"labctl status{lab.flag}",

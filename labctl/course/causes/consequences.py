@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
+from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import words
 from labctl.course.files.exercise import Exercise
 
 
 def root_causes(
-    evidence: Evidence, leads: Sequence[Lead], diagnoses: Mapping[str, Sequence[str]]
+    evidence: CheckEvidence, leads: Sequence[Lead], diagnoses: Mapping[str, Sequence[str]]
 ) -> dict[str, str]:
     """For each check that is a consequence, the id of the check that it follows from.
 
@@ -48,7 +48,7 @@ def root_causes(
 
 
 def _owner(
-    evidence: Evidence,
+    evidence: CheckEvidence,
     mistakes: Sequence[Lead],
     diagnoses: Mapping[str, Sequence[str]],
     clauses: Sequence[str],

@@ -56,7 +56,7 @@ class Lead:
 
 
 @dataclass(frozen=True)
-class Evidence:
+class CheckEvidence:
     """failures: in the order of their tasks.
 
     hostnames: by node.  attributes: the names of the cluster's node attributes.

@@ -9,7 +9,7 @@ from labctl.base.paths import lab_paths
 from labctl.base.text import MappedText, printable
 from labctl.course.causes import in_effect, logs, near_matches, node_differences, values
 from labctl.course.causes.consequences import root_causes
-from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
+from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.resources import CauseFinder, ShownCause, clauses_of, with_causes
 from labctl.course.causes.vocabulary import Vocabulary
 from labctl.course.causes.work import StudentWork, read_work
@@ -46,7 +46,7 @@ def explain(
     else:
         work = read_work(env, observed, vocabulary, None if exercise.conceal else since)
     clusters = views(observed.lab, observed.facts).values()
-    evidence = Evidence(
+    evidence = CheckEvidence(
         vocabulary,
         failures,
         work,
@@ -61,7 +61,7 @@ def explain(
 
 
 def apply(
-    evidence: Evidence, diagnoses: dict[str, list[ShownCause]], results: Sequence[PointResult], lab: str
+    evidence: CheckEvidence, diagnoses: dict[str, list[ShownCause]], results: Sequence[PointResult], lab: str
 ) -> list[PointResult]:
     """The part of explain() that does not ask the lab. diagnoses: by check."""
     leads = find_leads(evidence)
@@ -85,7 +85,7 @@ def apply(
     ]
 
 
-def find_leads(evidence: Evidence) -> list[Lead]:
+def find_leads(evidence: CheckEvidence) -> list[Lead]:
     """The student's mistakes first, and then the observations for checks that have none."""
     leads = [*near_matches.leads(evidence), *in_effect.overridden(evidence)]
     mistyped = {lead.check for lead in leads}

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from labctl.base.text import Text
-from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
+from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import tokens, words
 from labctl.pacemaker.cib.settings import RESOURCE_TAGS, CibSetting
 
@@ -15,13 +15,13 @@ INHERITING = ("group", "clone", DEFAULTS)  # a resource's own setting replaces t
 PROGRAM_LETTERS = 4  # /etc/chrony belongs to chronyd, and /etc/iscsi to iscsid
 
 
-def overridden(evidence: Evidence) -> Iterator[Lead]:
+def overridden(evidence: CheckEvidence) -> Iterator[Lead]:
     """Name the other file or resource that defines a setting, if a failed check has met that definition."""
     yield from _in_files(evidence)
     yield from _in_cib(evidence)
 
 
-def _in_files(evidence: Evidence) -> Iterator[Lead]:
+def _in_files(evidence: CheckEvidence) -> Iterator[Lead]:
     reported: set[str] = set()
     for node, work in evidence.work.nodes.items():
         for definition in work.definitions:
@@ -42,7 +42,7 @@ def _in_files(evidence: Evidence) -> Iterator[Lead]:
                     yield Lead(failure.id, text, is_mistake=True, subject=frozenset(words(*definition)))
 
 
-def _in_cib(evidence: Evidence) -> Iterator[Lead]:
+def _in_cib(evidence: CheckEvidence) -> Iterator[Lead]:
     work = evidence.work
     for setting in work.new_settings:
         failures = [failure for failure in evidence.failures if evidence.mentions(failure, setting.name)]
@@ -65,7 +65,7 @@ def _overrides(other: CibSetting, setting: CibSetting) -> bool:
     return is_of_resource and other.name == setting.name and other.value != setting.value
 
 
-def not_restarted(evidence: Evidence, failure: FailedCheck) -> Iterator[Lead]:
+def not_restarted(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
     """Name a configuration file that is newer than the start of its service, if the check is about that."""
     subject = {word.lower() for word in evidence.vocabulary.check_words[failure.id] | failure.found_words}
     for node, work in evidence.work.nodes.items():

@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from labctl.base.text import Text
-from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
+from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import words
 from labctl.course.files.check_types import CommandCheck, LoginCheck, PortCheck, Proof
 from labctl.diagnose.checks.result import in_node
@@ -22,7 +22,7 @@ DAEMON_SUFFIX = re.compile(r"d(?:-\w+)?$|/.*|\d+$")  # sshd, sshd-session, postf
 SHORTEST_NAME = 5
 
 
-def leads(evidence: Evidence, failure: FailedCheck) -> Iterator[Lead]:
+def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
     """The most telling error from the time of the checks, or from a failed unit that the check is about."""
     errors: list[tuple[int, str, LogLine]] = []
     for node, work in evidence.work.nodes.items():
@@ -48,7 +48,7 @@ def _errors(journal: Sequence[str]) -> list[LogLine]:
     return [line for line in lines if is_warning(line.message) and weight(line.message)]
 
 
-def _is_involved(evidence: Evidence, failure: FailedCheck, line: LogLine) -> bool:
+def _is_involved(evidence: CheckEvidence, failure: FailedCheck, line: LogLine) -> bool:
     """Whether the check uses the line's program, or the line has a path or a name from its task.
 
     Pacemaker's lines about resources and nodes are left to the diagnosis, which knows what still holds.
@@ -61,7 +61,7 @@ def _is_involved(evidence: Evidence, failure: FailedCheck, line: LogLine) -> boo
     return has_name or (line.program != "systemd" and _is_about_program(evidence, failure, line.program))
 
 
-def _is_about_program(evidence: Evidence, failure: FailedCheck, program: str) -> bool:
+def _is_about_program(evidence: CheckEvidence, failure: FailedCheck, program: str) -> bool:
     names = (program, DAEMON_SUFFIX.sub("", program))
     return any(
         evidence.mentions(failure, name) or evidence.vocabulary.is_about(failure.check, name)

@@ -8,9 +8,9 @@ from pathlib import PurePosixPath
 from typing import NamedTuple
 
 from labctl.base.text import Text
-from labctl.course.causes.evidence import Evidence, Lead
+from labctl.course.causes.evidence import CheckEvidence, Lead
 from labctl.course.causes.words import closest, parts, tokens, words
-from labctl.course.causes.work import Edit, describe_place
+from labctl.course.causes.work import StudentEdit, describe_place
 from labctl.pacemaker.cib.settings import RULE_ATTRIBUTE
 
 # Shorter words are often near each other by chance, as `vim` and `vip` are. They need more evidence.
@@ -28,10 +28,10 @@ class NearMatch(NamedTuple):
     shown: str
 
 
-def leads(evidence: Evidence) -> Iterator[Lead]:
+def leads(evidence: CheckEvidence) -> Iterator[Lead]:
     """One lead for each mistyped word, at the first place that has it."""
     matcher, work = _Matcher(evidence), evidence.work
-    places: dict[str, list[tuple[Edit, NearMatch]]] = {}
+    places: dict[str, list[tuple[StudentEdit, NearMatch]]] = {}
     for edit in work.edits:
         for match in matcher.matches(edit):
             places.setdefault(match.word, []).append((edit, match))
@@ -57,7 +57,7 @@ def leads(evidence: Evidence) -> Iterator[Lead]:
 
 
 class _Matcher:
-    def __init__(self, evidence: Evidence) -> None:
+    def __init__(self, evidence: CheckEvidence) -> None:
         self._evidence, self._work, self._vocabulary = evidence, evidence.work, evidence.vocabulary
         work = evidence.work
         prepared = words(*(f"{setting.name} {setting.value}" for setting in work.cib_at_start or ()))
@@ -73,7 +73,7 @@ class _Matcher:
                 self._on_node.setdefault(edit.node, set()).update(words(edit.text))
         self._closest: dict[str, str] = {}
 
-    def matches(self, edit: Edit) -> Iterator[NearMatch]:
+    def matches(self, edit: StudentEdit) -> Iterator[NearMatch]:
         if edit.kind == "path":
             yield from self._among_siblings(edit)
         if edit.kind == "setting" and edit.text.startswith(f"{RULE_ATTRIBUTE}="):
@@ -93,7 +93,7 @@ class _Matcher:
         if attribute not in existing and (name := closest(attribute, existing)):
             yield NearMatch(attribute, name, attribute)
 
-    def _among_siblings(self, edit: Edit) -> Iterator[NearMatch]:
+    def _among_siblings(self, edit: StudentEdit) -> Iterator[NearMatch]:
         """Compare a new file's name with those beside it, and its suffix with the one that they all have."""
         path, siblings = PurePosixPath(edit.place), self._work.nodes[edit.node].files[edit.place].siblings
         if path.name in self._known or edit.place.startswith(("/run/", "/var/log/")):
@@ -126,7 +126,7 @@ class _Matcher:
         is_other_word = (is_inflected and word.isalpha()) or word[:1].isupper() != name[:1].isupper()
         return "" if is_other_word or _differ_in_digits(word.lower(), name.lower()) else name
 
-    def _is_mistake(self, edit: Edit, word: str, name: str, previous: str) -> bool:
+    def _is_mistake(self, edit: StudentEdit, word: str, name: str, previous: str) -> bool:
         """Whether the word stands in place of the name, and not beside it."""
         if word in self._ids:
             return name not in self._ids and edit.kind == "setting"

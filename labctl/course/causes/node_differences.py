@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from labctl.base.text import Text
-from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
+from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import words
 from labctl.course.causes.work import FileChange
 from labctl.course.files.exercise import Exercise
@@ -15,7 +15,7 @@ from labctl.course.files.exercise import Exercise
 MAX_QUOTED = 60
 
 
-def leads(evidence: Evidence, failure: FailedCheck) -> Iterator[Lead]:
+def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
     """The most relevant difference of the first node that has one."""
     nodes = evidence.work.nodes
     failing = failure.nodes or [name for name in nodes if _is_named(evidence, failure, name)]
@@ -42,11 +42,11 @@ def _have_same_work(exercise: Exercise, first: str, second: str) -> bool:
     return any({first, second} <= set(exercise.targets(step.on)) for step in exercise.solution)
 
 
-def _is_named(evidence: Evidence, failure: FailedCheck, node: str) -> bool:
+def _is_named(evidence: CheckEvidence, failure: FailedCheck, node: str) -> bool:
     return node in failure.found_words or evidence.hostnames[node] in failure.found_words
 
 
-def _relevance(evidence: Evidence, failure: FailedCheck, path: str) -> int:
+def _relevance(evidence: CheckEvidence, failure: FailedCheck, path: str) -> int:
     """How many components of a path the check or its task is about."""
     components = {path, *words(path), *re.findall(r"[a-z]{3,}", path)} - {"etc", "var", "lib", "usr", "root"}
     return sum(evidence.vocabulary.is_about(failure.check, component) for component in components)

@@ -11,9 +11,9 @@ from itertools import pairwise
 
 from labctl.base.host_names import short
 from labctl.base.text import Text
-from labctl.course.causes.evidence import Evidence, FailedCheck, Lead
+from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import parts, tokens
-from labctl.course.causes.work import Edit, describe_place
+from labctl.course.causes.work import StudentEdit, describe_place
 from labctl.pacemaker.cib.elements import milliseconds
 
 AMOUNT = re.compile(r"(\d+)(?:\.\d+)?[a-zA-Z]*")
@@ -26,10 +26,10 @@ SHAPES = {
 OPTION_NAME = re.compile(r"\w+[-_.][\w.-]+")
 
 
-def leads(evidence: Evidence) -> Iterator[Lead]:
+def leads(evidence: CheckEvidence) -> Iterator[Lead]:
     """One lead for each such value, at the first place that has it."""
     expected_values = evidence.vocabulary.solution_values
-    settings: list[tuple[Edit, str, str]] = []
+    settings: list[tuple[StudentEdit, str, str]] = []
     given: dict[tuple[str, str], set[str]] = {}
     for edit in evidence.work.edits:
         for name, value in pairwise(tokens(edit.text)):
@@ -72,11 +72,11 @@ def _is_list(first: str, second: str) -> bool:
     return _shape(first) in ("node", "address", "amount") and _shape(first) == _shape(second)
 
 
-def _is_alike(other: Edit, edit: Edit, setting: list[str], value: str) -> bool:
+def _is_alike(other: StudentEdit, edit: StudentEdit, setting: list[str], value: str) -> bool:
     return (other.kind, other.place) == (edit.kind, edit.place) and setting[-1] == value
 
 
-def _failure(evidence: Evidence, edit: Edit, name: str, expected: str) -> FailedCheck | None:
+def _failure(evidence: CheckEvidence, edit: StudentEdit, name: str, expected: str) -> FailedCheck | None:
     """The failed check of a task that states the expected value, or else one that tests the option."""
     stating = [task for task, names in evidence.vocabulary.task_names.items() if _is_stated(expected, names)]
     if stating:

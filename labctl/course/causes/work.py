@@ -74,7 +74,7 @@ class NodeWork:
     unit_logs: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
 
-class Edit(NamedTuple):
+class StudentEdit(NamedTuple):
     """A piece of text that the student has caused.
 
     node: empty for the CIB.  place: the file, the owner of the CIB setting, or the start of the command.
@@ -101,21 +101,25 @@ class StudentWork:
         return [setting for setting in self.cib if setting not in self.cib_at_start]
 
     @cached_property
-    def edits(self) -> list[Edit]:
+    def edits(self) -> list[StudentEdit]:
         """The lab's present state first; a command may have been corrected in another way since."""
-        edits = [Edit("setting", "", new.owner, f"{new.name}={new.value}") for new in self.new_settings]
+        edits = [
+            StudentEdit("setting", "", new.owner, f"{new.name}={new.value}") for new in self.new_settings
+        ]
         for name, node in self.nodes.items():
-            edits += [Edit("path", name, path, path) for path, file in node.files.items() if file.is_new]
+            edits += [
+                StudentEdit("path", name, path, path) for path, file in node.files.items() if file.is_new
+            ]
         for name, node in self.nodes.items():
             for file in node.files.values():
-                edits += [Edit("line", name, file.path, line) for line in file.lines]
+                edits += [StudentEdit("line", name, file.path, line) for line in file.lines]
         for name, node in self.nodes.items():
             for command in _single_commands(node.commands):
                 start = " ".join(command.replace("`", "'").split()[:COMMAND_WORDS])
-                edits.append(Edit("command", name, start, command))
+                edits.append(StudentEdit("command", name, start, command))
         return edits
 
-    def is_corrected(self, command: Edit, wrong: str, right: str) -> bool:
+    def is_corrected(self, command: StudentEdit, wrong: str, right: str) -> bool:
         """Whether the student has later typed much the same command on that node, with the right word."""
         intended = set(tokens(command.text.replace(wrong, right)))
         for later in self.edits[self.edits.index(command) + 1 :]:
@@ -130,7 +134,7 @@ class StudentWork:
                 return True
         return False
 
-    def context(self, edit: Edit) -> set[str]:
+    def context(self, edit: StudentEdit) -> set[str]:
         """The words that tell what an edit is about."""
         if edit.kind != "setting":
             return words(edit.place, edit.text)
@@ -139,7 +143,7 @@ class StudentWork:
         return words(edit.place, *kinds, *(f"{setting.name} {setting.value}" for setting in related))
 
 
-def describe_place(edit: Edit, nodes: Sequence[str]) -> str:
+def describe_place(edit: StudentEdit, nodes: Sequence[str]) -> str:
     """Where the student finds an edit, as the subject of a sentence."""
     names = ", ".join(nodes)
     if edit.kind == "path":

@@ -73,7 +73,7 @@ def wait_for_cluster(
     machines: Iterable[str],
     judge: Callable[[ClusterQuery], T],
     *,
-    timeout: Deadline,
+    deadline: Deadline,
     every: float = 0.5,
     at_most: float = 1.5,
     fix: str = "",
@@ -81,14 +81,14 @@ def wait_for_cluster(
 ) -> T:
     """Call `judge` with a new query until it no longer raises NotYet, and return its result.
 
-    The other parameters are those of wait_until(). Raises TimedOut, and the other errors of `judge`.
+    The deadline and the other parameters are those of wait_until(). Raises TimedOut, and the other errors of `judge`.
     """
     names = tuple(machines)
 
     def attempt() -> tuple[T]:  # a tuple is true even if the result is not
         return (judge(ClusterQuery(engine, names)),)
 
-    return wait_until(what, attempt, timeout=timeout, every=every, at_most=at_most, fix=fix, code=code)[0]
+    return wait_until(what, attempt, timeout=deadline, every=every, at_most=at_most, fix=fix, code=code)[0]
 
 
 def fresh_view(node: NodeAccess) -> ClusterView | None:

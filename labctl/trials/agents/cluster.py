@@ -75,7 +75,7 @@ class AgentTestCluster:
         deadline = Deadline(timeout or self.transition_seconds + STEP_SECONDS, self.agent.engine)
         self.source = ""
         names = [host.name for host in self.hosts]
-        found = wait_for_cluster(what, self.agent.engine, names, reached, timeout=deadline)
+        found = wait_for_cluster(what, self.agent.engine, names, reached, deadline=deadline)
         # After a failed stop, the node that answered may be the one that is about to be fenced.
         healthy = [host.name for host in self.hosts if host.uname in found.view.healthy]
         self.source = found.source if found.source in healthy or not healthy else healthy[0]

@@ -93,7 +93,7 @@ class Members:
 
         deadline = Deadline(FORM_SECONDS, self.engine)
         wait_for_cluster(
-            Text("the cluster to respond"), self.engine, self.names, has_formed, timeout=deadline
+            Text("the cluster to respond"), self.engine, self.names, has_formed, deadline=deadline
         )
 
     def running(self) -> list[str]:

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from labctl.api.course.marks import of_checks
 from labctl.course.causes import work
-from labctl.course.causes.evidence import Evidence
+from labctl.course.causes.evidence import CheckEvidence
 from labctl.course.causes.explain import apply, failed_checks
 from labctl.course.causes.resources import ShownCause
 from labctl.course.causes.vocabulary import Vocabulary
@@ -55,7 +55,7 @@ def explained(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes
         for node, finding in found.items() if isinstance(found, dict) else [(None, found)]:
             results.append(result(observed, point, node, [finding] if finding else [], is_symptom=True))
     failures, hostnames = failed_checks(exercise, results), {node.name: node.hostname for node in LAB.nodes}
-    evidence = Evidence(Vocabulary(exercise, {}), failures, student, hostnames, frozenset(attributes))
+    evidence = CheckEvidence(Vocabulary(exercise, {}), failures, student, hostnames, frozenset(attributes))
     causes = {failure.id: (diagnoses or {}).get(failure.id, []) for failure in failures}
     marks = of_checks(ExerciseEnv(LAB, None, {}, {}), exercise, apply(evidence, causes, results, LAB.name))
     findings = [" ".join(line for problem in task.problems for line in problem.found) for task in marks.tasks]

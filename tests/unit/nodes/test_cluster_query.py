@@ -43,5 +43,5 @@ def test_each_attempt_of_a_wait_has_a_new_query_and_a_false_result_ends_it():
             raise NotYet("starting")
         return []
 
-    assert wait_for_cluster("it", FakeEngine(), NODES, judge, timeout=Deadline.fixed(60), every=0) == []
+    assert wait_for_cluster("it", FakeEngine(), NODES, judge, deadline=Deadline.fixed(60), every=0) == []
     assert queries[0] is not queries[1]

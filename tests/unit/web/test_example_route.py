@@ -48,7 +48,7 @@ def test_the_example_is_translated_and_is_not_recorded_as_help(lab, client):
 
 
 def test_an_exercise_may_have_no_example(lab, client):
-    activate(lab, "day4/break-fix")
+    activate(lab, "day1/time")
     assert client.get("course/example") is None
 
 

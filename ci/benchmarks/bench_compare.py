@@ -10,6 +10,7 @@ from ci.benchmarks import bench_table
 from ci.benchmarks.bench_subject import CHANGED, FIRST, REPEATED, REPEATS, Figures, Subject, middle
 from labctl import Lab
 from labctl.api.cib_reset import record_baseline, reset_cib
+from labctl.base.errors import CommandFailed
 
 PARTS = ("start", "status", "commands", "idle", "pcsd", "reset", "restore", "check", "saving", "plain")
 OF_BOTH = {"start", "commands", "idle", "pcsd", "restore", "check", "saving"}  # the rest need only this one
@@ -27,6 +28,15 @@ COMMANDS = {
     "up again": ("up",),
 }
 EXERCISE = "day2/first-resource"  # it needs four nodes
+FAILING_CHECK = "check --quick after a mistake"
+# It stops the solved exercise's resource, so that the check has to ask for the cause.
+MISTAKE = """
+cibadmin --create --scope constraints --xml-text '<rsc_location id="connected" rsc="vip">
+  <rule id="connected-rule" score="-INFINITY">
+  <expression id="is-set" attribute="ping" operation="not_defined"/>
+</rule></rsc_location>'
+sleep 1; crm_resource --wait
+"""
 # A test's leftovers: a running group of two resources, its constraint, and a node in standby.
 TEST = """
 cibadmin --modify --allow-create --xml-text '<configuration><resources><group id="site">
@@ -59,6 +69,7 @@ GOALS = (
     Goal(RESET, 0.2, RESTORE),
     *(Goal(name, NO_SLOWER) for name in (READY, FIRST, REPEATED, RESTORE_COMMAND, CHECK, *COMMANDS)),
     *(Goal(name, NO_SLOWER, unit="cpu") for name in (READY, GUI)),
+    Goal(FAILING_CHECK, 1.5),
     Goal(RESTART, 1.1),  # it saves the work
     Goal(IDLE, 1.0, unit="cores"),
     Goal(IDLE, 1.05, unit="memory"),
@@ -93,7 +104,18 @@ def measure(
             subject.on_lab("solve")
             subject.first_status()  # the exercise's start has ended the helpers
             figures[CHECK] = subject.repeated("check", "--quick")
+            subject.in_node("sh", "-ec", MISTAKE)
+            figures[FAILING_CHECK] = middle([_failing_check(subject) for _ in range(REPEATS)])
         return figures
+
+
+def _failing_check(subject: Subject) -> Figures:
+    began = time.monotonic()
+    try:
+        subject.on_lab("check", "--quick")
+    except CommandFailed:
+        return {"wall": time.monotonic() - began}
+    raise RuntimeError("The check has passed despite the mistake.")
 
 
 def _idle(subject: Subject, seconds: float) -> Figures:

@@ -81,7 +81,7 @@ def wait_for_cluster(
 ) -> T:
     """Call `judge` with a new query until it no longer raises NotYet, and return its result.
 
-    The deadline and the other parameters are those of wait_until(). Raises TimedOut, and the other errors of `judge`.
+    The further parameters are passed to wait_until(). Raises TimedOut, and the other errors of `judge`.
     """
     names = tuple(machines)
 

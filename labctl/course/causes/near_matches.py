@@ -64,6 +64,9 @@ class _Matcher:
         self._known = self._vocabulary.known | prepared
         self._ids = {setting.value for setting in work.cib if setting.name == "id"}
         self._file_names = words(*(edit.text for edit in work.edits if edit.kind == "path"))
+        self._configured_paths = {
+            setting.value for setting in work.new_settings if setting.value.startswith("/")
+        }
         self._required = self._vocabulary.stated_names | set(evidence.hostnames.values())
         self._in_place: dict[tuple[str, str], set[str]] = {}
         self._on_node: dict[str, set[str]] = {}
@@ -76,6 +79,7 @@ class _Matcher:
     def matches(self, edit: StudentEdit) -> Iterator[NearMatch]:
         if edit.kind == "path":
             yield from self._among_siblings(edit)
+            yield from self._among_configured_paths(edit)
         if edit.kind == "setting" and edit.text.startswith(f"{RULE_ATTRIBUTE}="):
             yield from self._among_attributes(edit.text.partition("=")[2])
         previous = ""
@@ -92,6 +96,12 @@ class _Matcher:
         existing = self._evidence.attributes
         if attribute not in existing and (name := closest(attribute, existing)):
             yield NearMatch(attribute, name, attribute)
+
+    def _among_configured_paths(self, edit: StudentEdit) -> Iterator[NearMatch]:
+        """The student may choose a file's name, but must give the cluster the same one."""
+        absent = self._configured_paths - self._work.nodes[edit.node].files.keys()
+        if edit.place not in self._configured_paths and (name := closest(edit.place, absent)):
+            yield NearMatch(edit.place, name, edit.place)
 
     def _among_siblings(self, edit: StudentEdit) -> Iterator[NearMatch]:
         """Compare a new file's name with those beside it, and its suffix with the one that they all have."""

@@ -147,7 +147,7 @@ def describe_place(edit: StudentEdit, nodes: Sequence[str]) -> str:
     """Where the student finds an edit, as the subject of a sentence."""
     names = ", ".join(nodes)
     if edit.kind == "path":
-        return names
+        return Text("the file system of {nodes}", nodes=names)
     if edit.kind == "line":
         return Text("{path} on {nodes}", path=edit.place, nodes=names)
     if edit.kind == "command":

@@ -30,7 +30,7 @@ MAX_ENTRIES, MAX_FILE_BYTES, MAX_CHANGES, MAX_LINES, MAX_LINE_LENGTH = 20_000, 6
 MOST_WRITTEN_BY_HAND, SETTINGS_SUFFIXES = 15, (".conf", ".cnf")
 # Programs write these by themselves, or they are large and never part of a task.
 IGNORED = re.compile(
-    r"^/(?:dev|proc|sys)(?:/|$)|^/etc/(?:ssl|pki|alternatives|selinux|mtab|adjtime|lvm/(?:archive|backup))\b"
+    r"^/(?:dev|proc|sys)(?:/|$)|^/etc/(?:ssl|pki|rc\w\.d|alternatives|selinux|mtab|adjtime|lvm/(?:archive|backup))\b"
     r"|/\.(?:cache|local|targetcli|\w+_history|lesshst|viminfo|pwd\.lock)$|/known_hosts|(?:~|-|\.sw\w|\.bak|\.old)$"
 )
 # Only their names are compared: they have secrets, logs, or the software of packages.

@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import words
 from labctl.course.files.exercise import Exercise
 
 
-def root_causes(
-    evidence: CheckEvidence, leads: Sequence[Lead], diagnoses: Mapping[str, Sequence[str]]
-) -> dict[str, str]:
+def root_causes(evidence: CheckEvidence, leads: Sequence[Lead]) -> dict[str, str]:
     """For each check that is a consequence, the id of the check that it follows from.
 
-    diagnoses: by check, why the resources that it depends on do not run.
     A check with a mistake of its own is never a consequence.
     """
     mistakes = [lead for lead in leads if lead.is_mistake]
@@ -36,8 +33,8 @@ def root_causes(
         for mistake in mistakes:
             if mistake.lacking not in node_names and evidence.mentions(failure, mistake.lacking):
                 follows(failure, mistake.check)
-        if clauses := diagnoses.get(failure.id):
-            follows(failure, _owner(evidence, mistakes, diagnoses, clauses))
+        if failure.diagnosis:
+            follows(failure, _owner(evidence, mistakes, failure.diagnosis))
     tasks = {failure.id: failure.check.task for failure in evidence.failures}
     for failure in others:
         needed = _prerequisites(evidence.vocabulary.exercise, failure.check.task)
@@ -47,24 +44,19 @@ def root_causes(
     return {check: root(check) for check in causes}
 
 
-def _owner(
-    evidence: CheckEvidence,
-    mistakes: Sequence[Lead],
-    diagnoses: Mapping[str, Sequence[str]],
-    clauses: Sequence[str],
-) -> str:
+def _owner(evidence: CheckEvidence, mistakes: Sequence[Lead], clauses: Sequence[str]) -> str:
     """Of the checks that one diagnosis explains, the one whose task has most likely caused it."""
     subject = words(*clauses)
     ids = {setting.value for setting in evidence.work.cib if setting.name == "id"}
     named_ids = (subject & ids) - set(evidence.hostnames.values())
+    sharing = [failure for failure in evidence.failures if clauses[0] in failure.diagnosis]
     for mistake in mistakes:
-        if mistake.check in diagnoses or not named_ids.isdisjoint(mistake.subject):
+        if mistake.check in {failure.id for failure in sharing} or not named_ids.isdisjoint(mistake.subject):
             return mistake.check
     for edit in evidence.work.edits:
         if edit.kind == "setting" and edit.place in named_ids:
             subject |= evidence.work.context(edit)
     relevance = evidence.vocabulary.relevance(subject)
-    sharing = [failure for failure in evidence.failures if clauses[0] in diagnoses.get(failure.id, ())]
     return max(sharing, key=lambda failure: relevance.get(failure.check.task or 0, -1.0)).id
 
 

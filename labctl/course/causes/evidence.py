@@ -15,11 +15,15 @@ from labctl.course.files.check_types import Check
 
 @dataclass(frozen=True)
 class FailedCheck:
-    """A check with its failed results, and the nodes on which it has passed."""
+    """A check with its failed results, and the nodes on which it has passed.
+
+    diagnosis: why the resources that it depends on do not run.
+    """
 
     check: Check
     results: Sequence[PointResult]
     passed_on: Sequence[str] = ()
+    diagnosis: Sequence[str] = ()
 
     @property
     def id(self) -> str:
@@ -35,7 +39,7 @@ class FailedCheck:
 
     @cached_property
     def found_words(self) -> set[str]:
-        return words(*(finding for result in self.results for finding in result.found))
+        return words(*self.diagnosis, *(finding for result in self.results for finding in result.found))
 
 
 @dataclass(frozen=True)

@@ -64,9 +64,12 @@ def apply(
     evidence: CheckEvidence, diagnoses: dict[str, list[ShownCause]], results: Sequence[PointResult], lab: str
 ) -> list[PointResult]:
     """The part of explain() that does not ask the lab. diagnoses: by check."""
+    diagnosed = [
+        replace(failure, diagnosis=clauses_of(diagnoses[failure.id])) for failure in evidence.failures
+    ]
+    evidence = replace(evidence, failures=diagnosed)
     leads = find_leads(evidence)
-    clauses = {check: clauses_of(causes) for check, causes in diagnoses.items() if causes}
-    roots = root_causes(evidence, leads, clauses)
+    roots = root_causes(evidence, leads)
     causes = {check: list(found) for check, found in diagnoses.items()}
     for check, root in roots.items():
         if any(lead.check == root and lead.is_mistake for lead in leads):

@@ -69,7 +69,9 @@ def _as_written(text: str, name: str, value: str) -> str:
 
 def _is_list(first: str, second: str) -> bool:
     """Whether two words are part of a list, as in a shell's loop, and not a name and its value."""
-    return first == "in" or _shape(first) in ("node", "address", "amount") and _shape(first) == _shape(second)
+    return first == "in" or (
+        _shape(first) in ("node", "address", "amount") and _shape(first) == _shape(second)
+    )
 
 
 def _is_alike(other: StudentEdit, edit: StudentEdit, setting: list[str], value: str) -> bool:

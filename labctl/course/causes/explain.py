@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from labctl.base.paths import lab_paths
 from labctl.base.text import MappedText, printable
-from labctl.course.causes import in_effect, logs, near_matches, node_differences, values
+from labctl.course.causes import argument_order, in_effect, logs, near_matches, node_differences, values
 from labctl.course.causes.consequences import root_causes
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.resources import CauseFinder, ShownCause, clauses_of, with_causes
@@ -91,6 +91,7 @@ def apply(
 def find_leads(evidence: CheckEvidence) -> list[Lead]:
     """The student's mistakes first, and then the observations for checks that have none."""
     leads = [*near_matches.leads(evidence), *in_effect.overridden(evidence)]
+    leads += argument_order.leads(evidence)
     mistyped = {lead.check for lead in leads}
     leads += [lead for lead in values.leads(evidence) if lead.check not in mistyped]
     for failure in evidence.failures:
@@ -99,6 +100,7 @@ def find_leads(evidence: CheckEvidence) -> list[Lead]:
             observations += node_differences.leads(evidence, failure)
             if not observations and all(lead.check != failure.id for lead in leads):
                 observations += in_effect.not_restarted(evidence, failure)
+                observations += in_effect.written_elsewhere(evidence, failure)
         leads += observations
     return leads
 

@@ -8,10 +8,12 @@ from collections.abc import Iterator
 from labctl.base.text import Text
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import tokens, words
+from labctl.course.causes.work import describe_place
 from labctl.pacemaker.cib.settings import RESOURCE_TAGS, CibSetting
 
 DEFAULTS = "rsc_defaults"
 INHERITING = ("group", "clone", DEFAULTS)  # a resource's own setting replaces theirs
+DISTINCT_NAME = 8  # letters
 PROGRAM_LETTERS = 4  # /etc/chrony belongs to chronyd, and /etc/iscsi to iscsid
 
 
@@ -68,6 +70,8 @@ def _overrides(other: CibSetting, setting: CibSetting) -> bool:
 def not_restarted(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
     """Name a configuration file that is newer than the start of its service, if the check is about that."""
     subject = {word.lower() for word in evidence.vocabulary.check_words[failure.id] | failure.found_words}
+    if any("reload" in edit.text for edit in evidence.work.edits if edit.kind == "command"):
+        return  # systemd does not know when a service has read its files again
     for node, work in evidence.work.nodes.items():
         if node not in (failure.nodes or [node]):
             continue
@@ -77,7 +81,7 @@ def not_restarted(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lea
                 continue
             for service, started in work.services.items():
                 is_its_service = service in (program[1], f"{program[1]}d")
-                is_subject = any(word.startswith(program[1]) for word in subject)
+                is_subject = any(word.startswith(program[1].removesuffix("d")) for word in subject)
                 if is_its_service and is_subject and started < file.modified:
                     text = Text(
                         "{path} on {node} was changed after the last start of {service}",
@@ -87,6 +91,19 @@ def not_restarted(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lea
                     )
                     yield Lead(failure.id, text)
                     return
+
+
+def written_elsewhere(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
+    """Name the one file into which the student has put a name that the check does not find."""
+    vocabulary = evidence.vocabulary
+    sought = vocabulary.task_names.get(failure.check.task or 0, set()) & vocabulary.check_words[failure.id]
+    for name in sorted(sought - failure.found_words - set(evidence.hostnames.values())):
+        lines = [edit for edit in evidence.work.edits if edit.kind == "line" and name in words(edit.text)]
+        paths = {edit.place for edit in lines}
+        if len(name) >= DISTINCT_NAME and len(paths) == 1 and paths.isdisjoint(vocabulary.paths):
+            place = describe_place(lines[0], list(dict.fromkeys(edit.node for edit in lines)))
+            yield Lead(failure.id, Text("{place} has `{setting}`", place=place, setting=name))
+            return
 
 
 def _plain(line: str) -> str:

@@ -32,7 +32,10 @@ def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
         if isinstance(failure.check, ACTING):
             lines += [line for line in _errors(work.journal) if _is_involved(evidence, failure, line)]
         for unit, log in work.unit_logs.items():
-            if _is_about_program(evidence, failure, unit.removesuffix(".service")):
+            if any(
+                evidence.vocabulary.is_about(failure.check, name)
+                for name in _names_of(unit.removesuffix(".service"))
+            ):
                 lines += _errors(log)
         errors += [(weight(line.message), node, line) for line in lines]
     if errors:
@@ -58,12 +61,9 @@ def _is_involved(evidence: CheckEvidence, failure: FailedCheck, line: LogLine) -
     if is_pacemaker(line.program):
         return "alert" in line.message.lower() and evidence.vocabulary.is_about(failure.check, "alert")
     has_name = any(len(name) >= SHORTEST_NAME for name in names)
-    return has_name or (line.program != "systemd" and _is_about_program(evidence, failure, line.program))
+    is_used = not _names_of(line.program).isdisjoint(evidence.vocabulary.check_words[failure.id])
+    return has_name or (is_used and line.program != "systemd")
 
 
-def _is_about_program(evidence: CheckEvidence, failure: FailedCheck, program: str) -> bool:
-    names = (program, DAEMON_SUFFIX.sub("", program))
-    return any(
-        evidence.mentions(failure, name) or evidence.vocabulary.is_about(failure.check, name)
-        for name in names
-    )
+def _names_of(program: str) -> set[str]:
+    return {program, DAEMON_SUFFIX.sub("", program)}

@@ -80,6 +80,7 @@ class _Matcher:
         if edit.kind == "path":
             yield from self._among_siblings(edit)
             yield from self._among_configured_paths(edit)
+            yield from self._in_other_directory(edit)
         if edit.kind == "setting" and edit.text.startswith(f"{RULE_ATTRIBUTE}="):
             yield from self._among_attributes(edit.text.partition("=")[2])
         previous = ""
@@ -103,6 +104,19 @@ class _Matcher:
         if edit.place not in self._configured_paths and (name := closest(edit.place, absent)):
             yield NearMatch(edit.place, name, edit.place)
 
+    def _in_other_directory(self, edit: StudentEdit) -> Iterator[NearMatch]:
+        """Find a new file with the name of one of the exercise's, which the student has left alone."""
+        files = self._work.nodes[edit.node].files
+        for path in self._vocabulary.paths:
+            has_its_name = PurePosixPath(path).name == PurePosixPath(edit.place).name
+            if (
+                has_its_name
+                and path not in files
+                and edit.place not in self._known
+                and files[edit.place].lines
+            ):
+                yield NearMatch(edit.place, path, edit.place)
+
     def _among_siblings(self, edit: StudentEdit) -> Iterator[NearMatch]:
         """Compare a new file's name with those beside it, and its suffix with the one that they all have."""
         path, siblings = PurePosixPath(edit.place), self._work.nodes[edit.node].files[edit.place].siblings
@@ -121,7 +135,7 @@ class _Matcher:
         if word not in self._closest:
             name = closest(word, self._required) or self._near_solution_name(word)
             is_other_word = word.lower() in self._known and word.lower() != name.lower()
-            self._closest[word] = "" if is_other_word else name
+            self._closest[word] = "" if is_other_word or word.strip("/") == name else name
         return self._closest[word] if len(self._closest[word]) >= SHORTEST else ""
 
     def _near_solution_name(self, word: str) -> str:

@@ -13,21 +13,25 @@ from labctl.course.causes.work import FileChange
 from labctl.course.files.exercise import Exercise
 
 MAX_QUOTED = 60
+LEAST_MAJORITY = 2
 
 
 def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
     """The most relevant difference of the first node that has one."""
     nodes = evidence.work.nodes
     failing = failure.nodes or [name for name in nodes if _is_named(evidence, failure, name)]
-    peers = [name for name in failure.passed_on or nodes if name in nodes and name not in failing]
-    for node in (name for name in failing if name in nodes):
+    # A client's check does not tell which server has answered, so any may be the odd one out.
+    suspects = failing if failure.passed_on else list(dict.fromkeys([*failing, *nodes]))
+    for node in (name for name in suspects if name in nodes):
+        peers = [name for name in failure.passed_on or nodes if name in nodes and name != node]
         alike = [peer for peer in peers if _have_same_work(evidence.vocabulary.exercise, node, peer)]
         differences: list[tuple[int, str]] = []
         for path in dict.fromkeys(path for peer in peers for path in nodes[peer].files):
             having = [peer for peer in peers if path in nodes[peer].files]
             relevance = _relevance(evidence, failure, path)
             is_on_all_passing = bool(failure.passed_on) and having == peers
-            if not relevance or not (is_on_all_passing or set(having) & set(alike)):
+            least_alike = 1 if node in failing or path in evidence.vocabulary.paths else LEAST_MAJORITY
+            if not relevance or not (is_on_all_passing or len(set(having) & set(alike)) >= least_alike):
                 continue
             others = [nodes[peer].files[path] for peer in having]
             if text := _difference(node, nodes[node].files.get(path), others, ", ".join(having)):
@@ -57,7 +61,8 @@ def _difference(node: str, file: FileChange | None, others: Sequence[FileChange]
     first = others[0]
     values = {"path": first.path, "node": node, "peers": peers}
     if file is None and first.is_new:
-        return Text("{path} exists on {peers}, but not on {node}", **values)
+        is_directory = first.access.startswith("d")  # services create them, and their files tell more
+        return "" if is_directory else Text("{path} exists on {peers}, but not on {node}", **values)
     common_lines = [line for line in first.lines if all(line in other.lines for other in others)]
     if missing := [line for line in common_lines if file is None or line not in file.lines]:
         line = textwrap.shorten(missing[0].replace("`", "'"), MAX_QUOTED, placeholder=" …")

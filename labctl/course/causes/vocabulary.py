@@ -50,11 +50,17 @@ class Vocabulary:
     def solution_values(self) -> dict[str, set[str]]:
         """For each word of the solution, those that follow it, such as the values of an option."""
         following: dict[str, set[str]] = {}
-        for script in self._solution:
-            for line in script.replace("\\\n", " ").splitlines():
-                for word, value in pairwise(tokens(line)):
-                    following.setdefault(word, set()).add(value)
+        for command in self.solution_commands:
+            for word, value in pairwise(command):
+                following.setdefault(word, set()).add(value)
         return following
+
+    @cached_property
+    def solution_commands(self) -> list[list[str]]:
+        """The words of each line of the solution."""
+        return [
+            tokens(line) for script in self._solution for line in script.replace("\\\n", " ").splitlines()
+        ]
 
     @cached_property
     def known(self) -> set[str]:

@@ -142,6 +142,20 @@ def test_a_mistyped_command_is_shown_until_it_is_typed_again():
     assert explained({"user": "none"}, typed("useradd couriier", "useradd courier"))[1][0] == "none"
 
 
+def test_resources_in_the_wrong_order_are_shown():
+    solution = [{"on": ["all"], "run": "pcs constraint location portal_disk then portal", "why": TEXT}]
+    exercise = made(tasks=TASKS, checks=CHECKS, solution=solution)
+    cib = configured(resource() + resource("portal_disk")).cib
+    for names, is_shown in [("portal then portal_disk", True), ("portal_disk then portal", False)]:
+        student = replace(typed(f"pcs constraint location {names}"), cib=cib)
+        assert ("portal_disk" in explained({"rule": "none"}, student, exercise=exercise)[1][3]) is is_shown
+
+
+def test_a_path_or_a_list_in_a_script_is_no_mistake():
+    student = typed("crm_node -l | awk '/courier/ {print $2}'", "for node in node2 node3; do true; done")
+    assert explained({"user": "none"}, student)[1][0] == "none"
+
+
 def test_nothing_is_revealed_to_a_student_who_has_not_begun():
     states, findings = explained(dict.fromkeys(["user", "listens", "limit", "rule"], "none"), configured())
     assert states == ["failed", "blocked", "failed", "failed"]

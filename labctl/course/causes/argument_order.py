@@ -1,0 +1,40 @@
+"""Finds a typed command that has two resources in the opposite order to the solution's same command."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import combinations
+
+from labctl.base.text import Text
+from labctl.course.causes.evidence import CheckEvidence, Lead
+from labctl.course.causes.words import tokens
+from labctl.course.causes.work import COMMAND_WORDS, StudentEdit, describe_place
+from labctl.pacemaker.cib.settings import RESOURCE_TAGS
+
+
+def leads(evidence: CheckEvidence) -> Iterator[Lead]:
+    """Only resources are compared, because their order has a meaning, as in a constraint or a group."""
+    resources = {setting.owner for setting in evidence.work.cib if setting.tag in RESOURCE_TAGS}
+    for command in evidence.vocabulary.solution_commands:
+        names = [word for word in dict.fromkeys(command[COMMAND_WORDS:]) if word in resources]
+        for first, second in combinations(names, 2):
+            edit = _last_attempt(evidence, command[:COMMAND_WORDS], {first, second})
+            if edit is None or tokens(edit.text).index(first) < tokens(edit.text).index(second):
+                continue
+            subject = frozenset(evidence.work.context(edit))
+            if failure := evidence.failure_for(command[:COMMAND_WORDS]):
+                place = describe_place(edit, [edit.node])
+                text = Text(
+                    "{place} has `{first}` before `{second}`", place=place, first=second, second=first
+                )
+                yield Lead(failure.id, text, is_mistake=True, subject=subject)
+                break
+
+
+def _last_attempt(evidence: CheckEvidence, start: list[str], names: set[str]) -> StudentEdit | None:
+    """The student's latest command that begins with these words, and has these names."""
+    for edit in reversed(evidence.work.edits):
+        typed = tokens(edit.text) if edit.kind == "command" else []
+        if typed[: len(start)] == start and names.issubset(typed):
+            return edit
+    return None

@@ -20,6 +20,8 @@ AGENTS = (
     re.compile(rf"\bocf:{PROVIDER}:([\w-]+)"),
     re.compile(rf"""provider=["']{PROVIDER}["'] type=["']([\w-]+)["']"""),
 )
+# A script for all families calls those of each, in branches.
+PACKAGE_TOOLS = frozenset({"apt-get", "dnf", "dpkg", "dpkg-query", "rpm"})
 FENCE_AGENT = re.compile(r"\bstonith create \S+ (fence_\w+)")
 
 
@@ -43,7 +45,7 @@ def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
     return Contents(
         units=frozenset(unit for name, unit in known.units.items() if f"unit.{name}" in used),
         paths=frozenset(path for name, path in known.paths.items() if f"path.{name}" in used),
-        programs=frozenset(FENCE_AGENT.findall(text)).union(*map(programs, scripts)),
+        programs=frozenset(FENCE_AGENT.findall(text)).union(*map(programs, scripts)) - PACKAGE_TOOLS,
         agents=frozenset(f"ocf:{found[1]}:{found[2]}" for form in AGENTS for found in form.finditer(text)),
     )
 

@@ -85,7 +85,7 @@ class CheckEvidence:
         related = [task for task in candidates if relevance[task] and relevance[task] >= best / 2]
 
         def rank(failure: FailedCheck) -> tuple[float, bool, int]:
-            mentioned = self.vocabulary.check_words[failure.id] | failure.found_words
+            mentioned = {failure.id, *self.vocabulary.check_words[failure.id], *failure.found_words}
             return relevance.get(failure.check.task or 0, 0.0), name in mentioned, len(mentioned & {*subject})
 
         fitting = [failure for failure in self.failures if failure.check.task in related]

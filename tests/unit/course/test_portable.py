@@ -124,3 +124,10 @@ def test_contents_follow_family_and_mode():
     assert "mkfs.gfs2" in centos.programs
     assert set(debian.programs) - set(centos.programs) == {"drbdadm", "drbdsetup"}
     assert set(debian.agents) - set(centos.agents) == {"ocf:linbit:drbd"}
+
+
+@pytest.mark.parametrize(
+    ("family", "foreign"), [("debian", {"rpm", "dnf"}), ("centos", {"apt-get", "dpkg-query"})]
+)
+def test_an_image_needs_no_package_tools_of_another_distribution(family, foreign):
+    assert foreign.isdisjoint(named_by_exercises(family, machines=True).programs)

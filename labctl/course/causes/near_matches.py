@@ -140,9 +140,10 @@ class _Matcher:
 
     def _near_solution_name(self, word: str) -> str:
         """The solution is only one way. Its ids and file names, their case and their numbers are free."""
-        if word in self._ids or word in self._file_names:
-            return ""
         name = closest(word, self._vocabulary.solution_names)
+        differs_in_suffix = PurePosixPath(word).stem == PurePosixPath(name).stem
+        if word in self._ids or (word in self._file_names and not differs_in_suffix):
+            return ""
         is_inflected = word.lower() in (f"{name}s", f"{name}d") or name in (
             f"{word.lower()}s",
             f"{word.lower()}d",

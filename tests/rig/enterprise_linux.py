@@ -77,7 +77,7 @@ FILES = {
     "kmod": {"/usr/sbin/modinfo": PROGRAM},
     "NetworkManager": {f"{UNITS}/NetworkManager.service": SERVICE},
     "nfs-utils": {"/usr/sbin/mount.nfs": PROGRAM + "echo original\n"},
-    "openssh-server": {f"{UNITS}/sshd.service": SERVICE},
+    "openssh-server": {f"{UNITS}/sshd.service": SERVICE, "/etc/ssh/sshd_config": "UsePAM yes\n"},
     "pacemaker-cli": {"/usr/sbin/cibadmin": PROGRAM + "echo '<cib crm_feature_set=\"3.19.0\"/>'\n"},
     "pcs": {"/usr/share/man/man8/pcs.8": ""},
     "qemu-guest-agent": {f"{UNITS}/qemu-guest-agent.service": SERVICE},
@@ -88,6 +88,10 @@ FILES = {
     "users-own": {},  # in none of labctl's lists
     "dnf-plugins-core": {},
 }
+OF_PLAIN_NODES = (
+    "systemd", "dbus", "python3", "ca-certificates", "iproute", "iputils", "procps-ng", "findutils",
+    "hostname", "shadow-utils", "tar", "util-linux",
+)  # fmt: skip
 SCRIPTLETS = {
     "pacemaker": "useradd --system hacluster",
     "NetworkManager": "systemctl enable NetworkManager.service",
@@ -153,7 +157,9 @@ def _in_user_land(work, script):
 
 def _make_repositories(work):
     """Build the placeholders with rpmbuild, into one directory for each key of DIRECTORIES."""
-    names = set(FILES).union(*(listed_packages(name, "packages", "vm/packages.txt") for name in FAMILIES))
+    names = {*FILES, *OF_PLAIN_NODES}.union(
+        *(listed_packages(name, "packages", "vm/packages.txt") for name in FAMILIES)
+    )
     spec = SPEC
     for name in sorted(names):
         files = FILES.get(name, {})
@@ -254,6 +260,12 @@ class StandIn:
         if family != "alma9":
             files["etc/dnf/vars/stream"] = f"{described.release}-stream\n"
         self._build(described.base, "localhost/stand-in", files, f"RUN systemctl mask {MASKED_IN_BASE}\n")
+
+    def provide_users_image(self, tag):
+        """Store a user's own image of CentOS Stream 9 under this tag."""
+        self.provide_base("centos")
+        release = {"usr/lib/os-release": 'ID="centos"\nID_LIKE="rhel fedora"\nVERSION_ID="9"\n'}
+        self._build(tag, load_family("centos").base, release)
 
     def _list_of_mirrors(self, family, name, path):
         """CentOS Stream has a metalink for each repository, and the others a plain list."""

@@ -105,10 +105,12 @@ class _Matcher:
             yield NearMatch(edit.place, name, edit.place)
 
     def _in_other_directory(self, edit: StudentEdit) -> Iterator[NearMatch]:
-        """Find a new file with the name of one of the exercise's, which the student has left alone."""
+        """Find a new file with the name of a configuration file that the student has left alone."""
         files = self._work.nodes[edit.node].files
         for path in self._vocabulary.paths:
-            has_its_name = PurePosixPath(path).name == PurePosixPath(edit.place).name
+            has_its_name = (
+                path.startswith("/etc/") and PurePosixPath(path).name == PurePosixPath(edit.place).name
+            )
             if (
                 has_its_name
                 and path not in files
@@ -167,6 +169,8 @@ class _Matcher:
             return False
         if edit.kind == "command":
             return not self._work.is_corrected(edit, word, name)
+        if edit.kind == "line" and word == name.capitalize():  # prose, as in a package's script
+            return False
         if is_required:
             return name not in self._in_place[edit.node, edit.place]
         return name not in self._on_node[edit.node]

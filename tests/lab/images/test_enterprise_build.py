@@ -21,6 +21,7 @@ from labctl.image.build import build
 from labctl.image.build_log import BuildFailed
 from labctl.image.bundle import bundle_tag
 from labctl.image.custom import CustomImageSpec, custom_image
+from labctl.image.plain import plain_image
 from labctl.image.vm import provide_layer, vm_tag
 from labctl.lab.host_network import HostNetwork
 from labctl.lab.up.options import LabOptions
@@ -97,6 +98,18 @@ def test_a_kernel_is_added_although_epel_is_unreachable(stand_in, family):
     provide_layer(built(stand_in, family), stand_in.store, print)
     boot = stand_in.run(vm_tag(family), "ls /boot").split()
     assert boot == [f"initrd.img-{KERNEL}", f"vmlinuz-{KERNEL}"]
+
+
+def test_a_plain_image_keeps_its_guards_when_dnf_installs_packages_later(stand_in):
+    stand_in.provide_users_image("localhost/users-own:9")
+    image = plain_image("localhost/users-own:9", ["users-own"], stand_in.store, print)
+    script = """rpm -q --qf '%{NAME}\n' users-own; systemctl is-enabled sshd
+        ! test -e /usr/lib/ocf || echo unexpected
+        dnf install -qy --enablerepo=highavailability resource-agents >&2
+        readlink /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs"""
+    package, sshd, guard = stand_in.run(image.id, script).split()
+    assert (image.family, package, sshd) == ("centos", "users-own", "enabled")
+    assert "agent-guard" in guard
 
 
 def test_a_lab_files_package_is_added(stand_in):

@@ -103,7 +103,9 @@ def test_a_kernel_is_added_although_epel_is_unreachable(stand_in, family):
 def test_a_plain_image_keeps_its_guards_when_dnf_installs_packages_later(stand_in):
     stand_in.provide_users_image("localhost/users-own:9")
     image = plain_image("localhost/users-own:9", ["users-own"], stand_in.store, print)
+    # The image is not booted here, so the script runs the boot's command that registers the guard.
     script = """rpm -q --qf '%{NAME}\n' users-own; systemctl is-enabled sshd
+        grep '^"$here/divert" .*ocf-shellfuncs' /usr/lib/labctl/container-init | here=/usr/lib/labctl sh -e
         ! test -e /usr/lib/ocf || echo unexpected
         dnf install -qy --enablerepo=highavailability resource-agents >&2
         readlink /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs"""

@@ -41,7 +41,7 @@ from labctl.labfile.sections import Frozen
 from tests.rig.course import COURSE, IN_DEFAULT_LAB
 from tests.rig.mistakes import Mistake, in_order
 
-STEP_SECONDS = 90  # a step may wait in vain for what the mistake prevents
+STEP_SECONDS = 90  # a step may time out waiting for what the mistake prevents
 WAIT_SECONDS = 25
 REMEMBER = 'printf "#%s\\n%s\\n" "$(($(date +%s) + 1))" "$0" >>~/.bash_history'
 

@@ -131,7 +131,7 @@ class StartReport:
             code: briefing.document(code) | {"steps": [step.document(code) for step in steps]}
             for code in CODES
         }
-        # The start goes on without a notice if the disk is full, or another start has published one.
+        # The start continues without a notice if the disk is full, or another start has published one.
         with contextlib.suppress(OSError, TimedOut):
             self._write_notice(json.dumps({"pid": os.getpid(), "languages": by_language}))
 

@@ -95,7 +95,7 @@ def exercise_text(exercise: results.Assignment, remarks: Iterable[str] = ()) -> 
 
 
 def how_to_work(exercise: results.Assignment) -> None:
-    """The commands with which the learner goes on."""
+    """Print the commands that the learner needs next."""
     flag = lab_flag(exercise.lab)
     if exercise.experiment:
         console.prose(

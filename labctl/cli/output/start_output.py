@@ -67,7 +67,7 @@ class StartOutput:
             display.show_event(event)
 
     def conclude(self, exercise: Assignment, remarks: Iterable[str]) -> None:
-        """Say how to go on. The whole text is printed only if the start has not printed it."""
+        """Print the next steps. The whole text is printed only if the start has not printed it."""
         if self._printed is None or self._printed.exercise.tasks != exercise.tasks:
             course_output.assignment(exercise, remarks)
             return

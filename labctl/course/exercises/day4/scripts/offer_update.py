@@ -86,7 +86,7 @@ def offer_with_apt():
     name, content = update.name, update.read_bytes()
     index = deb_control(OFFERED) + f"Filename: ./{name}\nSize: {len(content)}\nSHA256: {sha256(content)}\n"
     write(REPOSITORY / "Packages", index)
-    # Without this file, apt reports each compressed form of the index that it has tried in vain.
+    # Without this file, apt reports an error for each compressed form of the index that it cannot find.
     write(REPOSITORY / "Release", RELEASE.format(digest=sha256(index.encode()), size=len(index)))
     write("/etc/apt/updates.list", f"deb [trusted=yes] file:{REPOSITORY} ./\n")
     write("/etc/apt/apt.conf.d/99updates", 'Dir::Etc { sourcelist "updates.list"; sourceparts "-"; };\n')

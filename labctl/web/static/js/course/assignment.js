@@ -10,7 +10,7 @@ import { STARTING } from "./start.js";
 /**
  * exercise: the active one, once it has loaded.  query: its request.  changing: an operation that replaces it.
  * start: {exercise, example, steps} of a start, until its exercise has loaded.
- * held: the same of a start that has ended, while the user goes on reading its example.
+ * held: the same of a start that has ended, while the user is still reading its example.
  */
 export function useAssignment() {
   const { active, started, revision } = state.course ?? {};

@@ -25,12 +25,13 @@ import yaml
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from labctl import Context, LabError
+from ci.corpus.course_lab import course_lab
+from labctl import LabError
 from labctl.api.common.exercise_env import connected, printed_variables
 from labctl.api.common.handle import LabHandle
 from labctl.api.course.session import Course
 from labctl.api.course.tester import STUDENT, LabChoice
-from labctl.api.temporary import TemporaryLab, random_name
+from labctl.api.temporary import TemporaryLab
 from labctl.course.attempt import await_pcsd_everywhere
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise, ExerciseStep
@@ -143,14 +144,8 @@ def main() -> int:
     parser.add_argument("--mistakes", type=Path)
     parser.add_argument("--family", default="debian")
     options = parser.parse_args()
-    lab = LabHandle(random_name("course-corpus"), Context())
-    lab = lab.with_context(student=STUDENT, students_dir=lab.paths.logs / "students")
-    temporary = TemporaryLab(lab)
-    with lab.context.active():
-        try:
-            run(options, lab, temporary)
-        finally:
-            temporary.remove()
+    with course_lab() as (lab, temporary):
+        run(options, lab, temporary)
     failed = [trial for trial in read_trials(options.record) if trial.findings][: options.count]
     named, explained = sum(trial.is_named for trial in failed), sum(trial.is_explained for trial in failed)
     print(f"{len(failed)} mistakes: {named} named, {explained} without blaming a second task")

@@ -23,14 +23,15 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+from ci.corpus.course_lab import course_lab
 from ci.corpus.grader_changes import ChangeTarget, apply_first, draw_changes
-from labctl import Context, LabError
+from labctl import LabError
 from labctl.api.common.exercise_env import connected
 from labctl.api.common.handle import LabHandle
 from labctl.api.course.contract import Contract
 from labctl.api.course.session import Course
 from labctl.api.course.tester import STUDENT, LabChoice
-from labctl.api.temporary import TemporaryLab, random_name
+from labctl.api.temporary import TemporaryLab
 from labctl.base.errors import ActionFailed
 from labctl.course import catalog
 from labctl.course.files.exercise import Exercise
@@ -148,14 +149,8 @@ def main() -> int:
     parser.add_argument("--verdicts", type=int, default=54)
     parser.add_argument("--family", default="debian")
     options = parser.parse_args()
-    lab = LabHandle(random_name("course-corpus"), Context())
-    lab = lab.with_context(student=STUDENT, students_dir=lab.paths.logs / "students")
-    temporary = TemporaryLab(lab)
-    with lab.context.active():
-        try:
-            run(options, lab, temporary)
-        finally:
-            temporary.remove()
+    with course_lab() as (lab, temporary):
+        run(options, lab, temporary)
     trials = read_trials(options.record, options.seed)
     right = [verdict.is_right for trial in trials for verdict in trial.verdicts]
     unfinished = {trial.exercise for trial in trials} - {

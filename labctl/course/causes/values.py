@@ -52,10 +52,10 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
                 continue
             if failure := _failure(evidence, edit, name, expected):
                 reported.add(value)
-                nodes = [other.node for other, *setting in settings if _is_alike(other, edit, setting, value)]
+                nodes = _nodes_with(value, edit, settings)
                 text = Text(
                     "{place} has `{setting}`",
-                    place=describe_place(edit, list(dict.fromkeys(nodes))),
+                    place=describe_place(edit, nodes),
                     setting=_as_written(edit.text, name, value),
                 )
                 yield Lead(failure.id, text, is_mistake=True, subject=frozenset(evidence.work.context(edit)))
@@ -74,8 +74,13 @@ def _is_list(first: str, second: str) -> bool:
     )
 
 
-def _is_alike(other: StudentEdit, edit: StudentEdit, setting: list[str], value: str) -> bool:
-    return (other.kind, other.place) == (edit.kind, edit.place) and setting[-1] == value
+def _nodes_with(value: str, edit: StudentEdit, settings: list[tuple[StudentEdit, str, str]]) -> list[str]:
+    """The nodes that have a value in the same place as an edit."""
+    nodes = []
+    for other, _, other_value in settings:
+        if (other.kind, other.place, other_value) == (edit.kind, edit.place, value):
+            nodes.append(other.node)
+    return list(dict.fromkeys(nodes))
 
 
 def _failure(evidence: CheckEvidence, edit: StudentEdit, name: str, expected: str) -> FailedCheck | None:

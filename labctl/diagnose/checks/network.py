@@ -180,7 +180,9 @@ def stray_addresses(lab: LabSpec, facts: Facts) -> Iterator[str]:
 def _resource_with(answer: NodeFacts, address: str) -> str:
     """The id of the resource that has an address; "" if there is none."""
     cib = read_configuration(answer.configuration_xml)
-    for primitive in cib.primitives() if cib else ():
-        if cib and cib.parameters(primitive).get("ip") == address:
+    if not cib:
+        return ""
+    for primitive in cib.primitives():
+        if cib.parameters(primitive).get("ip") == address:
             return primitive.get("id", "")
     return ""

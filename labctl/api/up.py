@@ -146,7 +146,7 @@ def remove_defaults(lab: LabHandle) -> None:
 @operation
 def has_defaults(lab: LabHandle) -> bool:
     """Whether a class has set this lab's options."""
-    return defaults.load(lab.name) != LabOptions()
+    return defaults.exist(lab.name)
 
 
 @operation

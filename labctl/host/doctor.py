@@ -177,7 +177,7 @@ def _programs() -> Iterator[HostFinding]:
     name = packages.manager()
     for need in packages.table():
         # labctl.host.vm_needs and labctl.nodes.storage.choose report vm and iscsi. The others are for tests.
-        if need.group in ("vm", "iscsi", *packages.SINGLE_TEST_GROUPS):
+        if need.group in ("vm", "iscsi", *packages.TEST_TOOL_GROUPS):
             continue
         required = need.group == "up"
         found = next((path for path in map(packages.find_program, need.programs) if path), None)

@@ -23,8 +23,8 @@ from labctl.base.text import Joined, ProgressCallback, Text
 
 TABLE = Path(__file__).with_name("packages.txt")
 MANAGERS = ("apt", "dnf", "zypper", "pacman")
-SINGLE_TEST_GROUPS = ("git", "pasta", "upgrade", "faketime", "sudo", "strace", "rsync")
-GROUPS = ("up", "debian", "vm", "iscsi", "incus", "test", "browser", *SINGLE_TEST_GROUPS)
+TEST_TOOL_GROUPS = ("git", "pasta", "upgrade", "faketime", "sudo", "strace", "rsync")
+GROUPS = ("up", "debian", "vm", "iscsi", "incus", "test", "browser", *TEST_TOOL_GROUPS)
 APT_LISTS = Path("/var/lib/apt/lists")
 # podman's helpers are not on PATH, and a user's PATH may lack the sbin directories.
 MORE_PATH = (

@@ -39,7 +39,7 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
         bubble = start.find(paths)
         return Path(f"/proc/{bubble.init}/root/proc") if bubble else None
 
-    is_in_class = defaults.exist(paths.lab)  # only the labs of a class have default options
+    is_in_class = defaults.exist(paths.lab)
     timeout_factor = known.container_pace if known else 1.0  # `known` is None before the first `up`
     containers = PodmanEngine(
         paths.lab,

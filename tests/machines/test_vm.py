@@ -343,9 +343,7 @@ def test_a_machine_that_meets_a_full_disk_stands_still_until_there_is_room(vm: D
         mount --move /mnt "$1"
     """, "sh", folder, str(used + ROOM_KIB), timeout=120)  # fmt: skip
     vm.engine.start("node2")
-    wait_until(
-        "node2 to run", lambda: quietly(lambda: vm.on("node2", "true", check=False).ok), timeout=UP_SECONDS
-    )
+    await_guest_agent(vm, "node2")
     write = "dd if=/dev/zero of=/root/much bs=1M count=400 conv=fsync status=none"
     vm.on("node2", "systemd-run", "--quiet", "--unit=much", "sh", "-c", write)
     wait_until("it to stand still", lambda: vm.state("node2") is State.FROZEN, timeout=UP_SECONDS)

@@ -49,6 +49,7 @@ def save(lab: str, options: LabOptions) -> None:
 
 
 def exist(lab: str) -> bool:
+    """Return whether the lab has default options, as only the labs of a class do."""
     return _path(lab).exists()
 
 

@@ -34,17 +34,14 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
     """
     nodes = keys_at(data, "services")
     networks = tuple(dict.fromkeys([*keys_at(data, "networks"), *form.networks]))
-    # getattr: a long-running process of labctl 0.4.0 or older (the classroom gateway) may import this module
-    # after an upgrade, while it still has the old ClusterSpec without these attributes.
-    has_cluster = getattr(form.x_lab.cluster, "enabled", True)
-    min_members = getattr(form.x_lab.cluster, "min_nodes", MIN_NODES)
+    cluster = form.x_lab.cluster
     if "services" in keys_at(data):  # keys_at(data, *path) lists the keys of the mapping at that path
         non_members = [name for name, service in form.services.items() if service.x_lab.role != "member"]
         members = [name for name in nodes if name not in non_members]
         will_be_resized = wanted is not None and bool(nodes)
         members_to_count = None if will_be_resized else members
-        yield from _check_counts(members_to_count, len(non_members), networks, least=min_members)
-    if has_cluster:
+        yield from _check_counts(members_to_count, len(non_members), networks, least=cluster.min_nodes)
+    if cluster.enabled:
         yield from _check_clusters(form, nodes)
     else:
         yield from _check_without_cluster(form)

@@ -69,7 +69,7 @@ def comparisons(text, answer):
 
 
 # A failure names its CIB; shrinking a whole batch would take too long.
-@settings(max_examples=BATCHES, derandomize=True, deadline=None, database=None, phases=[Phase.generate])
+@settings(max_examples=BATCHES, phases=[Phase.generate])
 @given(random=st.randoms(use_true_random=True))
 def test_properties_parameters_meta_attributes_and_timeouts(sandbox, random):
     batch = [RandomCib(random).text() for _ in range(BATCH_SIZE)]

@@ -245,7 +245,7 @@ FRAMES = st.builds(
 
 
 @seed(1)
-@settings(max_examples=60, deadline=None, database=None)
+@settings(max_examples=60)
 @given(st.lists(FRAMES | st.binary(max_size=12), max_size=6))
 def test_any_input_ends_with_closed_streams_and_no_exception(parts):
     async def scenario():

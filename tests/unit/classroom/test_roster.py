@@ -185,7 +185,7 @@ def test_a_student_is_selected_by_id_number_or_a_name_of_their_own():
         record.select([""])
 
 
-@settings(derandomize=True, max_examples=150, deadline=None)
+@settings(max_examples=150)
 @given(st.text('=+-@\uff1d \t;,"\n1김', max_size=8))
 def test_no_exported_cell_is_a_formula(cell):
     data = spreadsheet.to_csv([[cell, 3]])

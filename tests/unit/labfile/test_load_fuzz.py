@@ -42,9 +42,7 @@ values = st.recursive(
     ),
     max_leaves=8,
 )
-quick = settings(
-    max_examples=120, deadline=None, suppress_health_check=[HealthCheck.too_slow, HealthCheck.data_too_large]
-)
+quick = settings(max_examples=120, suppress_health_check=[HealthCheck.too_slow, HealthCheck.data_too_large])
 
 
 def lab_or_bad_file(content: bytes, *, as_override: bool = False) -> None:

@@ -407,7 +407,7 @@ NAMES = st.from_regex(r"[aB1_][aB1_.-]{0,3}", fullmatch=True) | st.sampled_from(
 )
 
 
-@settings(max_examples=30, derandomize=True, deadline=None, database=None)
+@settings(max_examples=30)
 @given(st.lists(NAMES, min_size=2, max_size=5, unique_by=str.lower))
 def test_any_node_names_give_a_lab_with_these_names(tmp_path_factory, names):
     lab = lab_of(twin_of(cib(listed=nodes(*names))), tmp_path_factory.mktemp("twin"))

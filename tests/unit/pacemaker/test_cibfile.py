@@ -174,7 +174,7 @@ def test_a_path_continues_inside_archives(tmp_path):
         cibfile.read(tmp_path / "all.zip/n.tar.xz/n/pe-input-2.bz2")
 
 
-@settings(max_examples=150, derandomize=True, deadline=None, database=None)
+@settings(max_examples=150)
 @given(
     st.sampled_from([*FORMS.values(), tar({"cib.xml": PLAIN}, "w")]),
     st.integers(0, 700),

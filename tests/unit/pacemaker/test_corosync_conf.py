@@ -51,7 +51,7 @@ def test_a_section_in_a_comment_does_not_exist():
     assert parse_corosync_conf("quorum {\ndevice{\n}\n}").has("quorum.device")
 
 
-@settings(max_examples=30, derandomize=True, deadline=None, database=None)
+@settings(max_examples=30)
 @given(VALUES, st.lists(st.tuples(WORDS, VALUES), max_size=3))
 def test_what_is_written_is_read(values, children):
     conf = parse_corosync_conf(section("top", values.items(), [section(n, v.items()) for n, v in children]))

@@ -273,7 +273,7 @@ def test_a_full_disk_is_no_fault_of_the_report(save, monkeypatch):
         pass
 
 
-@settings(max_examples=120, derandomize=True, deadline=None, database=None)
+@settings(max_examples=120)
 @given(st.sampled_from(["w", "w:gz"]), st.integers(0, 30_000), st.integers(0, 600), st.binary(max_size=8))
 def test_a_damaged_report_is_read_or_refused(tmp_path_factory, mode, position, length, inserted):
     data, path = tar(sos("east"), mode), tmp_path_factory.getbasetemp() / "damaged"

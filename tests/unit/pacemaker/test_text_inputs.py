@@ -214,7 +214,7 @@ WORDS = (
 )
 
 
-@settings(max_examples=200, derandomize=True, deadline=None, database=None)
+@settings(max_examples=200)
 @given(st.lists(st.sampled_from([*WORDS.split(), "\n", "\npcs", "\npcs resource", "\ncrm"]), max_size=12))
 def test_any_text_is_read_or_refused(words):
     for reader in (PcsScript, CrmSession):

@@ -185,8 +185,8 @@ solution:
     settle: true
     timeout: 600
     why:
-      en: The constraints are in place, so this starts both resources. One copy is promoted and mounted.
-      ko: 제약 조건이 모두 있으므로 두 리소스를 시작합니다. 한 사본이 승격되고 마운트됩니다.
+      en: The constraints are in place, so this starts both resources. One copy is promoted and mounted; wait until `pcs status` shows `drbd_fs` as started.
+      ko: 제약 조건이 모두 있으므로 두 리소스를 시작합니다. 한 사본이 승격되고 마운트됩니다. `pcs status` 명령에 `drbd_fs`가 시작된 것으로 나올 때까지 기다리세요.
   - on: [node1, node2]
     running: drbd_fs
     run: echo Hello >/srv/drbd/hello.txt

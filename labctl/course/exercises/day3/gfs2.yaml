@@ -169,8 +169,8 @@ solution:
     settle: true
     timeout: 300
     why:
-      en: The constraints are in place, so this starts the resources. Every node mounts the file system.
-      ko: 제약 조건이 모두 있으므로 리소스를 시작합니다. 모든 노드가 파일 시스템을 마운트합니다.
+      en: The constraints are in place, so this starts the resources. Wait until `pcs status` shows `shared_vg-clone` as started on every node.
+      ko: 제약 조건이 모두 있으므로 리소스를 시작합니다. `pcs status` 명령에 `shared_vg-clone`이 모든 노드에서 시작된 것으로 나올 때까지 기다리세요.
   - on: all
     run: hostname >/gfs2-share/"$(hostname)"
     timeout: 120

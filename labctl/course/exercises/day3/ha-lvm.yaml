@@ -206,8 +206,8 @@ solution:
     settle: true
     timeout: 300
     why:
-      en: Starts the group. `pcs status` shows where each file system is mounted.
-      ko: 그룹을 시작합니다. 각 파일 시스템이 마운트된 노드는 `pcs status` 명령으로 볼 수 있습니다.
+      en: Starts the group. Wait until `pcs status` shows where each file system is mounted.
+      ko: 그룹을 시작합니다. 각 파일 시스템이 마운트된 노드가 `pcs status` 명령에 나올 때까지 기다리세요.
   - on: all
     running: ha_lvm_group
     run: echo Hello >/home/lvm_directory/hello.txt

@@ -13,6 +13,7 @@ from tests.rig.wheel import WITHOUT_THE_CHECKOUT, install
 pytestmark = pytest.mark.minutes(15)
 
 PAGE = page("how-to/plain-nodes.md")
+README = page("../README.md")
 
 
 @pytest.fixture(scope="module")
@@ -22,6 +23,8 @@ def programs(tmp_path_factory):
 
 def test_a_role_builds_a_cluster_on_plain_nodes(new_user, programs):
     up, play, validate, drill = PAGE.section("Plain nodes").commands()
+    *set_up, power_off, wait, why = README.section("Your role, your image, a power loss").commands()
+    assert set_up == [up, play]
     with new_user("plain-nodes", programs) as user:
         shutil.copytree(ROOT / "examples" / "pacemaker-role", user.home, dirs_exist_ok=True)
         user(up)
@@ -29,9 +32,15 @@ def test_a_role_builds_a_cluster_on_plain_nodes(new_user, programs):
         user(f"{play} </dev/null 2>&1")
         assert user.json("labctl status")["cluster"]["found"] == "shop"
         assert failed(user.json(validate)) == set()
+
+        user(power_off)
+        assert "node1" not in user(wait)
+        incident = user.json(why)["incidents"][-1]
+        assert [downtime["resource"] for downtime in incident["downtime"]] == ["vip"]
+        assert "node1" in user(why)
+        user("labctl fault heal", "labctl wait node node1", "labctl wait idle")
+
         assert failed(user.json(drill)) == set()
-        assert "node" in user("labctl why fence-node1")
-        assert user.json("labctl why")["incidents"]
         assert user(f"{play} </dev/null 2>&1").count("changed=0") == 3
 
 

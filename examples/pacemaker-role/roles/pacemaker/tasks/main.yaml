@@ -62,6 +62,20 @@
   when: pacemaker_device.rc != 0
   throttle: 1
 
+- name: Look for the virtual IP address
+  ansible.builtin.command: crm_resource --resource vip --query-xml
+  register: pacemaker_vip_resource
+  changed_when: false
+  failed_when: false
+  run_once: true
+
+- name: Create the virtual IP address, which prefers the first node
+  ansible.builtin.command:
+    cmd: cibadmin --modify --allow-create --xml-pipe
+    stdin: "{{ lookup('ansible.builtin.template', 'vip.xml.j2') }}"
+  when: pacemaker_vip_resource.rc != 0
+  run_once: true
+
 - name: Wait until the cluster is idle
   ansible.builtin.command: crm_resource --wait
   changed_when: false

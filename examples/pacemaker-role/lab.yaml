@@ -4,3 +4,5 @@ services:
     x-lab: {base_image: "debian:13"}
   node2: *server
   node3: *server
+networks:
+  default: {ipam: {config: [{subnet: 10.77.1.0/24}]}}  # site.yaml has an address in it

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.guarantees.nodes import SERVICES
 from labctl.course.environment import ExerciseEnv
+from labctl.course.files.check_types import UnitCheck
 from labctl.course.files.exercise import Exercise
-from labctl.diagnose.gather import gather
+from labctl.diagnose.gather import UNITS, gather
 from labctl.nodes.facts import Facts
 
 PROBE_SECONDS = 15.0
@@ -15,13 +17,31 @@ PROBE_SECONDS = 15.0
 
 def observe(env: ExerciseEnv, exercise: Exercise, *, fresh: bool = True) -> ExerciseFacts:
     """The facts of the exercise's nodes, or of all for a closing check. fresh: see gather()."""
-    facts = gather_facts(env, env.node_names if exercise.has_closing_check else exercise.nodes, fresh=fresh)
+    nodes = env.node_names if exercise.has_closing_check else exercise.nodes
+    facts = _gather(env, nodes, _judged_units(env, exercise), fresh=fresh)
     return ExerciseFacts(env.lab, exercise.nodes, facts, env.units, env.engine.timeout_factor)
 
 
-def gather_facts(env: ExerciseEnv, nodes: Iterable[str], *, fresh: bool = True) -> Facts:
+def gather_facts(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:
     """The facts of these nodes, including every unit that the family names."""
-    units = [name.removesuffix(".service") for name in env.units.values() if "@" not in name]
+    return _gather(env, nodes, env.units.values(), fresh=True)
+
+
+def _judged_units(env: ExerciseEnv, exercise: Exercise) -> list[str]:
+    """List the units that the exercise's checks, its closing check and the diagnosis look at.
+
+    systemd loads each inactive unit to report on it. Asking for all would double a probe's time.
+    """
+    checked = {name for check in exercise.checks if isinstance(check, UnitCheck) for name in check.units}
+    return [
+        unit
+        for name, unit in env.units.items()
+        if name in checked or name in SERVICES or unit.removesuffix(".service") in UNITS
+    ]
+
+
+def _gather(env: ExerciseEnv, nodes: Iterable[str], units: Iterable[str], *, fresh: bool) -> Facts:
+    names = [unit.removesuffix(".service") for unit in units if "@" not in unit]
     return gather(
-        env.engine, env.lab, tuple(nodes), timeout=PROBE_SECONDS, fresh=fresh, units=units, hardware=False
+        env.engine, env.lab, tuple(nodes), timeout=PROBE_SECONDS, fresh=fresh, units=names, hardware=False
     )

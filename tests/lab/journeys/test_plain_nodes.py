@@ -1,5 +1,6 @@
 """The two examples of plain nodes and mixed releases, copied out of the checkout."""
 
+import re
 import shutil
 
 import pytest
@@ -23,7 +24,8 @@ def programs(tmp_path_factory):
 
 def test_a_role_builds_a_cluster_on_plain_nodes(new_user, programs):
     up, play, validate, drill = PAGE.section("Plain nodes").commands()
-    *set_up, power_off, wait, why = README.section("Your role, your image, a power loss").commands()
+    [session] = README.section("Your role, your image, a power loss").blocks("console")
+    *set_up, power_off, wait, why = re.findall(r"(?m)^\$ (.*)", session)
     assert set_up == [up, play]
     with new_user("plain-nodes", programs) as user:
         shutil.copytree(ROOT / "examples" / "pacemaker-role", user.home, dirs_exist_ok=True)

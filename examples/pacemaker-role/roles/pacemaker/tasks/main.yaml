@@ -36,6 +36,10 @@
   ansible.builtin.template: {src: corosync.conf.j2, dest: /etc/corosync/corosync.conf, mode: "0644"}
   notify: Reload corosync
 
+- name: Flush the key, so that a node that is fenced soon does not find it empty
+  ansible.builtin.command: sync
+  changed_when: false
+
 - name: Start the cluster, now and at boot
   ansible.builtin.systemd_service: {name: "{{ item }}", state: started, enabled: true}
   loop: [corosync, pacemaker]

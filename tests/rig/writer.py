@@ -17,7 +17,7 @@ WRITER = """\
 import mmap, os, sys
 disk, start = os.open(sys.argv[1], os.O_RDWR | os.O_SYNC | os.O_DIRECT), int(sys.argv[2])
 page = mmap.mmap(-1, 4096)
-told = os.open("/var/tmp/acknowledged", os.O_RDWR | os.O_CREAT)
+told = os.open("/var/tmp/acknowledged", os.O_RDWR | os.O_CREAT | os.O_SYNC)  # it outlasts a power loss
 for number in range(int(sys.argv[3])):
     page[:16] = b"%16d" % number
     os.pwrite(disk, page, start + number * 4096)

@@ -141,7 +141,8 @@ def test_ssh_ansible_and_testinfra(user):
 
 
 def test_waiting_for_a_failover(user):
-    pcs(user, f"resource create app {DUMMY}")
+    pcs(user, f"resource create app {DUMMY} --wait")
+    user("./lab exec --all -- journalctl --sync")  # a power loss discards a journal's last seconds
     lines = user(*page("how-to/scripts.md").section("Waiting").commands(), 'echo "$first"').splitlines()
     second, first = [line for line in lines if line in ALL]
     assert second != first

@@ -48,7 +48,7 @@ def test_a_node_that_does_not_boot(worn: Driver) -> None:
     """Its last words are shown, the exit code says that it failed, and `down` works."""
     worn.up(*TWO)
     worn.on("node2", "sh", "-c", f"printf %s \"{BROKEN_INIT}\" > /usr/sbin/i && chmod +x /usr/sbin/i"
-           " && mv -f /usr/sbin/i /usr/sbin/init")  # fmt: skip
+           " && mv -f /usr/sbin/i /usr/sbin/init && sync -f /")  # fmt: skip
     worn("podman", "--", "kill", "node2")
     result = worn("up", *TWO, check=False)
     refused(result, FAILED, "node2", "this init is broken on purpose", fix="labctl logs node2 --lab t-worn")

@@ -7,7 +7,7 @@ from labctl.base.wait import wait_until
 pytestmark = [
     pytest.mark.minutes(1),
     pytest.mark.usefixtures("image"),
-    pytest.mark.lab(nodes=2, storage="none", until="nodes"),
+    pytest.mark.lab(nodes=2, storage="none", until="nodes", overrides=["power_cut.yaml"]),
 ]
 
 ROUNDS = 6  # a witness sees nothing if another process has its CPU at that moment

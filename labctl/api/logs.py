@@ -111,6 +111,8 @@ def _stored_journal(lab: LabHandle, engine: Engine, name: str, journalctl: list[
     machine = engine.observe().get(name)
     if machine is None or lab.description().node(name).runtime.engine != "podman":
         return ""
+    if machine.has_init_failed:  # only the console has the reason
+        return ""
     engine.writable_layer(name)  # the journal may be on the node's disk, which this mounts
     options = ["--rm", "--network=none", "--pull=never", f"--volumes-from={name}:ro", "--entrypoint="]
     options += ["--env=SYSTEMD_COLORS=0"]  # as PID 1, journalctl assumes a console

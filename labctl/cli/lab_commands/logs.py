@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -13,6 +13,9 @@ from labctl.base.text import Text
 from labctl.cli.output import console
 from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import JsonOption, LabOption, open_lab
+
+if TYPE_CHECKING:
+    from labctl.api.logs import Log
 
 
 def register(app: typer.Typer) -> None:
@@ -39,7 +42,7 @@ def logs(
 ) -> int:
     """Show the journal of a node, or of all nodes together with labctl's own logs.
 
-    For a node that is off, its console output is shown instead.
+    For a virtual machine that is off, or a container that cannot boot, the console output is shown instead.
     """
     if follow and as_json:
         raise UsageError(Text("--follow cannot be combined with --json."), code="logs.follow_with_json")
@@ -55,12 +58,15 @@ def logs(
             console.line(Text("(the lab is not running)"))
             continue
         if log.error:
-            console.warning(
-                Text(
-                    "{node} does not answer ({reason}). Showing its console output.",
-                    node=log.name,
-                    reason=log.error,
-                )
-            )
+            console.warning(_substitute_notice(log))
         console.line(log.text)
     return FAILED if node and result.logs[0].error else OK
+
+
+def _substitute_notice(log: Log) -> Text:
+    """Say what is shown in place of the journal of a running node."""
+    if log.source == "journal":
+        notice = Text("{node} does not answer ({reason}). Showing its stored journal.")
+    else:
+        notice = Text("{node} does not answer ({reason}). Showing its console output.")
+    return notice.with_values(node=log.name, reason=log.error)

@@ -47,7 +47,6 @@ LOG_LINES = 15  # of a journal or console, in an error's details
 QUERY_SECONDS = 15
 DISK_POLL_SECONDS = 0.15
 REPORT_SECONDS = 10.0
-KILLED_BY_SIGNAL = 128  # the lowest exit code of an init that a signal ended (pid_namespaces(7), reboot(2))
 
 
 class Pending:
@@ -158,7 +157,7 @@ def init_has_exited(engine: Engine, name: str) -> bool:
     After a reboot or a fencing, in contrast, the init was ended by a signal.
     """
     machine = engine.observe().get(name)
-    return machine is not None and machine.state is State.OFF and 0 < machine.ended < KILLED_BY_SIGNAL
+    return machine is not None and machine.has_init_failed
 
 
 def stuck_at(console: str) -> str:

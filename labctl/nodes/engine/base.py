@@ -24,6 +24,7 @@ UNITS, VENDOR_UNITS = "/etc/systemd/system", "/usr/lib/systemd/system"
 WANTS = f"{UNITS}/multi-user.target.wants"  # a link here starts a unit at boot (systemd.unit(5))
 # In the container images of older releases, pcsd waits up to 30 s for this file before it starts.
 RELEASE_PCSD = "touch /run/labctl-formed"
+KILLED_BY_SIGNAL = 128  # the lowest exit code of an init that a signal ended (pid_namespaces(7), reboot(2))
 
 
 class State(StrEnum):
@@ -51,6 +52,11 @@ class ObservedMachine:
     started: str = ""
     ended: int = 0
     labels: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def has_init_failed(self) -> bool:
+        """Whether it is off because its init has exited with an error."""
+        return self.state is State.OFF and 0 < self.ended < KILLED_BY_SIGNAL
 
 
 @dataclass(frozen=True)

@@ -57,7 +57,7 @@ def test_name_resolver_and_network_settings_survive_a_reset_and_a_snapshot(lab):
     shell(node, "echo net.core.somaxconn=777 > /etc/sysctl.d/50-proxy.conf")
     settings = "uname -n; tail -n 1 /etc/resolv.conf; sysctl -n net.ipv4.ip_nonlocal_bind net.core.somaxconn"
     expected = ["front", "search lab.test", "1", "777"]
-    press(lab, node, "echo b")
+    press(lab, node, "printf s; printf b")
     assert shell(node, settings).splitlines() == expected
     lab.create_snapshot("renamed")
     lab.restore_snapshot("renamed")

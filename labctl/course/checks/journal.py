@@ -40,8 +40,15 @@ STARTED = re.compile(r"Exercise \S+ started")
 TESTED = re.compile(r"Tests of the exercise ran since (\d+\.\d+)")
 # systemctl(1) has no format for seconds since the epoch before version 251.
 BOOT_TIME = ("sh", "-c", 'date +%s --date="$(systemctl show --property=UserspaceTimestamp --value)"')
-# The sync keeps the line if a virtual machine loses power right afterwards.
+# The sync keeps the line if the node loses power right afterwards.
 WRITE = f'echo "$0" | systemd-cat --identifier={TAG} && journalctl --sync'
+# A task may be to cut a node's power right after an event, which would discard the unsynced line of that
+# event (journald.conf(5)). The file is outside /etc, so that it does not count as the learner's work.
+SYNC_EVERY_SECOND = """
+mkdir -p /usr/lib/systemd/journald.conf.d
+printf '[Journal]\\nSyncIntervalSec=1s\\n' >/usr/lib/systemd/journald.conf.d/labctl-exercise.conf
+systemctl try-restart systemd-journald
+"""
 
 
 @dataclass(frozen=True)
@@ -59,9 +66,9 @@ class ExerciseEvent:
 
 
 def mark_start(env: ExerciseEnv, exercise: Exercise) -> None:
-    """Exclude everything that has happened so far from the exercise's events."""
+    """Exclude everything so far from the exercise's events, and make later ones survive a power loss."""
     if _needs_events(exercise):
-        _write(env, exercise, f"Exercise {exercise.id} started")
+        _write(env, exercise, f"Exercise {exercise.id} started", script=SYNC_EVERY_SECOND + WRITE)
 
 
 @contextlib.contextmanager
@@ -98,10 +105,10 @@ def _now(env: ExerciseEnv, exercise: Exercise) -> str:
     return ""
 
 
-def _write(env: ExerciseEnv, exercise: Exercise, line: str) -> None:
+def _write(env: ExerciseEnv, exercise: Exercise, line: str, *, script: str = WRITE) -> None:
     def write(name: str) -> None:
         try:
-            env.node(name).run(["sh", "-c", WRITE, line], timeout=SECONDS)
+            env.node(name).run(["sh", "-c", script, line], timeout=SECONDS)
         except LabError as error:  # one node's line is enough, and a node may be off
             log.info("cannot write to the journal of %s: %s", name, error)
 

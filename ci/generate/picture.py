@@ -30,7 +30,7 @@ LABCTL = Path(sys.executable).with_name("labctl")
 LAB = "picture"
 WIDTH, HEIGHT = 100, 50
 COMMANDS = [
-    f"labctl up --lab {LAB}",
+    f"labctl up --lab {LAB} --family debian",
     f"labctl status --lab {LAB}",
     f"labctl exec node1 --lab {LAB} -- pcs stonith fence node2.example.com",
     f"labctl validate --lab {LAB}",

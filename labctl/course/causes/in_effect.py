@@ -101,7 +101,7 @@ def written_elsewhere(evidence: CheckEvidence, failure: FailedCheck) -> Iterator
         lines = [edit for edit in evidence.work.edits if edit.kind == "line" and name in words(edit.text)]
         paths = {edit.place for edit in lines}
         if len(name) >= DISTINCT_NAME and len(paths) == 1 and paths.isdisjoint(vocabulary.paths):
-            place = describe_place(lines[0], list(dict.fromkeys(edit.node for edit in lines)))
+            place = describe_place(lines[0], [edit.node for edit in lines])
             yield Lead(failure.id, Text("{place} has `{setting}`", place=place, setting=name))
             return
 

@@ -49,7 +49,7 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
         nodes = [other.node for other, _ in found if (other.kind, other.place) == (edit.kind, edit.place)]
         text = Text(
             "{place} has `{word}`, which almost matches `{name}`",
-            place=describe_place(edit, list(dict.fromkeys(nodes))),
+            place=describe_place(edit, nodes),
             word=match.shown,
             name=match.shown.replace(word, match.name),
         )

@@ -80,7 +80,7 @@ def _nodes_with(value: str, edit: StudentEdit, settings: list[tuple[StudentEdit,
     for other, _, other_value in settings:
         if (other.kind, other.place, other_value) == (edit.kind, edit.place, value):
             nodes.append(other.node)
-    return list(dict.fromkeys(nodes))
+    return nodes
 
 
 def _failure(evidence: CheckEvidence, edit: StudentEdit, name: str, expected: str) -> FailedCheck | None:

@@ -145,7 +145,7 @@ class StudentWork:
 
 def describe_place(edit: StudentEdit, nodes: Sequence[str]) -> str:
     """Where the student finds an edit, as the subject of a sentence."""
-    names = ", ".join(nodes)
+    names = ", ".join(dict.fromkeys(nodes))
     if edit.kind == "path":
         return Text("the file system of {nodes}", nodes=names)
     if edit.kind == "line":

@@ -1,4 +1,4 @@
-"""The user's work outlasts an upgrade from the previous release: in a custom image, and over a reboot."""
+"""The user's work outlasts an upgrade: in a custom image, without a cluster, and over a reboot."""
 
 import json
 
@@ -30,6 +30,10 @@ def custom_images():
     return {name for image in images for name in image.get("names") or () if name.startswith(LAB_IMAGES)}
 
 
+def write_work(old, lab, text):
+    old.labctl("exec", "node1", "--lab", lab.name, "--", "sh", "-c", f"echo {text} >/root/work")
+
+
 def test_a_lab_with_a_custom_image_keeps_its_nodes_and_its_snapshot(tmp_path, monkeypatch):
     context = tmp_path / "image"
     context.mkdir()
@@ -39,17 +43,14 @@ def test_a_lab_with_a_custom_image_keeps_its_nodes_and_its_snapshot(tmp_path, mo
     with installed(PREVIOUS, tmp_path, monkeypatch) as old:
         lab = Driver("t-upgrade-build")
 
-        def write_work(text):
-            old.labctl("exec", "node1", "--lab", lab.name, "--", "sh", "-c", f"echo {text} >/root/work")
-
         def content():
             return lab("exec", "node1", "--", "cat", "/opt/app", "/root/work").stdout.split()
 
         options = ("--family", FAMILY, "--storage", "none", "--until", "nodes", "--no-snapshot")
         old.labctl("up", "--lab", lab.name, "--file", str(tmp_path / "lab.yaml"), *options)
-        write_work("saved")
+        write_work(old, lab, "saved")
         old.labctl("snapshot", "create", "saved", "--lab", lab.name)
-        write_work("later")
+        write_work(old, lab, "later")
         images, boots = custom_images(), [lab.started(node) for node in NODES]
         assert len(images) == 2  # of `build`, and of `packages` on top of it
         upgrade_in_place(old)
@@ -64,6 +65,39 @@ def test_a_lab_with_a_custom_image_keeps_its_nodes_and_its_snapshot(tmp_path, mo
         assert (content(), custom_images()) == (["first", "saved"], images)
         lab.down()
         assert custom_images() == set()
+
+
+def test_a_lab_without_a_cluster_keeps_its_work_and_gets_no_cluster(tmp_path, monkeypatch):
+    override = tmp_path / "override.yaml"
+    override.write_text("x-lab: {cluster: {enabled: false}}\n")
+    with installed(PREVIOUS, tmp_path, monkeypatch) as old:
+        lab = Driver("t-upgrade-bare")
+
+        def assert_healthy_with(work):
+            status = lab.json("status")
+            assert (status["state"], status["problems"], status["cluster"]["enabled"]) == ("up", [], False)
+            assert lab("exec", "node1", "--", "cat", "/root/work").stdout.strip() == work
+            assert lab("exec", "node1", "--", "pgrep", "-x", "corosync|pcsd", check=False).rc == 1
+
+        old.labctl("up", "--lab", lab.name, "--family", FAMILY, "--nodes", "2", "--override", str(override))
+        write_work(old, lab, "saved")
+        old.labctl("snapshot", "create", "saved", "--lab", lab.name)
+        write_work(old, lab, "later")
+        boots = [lab.started(node) for node in NODES]
+        upgrade_in_place(old)
+
+        assert lab.json("up")["held"] == []
+        assert [lab.started(node) for node in NODES] == boots
+        assert_healthy_with("later")
+
+        lab.disconnect()
+        lab("down", "--keep")
+        lab("up")
+        assert_healthy_with("later")
+
+        lab.snapshot("restore", "saved")
+        assert_healthy_with("saved")
+        assert lab.json("validate")["failed"] == 0
 
 
 def test_a_begun_exercise_is_finished_after_a_reboot_of_the_host(tmp_path, monkeypatch):

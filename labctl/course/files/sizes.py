@@ -34,7 +34,7 @@ def fitted(exercise: Exercise, lab: LabSpec) -> Exercise:
 
 def _renamed(value: Any, names: Mapping[str, str]) -> Any:
     """A JSON value with the nodes renamed. A node that is then listed twice is kept once."""
-    if isinstance(value, str):
+    if isinstance(value, str) and NODE.search(value):  # REPEATED is slow, and most texts name no node
         text = NODE.sub(lambda match: names.get(match[0], match[0]), value)
         return REPEATED.sub(r"\1", text)
     if isinstance(value, dict):

@@ -1,4 +1,4 @@
-"""A day of ordinary operation in a real lab (docs/development/measuring.md#uneventful-days)."""
+"""Days of ordinary operation, live and recorded (docs/development/measuring.md#uneventful-days)."""
 
 import pytest
 
@@ -6,6 +6,7 @@ from ci.corpus import log_variants
 from ci.corpus.ordinary_day import record_day
 from labctl.api.why_report import why_report
 from labctl.base.context import Context
+from tests.rig.cluster_logs import RECORDED
 from tests.rig.driver import Driver
 
 pytestmark = pytest.mark.minutes(6)
@@ -19,3 +20,9 @@ def test_the_reports_of_an_ordinary_day_have_only_planned_changes(image, tmp_pat
     assert (all(incident.intended for incident in answer.incidents), answer.other_faults) == (True, [])
     assert {incident.cause.code for incident in answer.incidents} == {"shutdown", "standby", "preference"}
     assert list(log_variants.differences(log_variants.read_logs(archives))) == []
+
+
+@pytest.mark.parametrize("family", ["debian", "debian13"])
+def test_neither_a_second_log_nor_the_order_within_a_second_changes_a_recorded_days_causes(family):
+    day = log_variants.read_logs([RECORDED / f"ordinary-day-{family}.tar.xz"])
+    assert list(log_variants.differences(day)) == []

@@ -69,12 +69,8 @@ def test_each_planned_stop_is_listed_once_and_maintenance_has_no_downtime(day):
     assert all(outage.end for incident in incidents for outage in incident.downtime)
 
 
-def test_neither_a_second_log_nor_the_order_within_a_second_changes_a_days_causes(day):
-    assert list(log_variants.differences(day)) == []
-
-
 @pytest.mark.parametrize("name", ["stop-timeout", "split", "fence-loop", "quorum", "unfencing"])
-def test_neither_changes_the_causes_of_an_incident(name):
+def test_neither_a_second_log_nor_the_order_within_a_second_changes_an_incidents_causes(name):
     logs = {}
     for line in recording(name).splitlines(keepends=True):
         logs.setdefault((line.split()[3], log_variants.JOURNAL), []).append(line)

@@ -19,6 +19,8 @@ from labctl.base.run import RunResult, run
 from labctl.base.wait import wait_until
 from labctl.host.packages import MORE_PATH
 
+pytestmark = pytest.mark.minutes(0.5)
+
 ROOT = Path(__file__).parents[3]
 # What the launcher itself needs; everything else on PATH is a stand-in.
 TOOLS = (

@@ -22,6 +22,8 @@ from tests.rig.record import Record
 from tests.rig.releases import PREVIOUS
 from tests.rig.runs import process_count
 
+pytestmark = pytest.mark.minutes(0.5)
+
 ROOT = Path(__file__).parents[3]
 PASSED = "release has PASSED"
 # Each test appends its name and process to $EVENTS, and fails or is skipped if $FAIL or $SKIP name it.

@@ -18,10 +18,9 @@ from labctl.classroom.roster import RosterEntry
 from labctl.web.app import STATIC
 from tests.rig.classroom import PageClient, free_port
 from tests.rig.clone import Clone
-from tests.rig.markers import needs_root
 from tests.rig.web import serving
 
-pytestmark = needs_root
+pytestmark = pytest.mark.minutes(1)
 
 PYTHON = (sys.executable, "-P")
 

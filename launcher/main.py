@@ -38,9 +38,9 @@ def restore_default_signals() -> None:
 def announce_quick_tests(venv: VirtualEnvironment, console: Console) -> None:
     """Say how long `./lab test` takes, and what it installs."""
     console.say(
-        "the quick tests take about seven minutes on two CPUs, and a few more if the node image must be "
+        "the quick tests take 5 to 11 minutes on two CPUs, and a few more if the node image must be "
         "built first.",
-        "빠른 테스트는 CPU 2개에서 약 7분 걸리며, 노드 이미지를 먼저 빌드해야 하면 몇 분 더 걸립니다.",
+        "빠른 테스트는 CPU 2개에서 5~11분 걸리며, 노드 이미지를 먼저 빌드해야 하면 몇 분 더 걸립니다.",
     )
     console.say(
         f"if they are missing, it installs pytest, linters and mkdocs into {venv.directory}, and on the host "

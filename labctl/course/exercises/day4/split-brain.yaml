@@ -91,6 +91,9 @@ prepare:
       ExecStart=/bin/bash -c 'while sleep 0.5; do echo "$$EPOCHREALTIME $$HOSTNAME" >/dev/udp/{node3.internal}/5140; done'
       END
       systemctl daemon-reload
+      # A virtual machine that is fenced would lose the lines that show the split.
+      printf '[Journal]\nSyncIntervalSec=1s\n' >/etc/systemd/journald.conf.d/sync.conf
+      systemctl restart systemd-journald
   - on: node1
     run: |
       pcs host auth -u hacluster -p {password.hacluster} {node1.hostname} {node2.hostname}

@@ -91,9 +91,6 @@ prepare:
       ExecStart=/bin/bash -c 'while sleep 0.5; do echo "$$EPOCHREALTIME $$HOSTNAME" >/dev/udp/{node3.internal}/5140; done'
       END
       systemctl daemon-reload
-      # A virtual machine that is fenced would lose the lines that show the split.
-      printf '[Journal]\nSyncIntervalSec=1s\n' >/etc/systemd/journald.conf.d/sync.conf
-      systemctl restart systemd-journald
   - on: node1
     run: |
       pcs host auth -u hacluster -p {password.hacluster} {node1.hostname} {node2.hostname}
@@ -228,7 +225,9 @@ checks:
     task: 3
     on: [node1, node2]
     happened:
-      - {event: left, node: node2}  # as node1 saw it, so node1 was cut off and not switched off
+      # node1 noticed the loss, so it was cut off and not switched off. Its token times out seconds before the
+      # membership changes, whereas fencing without a delay discards its lines about that change.
+      - {event: logged, node: node1, program: corosync, matches: 'A processor failed|Failed to receive the leave'}
       - event: logged
         node: node2
         program: pacemaker-controld
@@ -326,6 +325,19 @@ near_miss:
         timeout: 180
     fails: once
     says: both nodes have written at the same time
+  - why:
+      en: corosync crashed on node1. The node was fenced, but it never competed with node2.
+      ko: node1의 corosync가 비정상 종료되었습니다. node1은 펜싱되었지만 node2와 경쟁한 적은 없습니다.
+    steps:
+      - {on: node1, run: systemctl kill --signal=KILL corosync}
+      - on: node2
+        run: |
+          until stonith_admin --history {node1.hostname} | grep successful; do sleep 1; done
+          until crm_mon -1 | grep "Online:.*"{node1.hostname}; do sleep 1; done
+        settle: true
+        timeout: 300
+    fails: seen
+    says: the journals show no split
 debrief:
   remember:
     en: A delay belongs to the device, and protects the node that this device would switch off.

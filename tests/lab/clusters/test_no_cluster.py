@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.rig.driver import dos, labctl
+from tests.rig.no_cluster import assert_healthy_without_cluster, daemons
 from tests.rig.user import failed
 from tests.rig.web import serving
 
@@ -13,25 +14,12 @@ pytestmark = pytest.mark.minutes(4)
 
 NODES = ("node1", "node2")
 DISABLED = "x-lab: {cluster: {enabled: false}}\n"
-CLUSTER_DAEMONS = {"corosync", "pacemakerd", "pcsd"}
 
 
 def start(lab, tmp_path, *options, text=DISABLED):
     override = tmp_path / "override.yaml"
     override.write_text(text)
     return lab.up_json("--override", str(override), *options)
-
-
-def daemons(lab, node):
-    return CLUSTER_DAEMONS & set(lab.on(node, "ps", "-eo", "comm=").stdout.split())
-
-
-def assert_healthy_without_cluster(lab):
-    status = lab.json("status")
-    assert (status["state"], status["problems"], status["cluster"]["enabled"]) == ("up", [], False)
-    for node in status["nodes"]:
-        assert daemons(lab, node["name"]) == set()
-        assert not lab.on(node["name"], "test", "-e", "/etc/corosync/corosync.conf", check=False).ok
 
 
 def test_no_start_forms_a_cluster(make_lab, tmp_path):

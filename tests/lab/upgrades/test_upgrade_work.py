@@ -10,6 +10,7 @@ from labctl.image.custom import LAB_IMAGES
 from labctl.image.store import ImageStore
 from tests.rig.course import wrong
 from tests.rig.driver import Driver, labctl
+from tests.rig.no_cluster import assert_healthy_without_cluster
 from tests.rig.rebootable_host import RebootableHost
 from tests.rig.releases import PREVIOUS
 from tests.rig.upgrade import FAMILY, installed, upgrade_in_place
@@ -74,10 +75,8 @@ def test_a_lab_without_a_cluster_keeps_its_work_and_gets_no_cluster(tmp_path, mo
         lab = Driver("t-upgrade-bare")
 
         def assert_healthy_with(work):
-            status = lab.json("status")
-            assert (status["state"], status["problems"], status["cluster"]["enabled"]) == ("up", [], False)
+            assert_healthy_without_cluster(lab)
             assert lab("exec", "node1", "--", "cat", "/root/work").stdout.strip() == work
-            assert lab("exec", "node1", "--", "pgrep", "-x", "corosync|pcsd", check=False).rc == 1
 
         old.labctl("up", "--lab", lab.name, "--family", FAMILY, "--nodes", "2", "--override", str(override))
         write_work(old, lab, "saved")

@@ -53,6 +53,8 @@ def main(words: Sequence[str]) -> int:
         return exit_code(error)
     console.note(shlex.join(["pytest", *arguments]))
     os.chdir(ROOT)
+    # Many CI images set this. Each process would then rewrite the assertions of pytest's plugins again.
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     return os.execv(sys.executable, [sys.executable, "-m", "pytest", *arguments])  # noqa: S606 (needs no shell)
 
 

@@ -65,11 +65,11 @@ def pytest_configure(config):
 def process_count(*, is_quick):
     """One process per CPU, if the memory suffices for a lab in each.
 
-    The quick tests get two more: they have only one lab, and it and many unit tests mostly wait.
+    The quick tests get one more: they have only one lab, whose process mostly waits.
     """
     cpus = len(os.sched_getaffinity(0))
     if is_quick:
-        return min(cpus + 2, MAX_QUICK_PROCESSES)
+        return min(cpus + 1, MAX_QUICK_PROCESSES)
     return max(1, min(cpus, psutil.virtual_memory().total // MEMORY_PER_LAB))
 
 

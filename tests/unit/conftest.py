@@ -15,7 +15,7 @@ from labctl.base.text import ENGLISH
 from labctl.bubble import start
 from labctl.cli.output import console
 from labctl.course.records import student
-from labctl.host import packages
+from labctl.host import packages, processes
 from labctl.lab import engine, resolved
 from labctl.lab.power_cycle import PowerOffRecord
 from labctl.lab.up.options import LabOptions
@@ -77,6 +77,12 @@ def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
     found = LabPaths("x", tmp_path / "labs" / "x")
     found.root.mkdir(parents=True)
     return found
+
+
+@pytest.fixture
+def no_processes(monkeypatch):
+    """For a lab that never runs: each of its operations would search the host's /proc several times."""
+    monkeypatch.setattr(processes, "owned", lambda: iter(()))
 
 
 @pytest.fixture

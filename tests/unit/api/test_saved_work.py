@@ -38,7 +38,7 @@ def seen():
 
 
 @pytest.fixture
-def course(paths, tmp_path, monkeypatch, seen):
+def course(paths, tmp_path, monkeypatch, seen, no_processes):
     """FIRST is open, and its nodes hold "work". A preparation writes its exercise's id."""
     description = settled(load_lab("x", nodes=2, environment={}), "debian", "none")
     resolved.save(paths, resolved.ResolvedLab(options=LabOptions(), described=description, lab=description))

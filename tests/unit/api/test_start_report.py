@@ -50,7 +50,7 @@ def seen():
 
 
 @pytest.fixture
-def course(paths, monkeypatch, seen):
+def course(paths, monkeypatch, seen, no_processes):
     description = settled(load_lab("x", environment={}), "debian", "userspace")
     resolved.save(paths, resolved.ResolvedLab(options=LabOptions(), described=description, lab=description))
     paths.storage.mkdir()

@@ -28,7 +28,7 @@ from tests.rig.errors import raises_code
 
 
 @pytest.fixture(autouse=True)
-def host(tmp_path, monkeypatch):
+def host(tmp_path, monkeypatch, no_processes):
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     monkeypatch.setattr(packages, "missing", lambda _: [])
 

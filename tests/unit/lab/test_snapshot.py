@@ -45,7 +45,7 @@ IMAGE = "0123abcd"
 
 
 @pytest.fixture(autouse=True)
-def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
+def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, no_processes: None) -> LabPaths:
     """A lab's folder as a lab that is off has it."""
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     found = lab_paths(NAME)

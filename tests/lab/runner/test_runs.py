@@ -190,7 +190,7 @@ def test_a_release_refuses_to_run_less(repo, argument):
 
 
 @pytest.mark.parametrize(
-    ("cpus", "gib", "quick", "slow"), [(1, 2, 3, 1), (2, 8, 4, 2), (4, 16, 6, 4), (32, 16, 8, 5)]
+    ("cpus", "gib", "quick", "slow"), [(1, 2, 2, 1), (2, 8, 3, 2), (4, 16, 5, 4), (32, 16, 8, 5)]
 )
 def test_the_processes_follow_the_cpus_and_the_memory(monkeypatch, cpus, gib, quick, slow):
     monkeypatch.setattr(os, "sched_getaffinity", lambda _: set(range(cpus)))

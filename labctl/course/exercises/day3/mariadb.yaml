@@ -418,6 +418,8 @@ near_miss:
     steps:
       - on: node4
         run: mariadb -h {vip.mariadb} -ucourse -pcourse -e 'ALTER TABLE visits ENGINE=MEMORY' course
+      # A power loss right after the conversion can lose the whole table.
+      - {on: [node1, node2, node3], run: "sync --file-system {path.mariadb_data}"}
     fails: survives
     says: confirmed writes are missing
   - why:

@@ -13,7 +13,7 @@ from labctl.course.files.check_types import CommandCheck, LoginCheck, PortCheck,
 from labctl.diagnose.checks.result import in_node
 from labctl.pacemaker.logs.lines import LogLine, parse_line
 from labctl.pacemaker.logs.messages import is_pacemaker, unknown_error
-from labctl.pacemaker.logs.severity import is_warning, weight
+from labctl.pacemaker.logs.severity import ERROR, is_warning, weight
 
 MAX_QUOTED = 200
 # Only these checks make a service do something, which it can refuse.
@@ -31,6 +31,8 @@ def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
         lines = []
         if isinstance(failure.check, ACTING):
             lines += [line for line in _errors(work.journal) if _is_involved(evidence, failure, line)]
+        if isinstance(failure.check, Proof):  # it starts services, and many of them warn at every start
+            lines = [line for line in lines if weight(line.message) >= ERROR]
         for unit, log in work.unit_logs.items():
             if any(
                 evidence.vocabulary.is_about(failure.check, name)

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from labctl.base.text import Text
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import words
-from labctl.course.causes.work import FileChange
+from labctl.course.causes.work import FileChange, NodeWork
 from labctl.course.files.exercise import Exercise
 
 MAX_QUOTED = 60
@@ -26,7 +26,7 @@ def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
         peers = [name for name in failure.passed_on or nodes if name in nodes and name != node]
         alike = [peer for peer in peers if _have_same_work(evidence.vocabulary.exercise, node, peer)]
         differences: list[tuple[int, str]] = []
-        for path in dict.fromkeys(path for peer in peers for path in nodes[peer].files):
+        for path in _comparable_paths(nodes[node], [nodes[peer] for peer in peers]):
             having = [peer for peer in peers if path in nodes[peer].files]
             relevance = _relevance(evidence, failure, path)
             is_on_all_passing = bool(failure.passed_on) and having == peers
@@ -39,6 +39,15 @@ def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
         if differences:
             yield Lead(failure.id, max(differences, key=lambda difference: difference[0])[1])
             return
+
+
+def _comparable_paths(node: NodeWork, peers: Sequence[NodeWork]) -> list[str]:
+    """The peers' changed files, except those on a file system that the node has not mounted."""
+    paths = []
+    for peer in peers:
+        unmounted = tuple(f"{point}/" for point in peer.mount_points if point not in node.mount_points)
+        paths += [path for path in peer.files if not f"{path}/".startswith(unmounted)]
+    return list(dict.fromkeys(paths))
 
 
 def _have_same_work(exercise: Exercise, first: str, second: str) -> bool:

@@ -72,6 +72,7 @@ class NodeWork:
     services: Mapping[str, float] = field(default_factory=dict)
     journal: Sequence[str] = ()
     unit_logs: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    mount_points: Sequence[str] = ()
 
 
 class StudentEdit(NamedTuple):
@@ -207,6 +208,7 @@ def node_work(answer: Mapping[str, Any]) -> NodeWork:
         services=answer.get("services", {}),
         journal=answer.get("journal", ()),
         unit_logs=answer.get("units", {}),
+        mount_points=answer.get("mount_points", ()),
     )
 
 

@@ -94,13 +94,18 @@ def report(request: Mapping[str, Any]) -> dict[str, Any]:
         "missing": [path for path in request["paths"] if path not in current],
         "history": read(HISTORY_FILE)[-MAX_FILE_BYTES:],
         "services": service_starts(),
+        "mount_points": [point for point, _ in mounts()],
     }
+
+
+def mounts() -> Iterator[list[str]]:
+    """Yield the mount point and the type of each file system (proc_pid_mounts(5))."""
+    return (line.split()[1:3] for line in read("/proc/self/mounts").splitlines())
 
 
 def entries(paths: Sequence[str]) -> dict[str, os.stat_result]:
     """The files in SEARCHED, those below the named paths, and those beside these and their parents."""
-    mounts = (line.split() for line in read("/proc/self/mounts").splitlines())
-    blocking = tuple(f"{fields[1]}/" for fields in mounts if fields[2] in BLOCKING_TYPES)
+    blocking = tuple(f"{point}/" for point, kind in mounts() if kind in BLOCKING_TYPES)
     depths = dict.fromkeys(SEARCHED, MAX_DEPTH)
     for path in paths:
         depths.setdefault(path, NAMED_DEPTH)

@@ -208,6 +208,36 @@ def test_a_line_that_only_the_failing_node_lacks_is_shown(node_files):
     assert "new key" in findings[0]
 
 
+@pytest.mark.parametrize(
+    ("mounted_on", "is_shown"), [(["node1"], False), (["node2"], True), (["node1", "node2"], True)]
+)
+def test_a_file_is_not_missed_where_its_disk_is_not_mounted(node_files, tmp_path, mounted_on, is_shown):
+    nodes = {"node1": node_files({}, {"sshd/allowed.keys": "key\n"}), "node2": node_files({}, {})}
+    for name in mounted_on:
+        assert "/proc" in nodes[name].mount_points
+        nodes[name] = replace(nodes[name], mount_points=[*nodes[name].mount_points, f"{tmp_path}/etc/sshd"])
+    _, findings = explained({"user": {"node2": "denied"}}, StudentWork(nodes))
+    assert ("allowed.keys" in findings[0]) is is_shown
+
+
+@pytest.mark.parametrize(
+    ("level", "message", "is_shown"),
+    [
+        ("Warning", "Could not increase number of max_open_files", False),
+        ("Warning", "Access denied for user", True),
+        ("ERROR", "Could not open the table", True),
+    ],
+)
+def test_a_proof_does_not_quote_the_warnings_of_every_start(level, message, is_shown):
+    proof = check("survives", "again", task=1, on=["node2"], run="mariadb -e SHUTDOWN", checks=["user"])
+    journal = [f"1797743711.2 node2 mariadbd[8]: [{level}] {message}"]
+    student = StudentWork({"node2": NodeWork(commands=["true"], journal=journal)})
+    _, findings = explained(
+        {"survives": "lost"}, student, exercise=made(tasks=TASKS, checks=[*CHECKS, proof])
+    )
+    assert (message in findings[0]) is is_shown
+
+
 def test_only_the_log_of_an_involved_service_is_quoted():
     journal = [
         "1797743711.1 node2 cron[7]: cannot open a table",

@@ -14,6 +14,7 @@ from labctl.course.files.exercise import HOST, Exercise, ExerciseStep
 from labctl.course.needs import proven_lab
 from labctl.course.step_output import StepOutput
 from labctl.labfile.family import load_family
+from labctl.nodes.engine.flush import flush_system_disks
 from labctl.pacemaker.idle import wait_until_idle
 
 UNLESS_SECONDS = 30.0
@@ -45,7 +46,10 @@ def run_steps(
 def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[ExerciseStep]) -> None:
     """Run steps on nodes that were just reset, where another reset is no way out. Raises LabError."""
     try:
-        run_steps(env, exercise, steps)
+        for number, step in enumerate(steps):
+            if number:  # the step may fence a node that has not yet saved the files of the earlier ones
+                flush_system_disks(env.engine, env.node_names)
+            run_step(env, exercise, step)
     except StepFailed as error:
         if other := proven_lab(exercise, env.lab):
             error.fix = other.command(exercise)

@@ -498,6 +498,15 @@ def test_a_standby_is_intended_only_during_its_exercise(here: ExerciseEnv, paths
     assert not intent.load(paths).standby
 
 
+def test_a_preparations_files_are_on_the_disk_before_its_next_step_and_the_student(here, engine, paths):
+    engine.with_disks.add("node2")
+    steps = [{"on": ["node2"], "run": "write"}, {"on": ["node1"], "run": "fence"}]
+    attempt.start(here, paths, made(prepare=steps))
+    words = [word for call in engine.calls if call.method == "run" for word in call.arguments[0]]
+    expected = ["write", "sync", "fence", "sync"]
+    assert [word for word in words if word in expected] == expected
+
+
 def test_a_preparation_that_settles_begins_before_the_fence_devices_run(
     here: ExerciseEnv, host: FakeLabControl, paths: LabPaths
 ) -> None:

@@ -19,6 +19,8 @@ from state import FAILED, MADE, MAKING, ROOT, VirtualEnvironment
 PYTHON_FITS = "import sys; assert sys.version_info >= (3, 11); import venv, ensurepip"
 LABCTL_IS_INSTALLED = "import importlib.metadata; importlib.metadata.version('labctl')"
 SHOWN_LOG_LINES = 15
+# No command of labctl imports these large packages of the extra `dev`.
+DEV_TOOLS = "/site-packages/(asyncssh|babel|backrefs|hypothesis|material|mypyc?|pymdownx|virtualenv)/"
 
 
 class Outcome(Enum):
@@ -238,6 +240,6 @@ class Installer:
     def _compile_in_background(self) -> None:
         """Write the bytecode, which a user without write access would have to compile on each call."""
         directories = [f"{ROOT}/labctl", f"{ROOT}/launcher", f"{self._directory}/lib"]
-        argv = [self._venv.python, "-P", "-m", "compileall", "-q", *directories]
+        argv = [self._venv.python, "-P", "-m", "compileall", "-q", "-x", DEV_TOOLS, *directories]
         # A shell's background job survives Ctrl-C. This one does not inherit the lock.
         subprocess.call(["sh", "-c", '"$@" </dev/null >/dev/null 2>&1 &', "sh", *argv], close_fds=True)

@@ -19,6 +19,8 @@ from labctl.base.wait import wait_until
 from labctl.guest import scripts
 from labctl.lab.transport import MARKED
 
+pytestmark = pytest.mark.minutes(0.3)
+
 ROOT = Path(__file__).parents[3]
 
 

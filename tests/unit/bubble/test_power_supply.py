@@ -20,6 +20,8 @@ from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
 from tests.fakes.peer import Peer
 
+pytestmark = pytest.mark.minutes(0.3)
+
 ADDRESSES = {"node1": ["192.168.90.110", "192.168.100.110"], "node2": ["192.168.100.120"]}
 
 

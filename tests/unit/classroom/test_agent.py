@@ -28,6 +28,8 @@ from tests.rig.classroom import new_lab
 from tests.rig.errors import raises_code
 from tests.rig.markers import needs_root
 
+pytestmark = pytest.mark.minutes(0.3)
+
 LAB = "ha-0000-01"
 SPEC = ClassLabSpec(settings=LabSettings(), courses=(), language="en")
 MONDAY, TUESDAY, FRIDAY = (f"2027-03-0{day}T09:00:00+00:00" for day in (1, 2, 5))

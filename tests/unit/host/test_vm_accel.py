@@ -14,6 +14,8 @@ from labctl.base.errors import Busy, HostLacks
 from labctl.host import acceleration, packages, trial_guest
 from labctl.host.acceleration import Acceleration, detect, remembered
 
+pytestmark = pytest.mark.minutes(0.3)
+
 # Its serial port is the file that -chardev names; how it behaves under KIND stands in the file KIND.
 EMULATOR = r"""#!/bin/sh
 here=$(dirname "$0")

@@ -44,6 +44,8 @@ from labctl.labfile.family import families, load_family, sources
 from labctl.nodes.engine.domain import FILES_SERIAL
 from tests.rig.errors import raises_code
 
+pytestmark = pytest.mark.minutes(0.3)
+
 VM_INIT = sources() / "images/vm/root/usr/lib/labctl/vm-init"
 HOLD_SCRIPT = VM_INIT.with_name("pacemaker-patience")
 FENCE_AGENT = sources() / "images/vm/root/usr/lib/labctl/fence-agent"

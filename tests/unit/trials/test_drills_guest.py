@@ -21,6 +21,8 @@ from labctl.guest.scripts import drill_log, drill_watch
 from labctl.pacemaker.commands import CRM_MON
 from labctl.trials.drills.trace import parse
 
+pytestmark = pytest.mark.minutes(0.3)
+
 RECORDED = Path(__file__).parents[1] / "recorded"
 SCRIPTS = Path(drill_log.__file__).parent
 MIB = 1 << 20

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import logging
-import socket
 from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
@@ -19,6 +18,7 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import run
 from labctl.base.threads import ThreadPool
 from labctl.host import processes
+from labctl.host.peers import server_pid
 
 log = logging.getLogger("labctl.bubble")
 
@@ -84,7 +84,7 @@ def confines_nodes(paths: LabPaths) -> bool:
         return False
     try:
         # The nodes inherit the AppArmor label of the lab's podman service, which listens on this socket.
-        label = (processes.PROC / f"{_server_pid(paths.socket)}/attr/apparmor/current").read_text()
+        label = (processes.PROC / f"{server_pid(paths.socket)}/attr/apparmor/current").read_text()
     except OSError:  # podman is restarting
         return False
     # The nodes escape the host's profiles only if the label is in the lab's policy namespace alone. A label
@@ -118,11 +118,3 @@ def _has_harmful_profiles() -> bool:
     labels_containers = not RUNTIMES.isdisjoint(mode_by_program)
     confines_node_programs = any(mode_by_program.get(program) == "(enforce)" for program in SIGNALLED)
     return labels_containers and confines_node_programs
-
-
-def _server_pid(path: Path) -> int:
-    """The process that listens on a Unix socket (unix(7), SO_PEERCRED)."""
-    with socket.socket(socket.AF_UNIX) as client:
-        client.settimeout(10)
-        client.connect(str(path))
-        return client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED)  # the first field of struct ucred

@@ -1,14 +1,16 @@
-"""The system calls that Python 3.11 does not offer: unshare(2), setns(2), prctl(2), ptrace(2)."""
+"""The system calls that Python 3.11 does not offer, for namespaces, mounts, capabilities and tracing."""
 
 from __future__ import annotations
 
 import ctypes
 import os
 
+CLONE_FS = 0x00000200  # the root and working directories
 CLONE_NEWNS = 0x00020000  # mounts
 CLONE_NEWCGROUP = 0x02000000
 CLONE_NEWNET = 0x40000000
 PR_CAPBSET_DROP = 24
+MS_REC, MS_PRIVATE, MNT_DETACH = 0x4000, 0x40000, 2  # sys/mount.h
 # linux/ptrace.h, linux/wait.h
 PTRACE_CONT, PTRACE_DETACH, PTRACE_GETEVENTMSG, PTRACE_SEIZE = 7, 17, 0x4201, 0x4206
 PTRACE_EVENT_EXIT = 6
@@ -41,6 +43,22 @@ def setns(path: str, kind: int) -> None:
         _check(_libc.setns(fd, kind), f"setns {path}")
     finally:
         os.close(fd)
+
+
+def mount(target: str, *, file_system: str = "", flags: int = 0) -> None:
+    """mount(2) without a device. Raises OSError."""
+    answer = _libc.mount(b"none", os.fsencode(target), file_system.encode(), ctypes.c_ulong(flags), None)
+    _check(answer, f"mount {target}")
+
+
+def detach_mount(target: str) -> None:
+    """Unmount a whole tree lazily, with umount2(2). Raises OSError."""
+    _check(_libc.umount2(os.fsencode(target), MNT_DETACH), f"umount {target}")
+
+
+def pivot_root(new_root: str, put_old: str) -> None:
+    """pivot_root(2). Raises OSError."""
+    _check(_libc.pivot_root(os.fsencode(new_root), os.fsencode(put_old)), "pivot_root")
 
 
 def drop_capabilities() -> None:

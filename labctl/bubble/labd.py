@@ -24,7 +24,7 @@ from labctl.base import crashes, files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import python_module
-from labctl.bubble import memory_limits, switch
+from labctl.bubble import memory_limits, stale_mounts, switch
 from labctl.bubble.exits import exits
 from labctl.bubble.faults.base import DaemonAccess
 from labctl.bubble.faults.client import KINDS_OF_DAEMON
@@ -83,7 +83,9 @@ def main() -> int:
     reset_tracer = ResetTracer(containers, power_supply, settings.addresses)
     on_start = partial(_on_container_start, containers, reset_tracer, settings.memory_limits or {})
     threading.Thread(
-        target=watch_resets, args=(containers, power_supply, on_start, stop), daemon=True
+        target=watch_resets,
+        args=(containers, Path(settings.socket), power_supply, on_start, stop),
+        daemon=True,
     ).start()
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(paths, settings, power_supply, stop), daemon=True).start()
@@ -184,7 +186,11 @@ def _on_container_start(
 
 
 def watch_resets(
-    engine: PodmanEngine, supply: PowerSupply, on_start: Callable[[str], None], stop: threading.Event
+    engine: PodmanEngine,
+    podman_socket: Path,
+    supply: PowerSupply,
+    on_start: Callable[[str], None],
+    stop: threading.Event,
 ) -> None:
     """Restart nodes that have rebooted themselves, as real servers do, and appliances that have failed.
 
@@ -198,6 +204,7 @@ def watch_resets(
         try:
             for name, code in exits(engine, stop, on_start):
                 log.info("%s went down with exit code %d", name, code)
+                stale_mounts.release(podman_socket)
                 if name in engine.appliances():
                     # An appliance that was stopped on purpose exits with 0, and stays off.
                     if code != 0 and _may_restart(starts.setdefault(name, [])):

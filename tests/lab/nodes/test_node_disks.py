@@ -4,12 +4,15 @@ import os
 import signal
 from pathlib import Path
 
+import psutil
 import pytest
 
 from labctl import Lab
 from labctl.base.errors import HOST_LACKS
 from labctl.base.run import run
 from labctl.base.wait import wait_until
+from labctl.bubble.start import await_podman
+from labctl.host.peers import server_pid
 from labctl.lab.up import defaults
 from labctl.lab.up.options import LabOptions
 from labctl.nodes.engine.base import State
@@ -118,6 +121,31 @@ def test_a_power_loss_discards_only_unsynced_writes(lab):
     fault(lab, "heal")
     lab.await_state("node1", State.ON)
     assert shell(lab, "cat /root/synced /root/cached", check=False).stdout == "kept\n"
+
+
+def park_podman_in(lab, node):
+    """Copy a file until the main thread of podman's service stays in the node's mount namespace."""
+    namespace = lab.on(node, "readlink", "/proc/1/ns/mnt").stdout.strip()
+    old_service = psutil.Process(server_pid(lab.paths.socket))
+    old_service.kill()  # its main thread may be parked elsewhere already
+    old_service.wait(TIMEOUT)
+    await_podman(lab.paths)
+    lab.disconnect()
+    link = Path(f"/proc/{server_pid(lab.paths.socket)}/ns/mnt")
+    for _ in range(200):
+        lab.engine.node(node).get("/etc/passwd")
+        if str(link.readlink()) == namespace:
+            return
+    pytest.skip("this podman does not copy files on its main thread")
+
+
+def test_a_node_boots_although_podman_has_stayed_in_its_mount_namespace(lab):
+    shell(lab, "echo kept >/root/synced; sync -f /")
+    park_podman_in(lab, "node1")
+    for node in ("node3", "node1", "node1"):  # the exit of node3 must leave the mounts of node1 alone
+        restart(lab, node)
+        assert lab.engine.node("node1").get("/root/synced") == b"kept\n"
+    assert len(attached(lab)) == 2
 
 
 def test_up_boots_a_node_that_is_off_and_replaces_one_whose_size_has_changed(lab, tmp_path):

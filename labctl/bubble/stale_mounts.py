@@ -1,0 +1,57 @@
+"""Unmounts the file systems of an exited container that podman's service still holds.
+
+To copy a file, a thread of podman enters the container's mount namespace and then ends (joinMountAndExec()
+in libpod/container_copy_linux.go). If that happens to be the main thread, Go parks it instead (mexit() in
+runtime/proc.go). The namespace then outlives the container, whose disks can never be mounted again.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import os
+from pathlib import Path
+
+from labctl.base.threads import ThreadPool
+from labctl.bubble import kernel
+from labctl.host.peers import server_pid
+from labctl.host.processes import PROC
+
+log = logging.getLogger("labctl.labd")
+
+
+def release(podman_socket: Path) -> None:
+    """Empty the mount namespace of podman's main thread, if it is alone in it. Call this in the bubble."""
+    try:
+        process = PROC / str(server_pid(podman_socket))
+        if _holds_stale_mounts(process):
+            with ThreadPool(1) as thread:  # a new thread, because it does not return from there
+                thread.submit(_unmount_all, f"{process}/ns/mnt").result()
+            log.info("released the mounts of an exited container from podman")
+    except OSError as error:
+        log.warning("podman may still hold the mounts of an exited container: %s", error)
+
+
+def _holds_stale_mounts(process: Path) -> bool:
+    """Whether no other thread shares the mount namespace of this main thread, and it is not yet empty."""
+    namespace = (process / "ns/mnt").readlink()
+    for other in [*PROC.glob("[0-9]*"), *(process / "task").iterdir()]:
+        with contextlib.suppress(OSError):  # it has exited
+            if other.name != process.name and (other / "ns/mnt").readlink() == namespace:
+                return False
+    return len((process / "mounts").read_bytes().splitlines()) > 1
+
+
+def _unmount_all(namespace: str) -> None:
+    """Enter a mount namespace, and replace all its mounts by an empty tmpfs. Raises OSError.
+
+    Unmounting alone would not do, because the parked thread has its root directory there. pivot_root(2)
+    moves that of every thread; its manual also describes the call with two equal arguments.
+    """
+    kernel.unshare(kernel.CLONE_FS)
+    kernel.setns(namespace, kernel.CLONE_NEWNS)
+    kernel.mount("/", flags=kernel.MS_REC | kernel.MS_PRIVATE)
+    kernel.mount("/proc", file_system="tmpfs")
+    os.chdir("/proc")
+    kernel.pivot_root(".", ".")
+    kernel.detach_mount(".")

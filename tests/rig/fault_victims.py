@@ -225,11 +225,14 @@ def test_a_node_that_reboots_during_a_cut_stays_isolated(lab):
         lab("power", "cycle", "node2")
         lab.await_restart("node2", before)
         Lab(lab.name).wait_for_node("node2", state="booted")
-        received = ["awk", "/^Icmp: [0-9]/ {print $2}", "/proc/net/snmp"]
+        # InEchos. InMsgs also counts the node's own "host unreachable" for each login to the target.
+        received = ["awk", "/^Icmp: [0-9]/ {print $10}", "/proc/net/snmp"]
         at_boot = lab.on("node2", *received).stdout  # broadcasts reach the kernel before any program runs
         lab.on("node2", "sleep", "2")
         assert lab.on("node2", *received).stdout == at_boot
         assert "bytes from" not in lab.on("node1", "cat", "/run/t-ping").stdout
+        fault(lab, "heal")
+        wait_until("the pings to arrive", lambda: lab.on("node2", *received).stdout != at_boot, timeout=60)
     finally:
         lab.on("node1", "sh", "-c", "systemctl stop t-ping; rm -f /run/t-ping")
         fault(lab, "heal")

@@ -155,6 +155,7 @@ class NodeFacts:
     reach: Mapping[str, bool] = field(default_factory=dict)  # whether each address answered a ping
     outside: bool | None = None  # whether a name server outside answered
     disk_free: int = 0  # free bytes in the root file system
+    is_root_read_only: bool = False
     full: tuple[str, ...] = ()  # mount points of other file systems that are full
     blocks: Mapping[str, int] = field(default_factory=dict)  # the block devices' sizes in bytes
     mounts: Mapping[str, tuple[str, str]] = field(default_factory=dict)  # mount point → (type, source)
@@ -272,6 +273,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         reach=dict(document["reach"]),
         outside=document["outside"],
         disk_free=int(document["root"]["free"]),
+        is_root_read_only=bool(document["root"].get("read_only")),
         full=tuple(document.get("full", ())),
         blocks={str(disk["name"]): int(disk["size"] or 0) for disk in _json_objects(output_if_ok, "blocks")},
         mounts={point: (kind, source) for point, kind, source in document["mounts"]},

@@ -16,6 +16,7 @@ QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device
 # gone by then, and "linked" makes a unit known, no more.
 ENABLED = frozenset({"enabled", "alias", "static", "generated"})
 NO_HOSTNAME = frozenset({"", "(none)", "localhost"})  # the defaults of Linux and systemd
+READ_ONLY_ROOT = Text("the root file system is read-only, possibly because the host's disk was full")
 MIN_FREE_BYTES = 512 * 1024 * 1024
 # Nodes' and BMCs' logs are compared by the second.
 MAX_CLOCK_SKEW = 1.0
@@ -204,12 +205,15 @@ def time_agree(lab: LabSpec, facts: Facts, node: NodeSpec, answer: NodeFacts) ->
 
 
 def disk_space(node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """disk.room: 0.5 GiB is free on /, and no other file system that the daemons write to is full."""
+    """disk.room: / is writable with 0.5 GiB free, and no other file system of the daemons is full."""
     free = f"{facts.disk_free / 2**30:.1f} GiB"
     problems: list[str] = [Text("the file system {path} is full", path=path) for path in facts.full]
     hint = f"labctl exec {node.name} -- df -h {' '.join(['/', *facts.full])}"
     if facts.disk_free < MIN_FREE_BYTES:
         problems.append(Text("the root file system has only {free} free; 0.5 GiB is required", free=free))
+    if facts.is_root_read_only:
+        problems.append(READ_ONLY_ROOT)
+        hint = "labctl up"
     return judged(
         "disk.room",
         node.name,

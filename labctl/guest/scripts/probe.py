@@ -10,6 +10,7 @@ server of labctl 0.4.0 or older passes it as an argument. Output: a JSON documen
 from __future__ import annotations
 
 import contextlib
+import errno
 import json
 import os
 import re
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
 
 FORMAT = 1
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
+MACHINE_ID = "/etc/machine-id"
 BY_ID = "/dev/disk/by-id"
 COMMAND_TIMEOUT = 5.0
 TOTAL_TIMEOUT = 15.0  # more than all others: a part that is late makes the document invalid
@@ -338,7 +340,7 @@ def collect(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str, A
         "uptime": _age_of_pid1(),
         "monotonic": time.clock_gettime(time.CLOCK_MONOTONIC),
         "mounts": mounts,
-        "root": {"free": space["/"].f_bavail * space["/"].f_frsize},
+        "root": {"free": space["/"].f_bavail * space["/"].f_frsize, "read_only": _is_root_read_only(mounts)},
         "full": sorted(path for path, it in space.items() if path != "/" and it.f_bavail * 100 < it.f_blocks),
         "pcs_hosts": None if hosts is None else sorted(hosts),  # the tokens stay in the node
         "at_boot": at_boot(),
@@ -349,6 +351,21 @@ def collect(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str, A
         "started": started,
         "ended": time.time(),
     }
+
+
+def _is_root_read_only(mounts: Sequence[Sequence[str]]) -> bool:
+    """Whether / refuses writes, as after an I/O error. An overlay's mount options do not show that.
+
+    The file is only opened, because a write would hang on a stalled disk. It is in the writable layer since
+    the first boot, unless systemd has mounted a transient one (machine-id(5)).
+    """
+    if any(point == MACHINE_ID for point, *_ in mounts):
+        return False
+    try:
+        os.close(os.open(MACHINE_ID, os.O_WRONLY))
+    except OSError as error:
+        return error.errno == errno.EROFS
+    return False
 
 
 def _age_of_pid1() -> float:

@@ -280,7 +280,7 @@ def _perform(
             _await_rejoin_allowed(context, name, peers)
         _start(context, context.lab.node(name))
     elif action.do is Do.START_NODE:
-        # A node that is on but does not respond is power-cycled.
+        # A node that is on but does not work is power-cycled.
         if engine.is_on(name):
             engine.power_off(name)
         _await_rejoin_allowed(context, name, peers)

@@ -39,6 +39,7 @@ from labctl.lab.up.resolve import hypervisor_for, kept_image, resolve
 from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import secrets
+from labctl.nodes.engine import node_disk
 from labctl.nodes.engine.flush import flush_system_disks
 from labctl.nodes.engine.hypervisor import Hypervisor
 from labctl.nodes.engine.hypervisors import hypervisor_of
@@ -117,9 +118,12 @@ def prepare(request: UpRequest, progress: UpProgress) -> PreparedUp:
     before = resolved.load(paths)
     is_new = not paths.storage.exists()  # podman's storage directory is created at the lab's first start
     # A lab runs if its namespaces (its bubble) exist.
-    running = bubble.find(paths) is not None
-    if running:
+    namespaces = bubble.find(paths)
+    running = namespaces is not None
+    if namespaces:
         _end_faults(paths, before, progress, dry_run=request.dry_run)
+        if not record.active(paths):  # a remaining fault may have stalled a disk
+            node_disk.reveal_errors(paths.root, namespaces.root)
     asked = asked_for(request, before, hypervisor_of(paths), progress.notes.append)
     if not running:
         require_podman()  # before anything parses an old podman's output

@@ -9,6 +9,7 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from labctl.base.text import Text
+from labctl.diagnose.checks.nodes import READ_ONLY_ROOT
 from labctl.labfile.profile import Service
 from labctl.nodes.engine.base import State
 from labctl.nodes.storage.base import TARGET
@@ -222,7 +223,7 @@ def _recreation(node: NodeSpec, changed: tuple[str, ...], setup: ClusterSetup) -
 
 
 def _for_machine(node: NodeSpec, observed: ObservedLab, setup: ClusterSetup) -> list[PlanAction]:
-    """Return the actions that create, start or resume the node's machine; none if it runs and responds."""
+    """Return the actions that create, start or resume the node's machine; none if it is working."""
     machine = observed.machines.get(node.name)
     if machine is None:
         return [PlanAction(Do.CREATE_NODE, node.name, Text("the node does not exist"), setup)]
@@ -240,6 +241,8 @@ def _for_machine(node: NodeSpec, observed: ObservedLab, setup: ClusterSetup) -> 
                 ClusterSetup.KEEP,
             )
         ]
+    if member.booted and member.is_root_read_only:
+        return [PlanAction(Do.START_NODE, node.name, READ_ONLY_ROOT, ClusterSetup.KEEP)]
     return []
 
 

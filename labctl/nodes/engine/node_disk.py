@@ -148,7 +148,7 @@ class NodeDisk:
         try:
             with files.locked(self.image.parent, Text("the nodes' disks to be mounted"), timeout=SECONDS):
                 # A simulated power loss leaves the file system mounted but shut down, so it is mounted again.
-                if not self._is_writable():
+                if not self.is_writable():
                     self._unmount()
                     self.mount()
         except (CommandFailed, loop_devices.NoLoopDevice) as error:
@@ -225,7 +225,7 @@ class NodeDisk:
         self._unmount()
         self.image.unlink(missing_ok=True)
 
-    def _is_writable(self) -> bool:
+    def is_writable(self) -> bool:
         """Whether the file system is mounted, and has neither lost its power nor met an error."""
         try:
             os.utime(self._directory)
@@ -283,6 +283,15 @@ def end_stalls(lab_directory: Path, root: Path | None) -> None:
                     succeeds(
                         ["unshare", "--mount", "sh", "-c", thaw, device_file, image.parent], timeout=SECONDS
                     )
+
+
+def reveal_errors(lab_directory: Path, root: Path) -> None:
+    """Write to each disk, so that one with an aborted journal turns read-only. A stalled disk blocks this.
+
+    ext4 notices that only at the next write (ext4_journal_check_start() in Linux).
+    """
+    for image in images(lab_directory):
+        NodeDisk(image, root).is_writable()
 
 
 def await_release(lab_directory: Path) -> None:

@@ -110,6 +110,30 @@ def test_a_full_disk_survives_a_reboot_and_a_deletion_makes_room(lab):
     shell(lab, f"rm /root/old; sync -f /; {write}")
     fault(lab, "heal")
     shell(lab, "head -c 100M /dev/zero >/etc/new; rm /etc/new")
+    restart(lab)  # after a boot with a full disk, journald keeps its journal in /run
+
+
+def failed_checks(lab):
+    checks = lab.json("validate", check=False)["checks"]
+    return {(check["id"], check["node"]) for check in checks if check["status"] == "failed"}
+
+
+def test_up_reboots_a_node_whose_disk_has_turned_read_only(lab):
+    shell(lab, "echo kept >/root/synced; sync -f /")
+    bystander = lab.started("node3")
+    device = shell(lab, "mountpoint --fs-devno /var/log/journal").stdout.strip()
+    loop = Path("/sys/dev/block", device).resolve().name
+    Path("/sys/fs/ext4", loop, "trigger_fs_error").write_text("test")
+    # Some kernels refuse to read from it, too.
+    assert failed_checks(lab) & {("disk.room", "node1"), ("node.running", "node1")}
+    lab.up()
+    assert shell(lab, "touch /root/synced && cat /root/synced").stdout == "kept\n"
+    assert (failed_checks(lab), lab.started("node3")) == (set(), bystander)
+
+
+def test_a_stalled_disk_does_not_block_the_probe(lab):
+    inject(lab, "stall-disk", "node1")
+    assert not failed_checks(lab) & {("disk.room", "node1"), ("node.running", "node1")}
 
 
 def test_a_power_loss_discards_only_unsynced_writes(lab):
@@ -126,16 +150,18 @@ def test_a_power_loss_discards_only_unsynced_writes(lab):
 def park_podman_in(lab, node):
     """Copy a file until the main thread of podman's service stays in the node's mount namespace."""
     namespace = lab.on(node, "readlink", "/proc/1/ns/mnt").stdout.strip()
-    old_service = psutil.Process(server_pid(lab.paths.socket))
-    old_service.kill()  # its main thread may be parked elsewhere already
-    old_service.wait(TIMEOUT)
-    await_podman(lab.paths)
-    lab.disconnect()
-    link = Path(f"/proc/{server_pid(lab.paths.socket)}/ns/mnt")
-    for _ in range(200):
-        lab.engine.node(node).get("/etc/passwd")
-        if str(link.readlink()) == namespace:
-            return
+    # The main thread may be parked elsewhere, or busy for good. The bubble allows five starts a minute.
+    for _ in range(3):
+        old_service = psutil.Process(server_pid(lab.paths.socket))
+        old_service.kill()
+        old_service.wait(TIMEOUT)
+        await_podman(lab.paths)
+        lab.disconnect()
+        link = Path(f"/proc/{server_pid(lab.paths.socket)}/ns/mnt")
+        for _ in range(40):
+            lab.engine.node(node).get("/etc/passwd")
+            if str(link.readlink()) == namespace:
+                return
     pytest.skip("this podman does not copy files on its main thread")
 
 

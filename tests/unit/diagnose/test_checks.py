@@ -181,6 +181,7 @@ BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
     ("time.agree", "node2", lambda answer: replace(answer, clock=(-7.1, -7.0)), ("node2",)),
     ("disk.room", "node3", lambda answer: replace(answer, disk_free=100_000_000), ("node3",)),
     ("disk.room", "node3", lambda answer: replace(answer, full=("/var",)), ("node3",)),
+    ("disk.room", "node3", lambda answer: replace(answer, is_root_read_only=True), ("node3",)),
     ("network.addresses", "node3", lambda answer: replace(answer, nics={}), ("node3",)),
     ("network.addresses", "node3", with_leg(addresses=()), ("node3",)),
     ("network.addresses", "node3", with_leg(up=False), ("node3",)),

@@ -15,6 +15,7 @@ from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.guest import scripts
 from labctl.nodes.engine.base import Engine, File
+from labctl.nodes.engine.flush import flush_system_disks
 from labctl.trials.agents.environment import (
     PROBE,
     ROOT,
@@ -82,6 +83,7 @@ class AgentUnderTest:
             node = self.engine.node(host.name)
             node.put([File(path, text, 0o755) for path, text in programs.items()])
             node.run(link, timeout=GRACE)
+        flush_system_disks(self.engine, [host.name for host in self.site.hosts])  # any failed stop fences
 
     def require_installed(self) -> None:
         """Raises UsageError if the user has named an installed agent that a node lacks."""

@@ -203,7 +203,7 @@ class AgentTestSteps:
         self.cluster.await_successor(before)
         host, began = self.cluster.host((before.promoted or before.nodes)[0]), time.monotonic()
         configuration = self.agent.configuration
-        flush_system_disks(self.agent.engine, [host.name])  # the agent and its files have just been installed
+        flush_system_disks(self.agent.engine, [host.name])  # the service's files may be only seconds old
         self.cluster.powered_off = host
         switch(self.paths, "off", host.name)
         self.cluster.observe()  # finds a node that is still there

@@ -10,6 +10,7 @@ import pytest
 from labctl import Lab
 from labctl.base.errors import HOST_LACKS
 from labctl.base.run import run
+from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.bubble.start import await_podman
 from labctl.host.peers import server_pid
@@ -158,8 +159,8 @@ def park_podman_in(lab, node):
         await_podman(lab.paths)
         lab.disconnect()
         link = Path(f"/proc/{server_pid(lab.paths.socket)}/ns/mnt")
-        for _ in range(40):
-            lab.engine.node(node).get("/etc/passwd")
+        for _ in range(10):
+            in_parallel(lab.engine.node(node).get, ["/etc/passwd"] * 12)  # one at a time would leave it idle
             if str(link.readlink()) == namespace:
                 return
     pytest.skip("this podman does not copy files on its main thread")

@@ -2,7 +2,9 @@
 
 import pytest
 
+from labctl.api.course.tester import STUDENT
 from labctl.api.why import overview
+from labctl.base.paths import state_root
 from labctl.base.times import epoch
 from tests.rig.web import serving
 
@@ -14,7 +16,9 @@ def last_incident(lab):
         timeline = events.until(
             "timeline", lambda found: any(item["done"] for item in found["failovers"][-1:])
         )
-        return timeline["failovers"][-1]
+    # The server does not share the tester's context, and has put a record into the default directory.
+    (state_root() / "students" / f"{STUDENT}.json").unlink(missing_ok=True)
+    return timeline["failovers"][-1]
 
 
 def assert_the_same_outage(lab, resource, seconds):

@@ -2,18 +2,15 @@
 
 import os
 import signal
+import sys
 from pathlib import Path
 
-import psutil
 import pytest
 
 from labctl import Lab
 from labctl.base.errors import HOST_LACKS
 from labctl.base.run import run
-from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
-from labctl.bubble.start import await_podman
-from labctl.host.peers import server_pid
 from labctl.lab.up import defaults
 from labctl.lab.up.options import LabOptions
 from labctl.nodes.engine.base import State
@@ -148,30 +145,33 @@ def test_a_power_loss_discards_only_unsynced_writes(lab):
     assert shell(lab, "cat /root/synced /root/cached", check=False).stdout == "kept\n"
 
 
-def park_podman_in(lab, node):
-    """Copy a file until the main thread of podman's service stays in the node's mount namespace."""
-    namespace = lab.on(node, "readlink", "/proc/1/ns/mnt").stdout.strip()
-    # The main thread may be parked elsewhere, or busy for good. The bubble allows five starts a minute.
-    for _ in range(3):
-        old_service = psutil.Process(server_pid(lab.paths.socket))
-        old_service.kill()
-        old_service.wait(TIMEOUT)
-        await_podman(lab.paths)
-        lab.disconnect()
-        link = Path(f"/proc/{server_pid(lab.paths.socket)}/ns/mnt")
-        for _ in range(10):
-            in_parallel(lab.engine.node(node).get, ["/etc/passwd"] * 12)  # one at a time would leave it idle
-            if str(link.readlink()) == namespace:
-                return
-    pytest.skip("this podman does not copy files on its main thread")
+# podman's service gets into this state only by chance, so this server stands in for it.
+PARKED_SERVER = """
+import os, socket, sys, time
+from labctl.bubble import kernel
+ready, tell = os.pipe()
+if os.fork():
+    os.close(tell)
+    sys.exit(not os.read(ready, 1))
+server = socket.create_server("/run/t-parked", family=socket.AF_UNIX)
+kernel.setns(f"/proc/{sys.argv[1]}/ns/mnt", kernel.CLONE_NEWNS)
+os.setsid()
+os.closerange(0, 3)
+os.write(tell, b"!")
+time.sleep(300)
+"""
+RELEASE = "from labctl.bubble.stale_mounts import release; release('/run/t-parked')"
 
 
-def test_a_node_boots_although_podman_has_stayed_in_its_mount_namespace(lab):
+def test_the_mounts_that_a_server_keeps_of_an_exited_node_are_released(lab):
     shell(lab, "echo kept >/root/synced; sync -f /")
-    park_podman_in(lab, "node1")
-    for node in ("node3", "node1", "node1"):  # the exit of node3 must leave the mounts of node1 alone
-        restart(lab, node)
-        assert lab.engine.node("node1").get("/root/synced") == b"kept\n"
+    lab.inside(sys.executable, "-c", PARKED_SERVER, str(lab.engine.running_container("node1").pid))
+    lab.inside(sys.executable, "-c", RELEASE)
+    assert shell(lab, "cat /root/synced").stdout == "kept\n"  # a running node keeps its mounts
+    lab("power", "off", "node1")
+    lab.inside(sys.executable, "-c", RELEASE)
+    lab.up()
+    assert shell(lab, "cat /root/synced").stdout == "kept\n"
     assert len(attached(lab)) == 2
 
 

@@ -218,7 +218,8 @@ def test_no_victim_outlives_its_node(lab, kind):
 
 def test_a_node_that_reboots_during_a_cut_stays_isolated(lab):
     inject(lab, "cut", "node2", *ON_STORAGE.split())
-    pings = f"ping -qb -i 0.005 -w 900 192.168.100.255 & exec ping -n -i 0.005 -w 900 {VICTIM} >/run/t-ping"
+    ping = "timeout 900 ping -n -i 0.005"  # with -w, it would end at the first "host unreachable"
+    pings = f"{ping} -qb 192.168.100.255 & exec {ping} {VICTIM} >/run/t-ping"
     lab.on("node1", "systemd-run", "--quiet", "--collect", "--unit=t-ping", "sh", "-c", pings)
     try:
         before = lab.started("node2")

@@ -18,7 +18,6 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import run
 from labctl.base.threads import ThreadPool
 from labctl.host import processes
-from labctl.host.peers import server_pid
 
 log = logging.getLogger("labctl.bubble")
 
@@ -84,7 +83,7 @@ def confines_nodes(paths: LabPaths) -> bool:
         return False
     try:
         # The nodes inherit the AppArmor label of the lab's podman service, which listens on this socket.
-        label = (processes.PROC / f"{server_pid(paths.socket)}/attr/apparmor/current").read_text()
+        label = (processes.PROC / f"{processes.server_pid(paths.socket)}/attr/apparmor/current").read_text()
     except OSError:  # podman is restarting
         return False
     # The nodes escape the host's profiles only if the label is in the lab's policy namespace alone. A label

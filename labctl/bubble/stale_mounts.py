@@ -14,8 +14,7 @@ from pathlib import Path
 
 from labctl.base.threads import ThreadPool
 from labctl.bubble import kernel
-from labctl.host.peers import server_pid
-from labctl.host.processes import PROC
+from labctl.host.processes import PROC, server_pid
 
 log = logging.getLogger("labctl.labd")
 

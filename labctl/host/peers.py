@@ -1,4 +1,4 @@
-"""Finds the user or process at the other end of a local connection."""
+"""Filters connections over 127.0.0.1 by the user at their other end."""
 
 from __future__ import annotations
 
@@ -63,11 +63,3 @@ def _written(end: tuple[str, int]) -> str:
     """An address and port as that table has them."""
     address, port = end
     return f"{int.from_bytes(socket.inet_aton(address), sys.byteorder):08X}:{port:04X}"
-
-
-def server_pid(path: Path) -> int:
-    """The process that listens on a Unix socket (unix(7), SO_PEERCRED). Raises OSError."""
-    with socket.socket(socket.AF_UNIX) as client:
-        client.settimeout(10)
-        client.connect(str(path))
-        return client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED)  # the first field of struct ucred

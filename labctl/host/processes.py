@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import io
 import os
+import socket
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -32,6 +33,14 @@ def owned() -> Iterator[tuple[int, Sequence[str]]]:
                         with io.FileIO(f"{entry.path}/cmdline") as file:
                             raw = file.readall()
                         yield int(entry.name), raw.decode(errors="replace").rstrip("\0").split("\0")
+
+
+def server_pid(path: Path) -> int:
+    """The process that listens on a Unix socket (unix(7), SO_PEERCRED). Raises OSError."""
+    with socket.socket(socket.AF_UNIX) as client:
+        client.settimeout(10)
+        client.connect(str(path))
+        return client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED)  # the first field of struct ucred
 
 
 def first_owned_child(pid: int) -> int:

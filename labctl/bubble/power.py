@@ -9,6 +9,7 @@ import contextlib
 import logging
 import threading
 from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from labctl.base.deadline import Deadline, host_seconds, monotonic
@@ -16,6 +17,7 @@ from labctl.base.errors import LabError
 from labctl.bubble.settings import BubbleSettings
 from labctl.nodes.cluster.boot_gate import BootGate
 from labctl.nodes.engine.base import Engine
+from labctl.nodes.engine.node_disk import INSIDE, NodeDisk, image_of
 from labctl.nodes.storage.cut import cut
 
 if TYPE_CHECKING:
@@ -50,6 +52,7 @@ class PowerSupply:
         self._host_iscsi_sessions = keeper
         self._abort_disk_io = cut
         self._addresses = settings.addresses
+        self._lab_directory = Path(settings.root)
         self._vms = frozenset(settings.machines)
         self._timeout_factor = settings.pace
         self._engine = engine
@@ -95,6 +98,8 @@ class PowerSupply:
             self._io_pending.add(name)
         if cancel_start is not None:
             cancel_start.set()
+        if by_bmc:  # only a fenced node's last lines tell a cut network from a crash
+            NodeDisk(image_of(self._lab_directory, name), INSIDE).flush_journal()
         # With the lio driver, the host holds the node's iSCSI session, which is disconnected first.
         if self._host_iscsi_sessions is not None:
             self._host_iscsi_sessions.cut(name)

@@ -13,6 +13,7 @@ import os
 import shutil
 import stat
 import struct
+import threading
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -27,6 +28,7 @@ DIRECTORY = "node-disks"  # in the lab's directory
 MOUNTS = Path("/run/labctl-disks")
 INSIDE = Path("/")  # the bubble's root directory for a process that runs in the bubble
 SECONDS = 60.0
+JOURNAL_SECONDS = 1.0
 UNAVAILABLE = "node_disk.unavailable"
 # linux/fs.h and linux/ext4.h
 FIFREEZE, FITHAW, EXT4_IOC_SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D
@@ -201,6 +203,19 @@ class NodeDisk:
         """Write the cached data to the image (syncfs(2)). A disk that has lost its power has none."""
         if self._directory.is_mount():
             succeeds(["sync", "--file-system", self._directory], timeout=SECONDS)
+
+    def flush_journal(self) -> None:
+        """Write systemd's journal to the image, if the disk is mounted. Waits at most JOURNAL_SECONDS."""
+
+        def flush() -> None:
+            with contextlib.suppress(OSError):  # it has lost its power already
+                for path in self._directory.glob("journal/*/system.journal"):
+                    with path.open("rb") as file:
+                        os.fdatasync(file)
+
+        thread = threading.Thread(target=flush, daemon=True)
+        thread.start()
+        thread.join(JOURNAL_SECONDS)
 
     def set_stalled(self, *, stalled: bool) -> None:
         """Block all writes, or let them continue (fsfreeze(8)). Raises OSError."""

@@ -145,6 +145,7 @@ class IncidentLab:
             elif kind in SERVICES:
                 first.run("sh", "-ec", SERVICES[kind].setup, resource, first.hostname, timeout=SECONDS)
         run_until(first, IDLE)
+        self._on_all("sync --file-system /etc")  # a power loss would leave the agent empty
 
     def _nodes_for(self, incident: PlannedIncident) -> list[Node]:
         """The nodes, beginning with the one that runs the resource. Also prepares the incident."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from labctl.diagnose.incidents.index import reports
+from labctl.diagnose.incidents.index import reports, resource_of
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.pacemaker.logs.events import OperationSucceeded
@@ -18,16 +18,17 @@ SAME_SECOND = 1.0
 def with_plans_before_stops(occurrences: Sequence[Occurrence]) -> list[Occurrence]:
     """Move the stops of other nodes, and what those nodes have logged next, behind the plan for them."""
     result: list[Occurrence] = []
-    planned: set[Placement] = set()  # stops whose result has not been logged
-    unplanned: list[LogRecord] = []  # results since the last plan that no earlier plan has asked for
+    planned: set[Placement] = set()  # the last plan's stops whose result has not been logged
+    unplanned: list[LogRecord] = []  # results since the last plan that it has not asked for
     for occurrence in occurrences:
         result.append(occurrence)
         if isinstance(occurrence, LoggedPlan):
             stops = {(action.resource, action.node) for action in occurrence.disruptions}
-            early = _early_stops(occurrence, stops, unplanned)
+            early = _early_stops(occurrence, unplanned)
             if early:
                 _move_behind_plan(result, early)
-            planned |= stops - {_stopped(record) for record in early}
+            # Those of earlier plans are dropped, because a fenced node never logs its stops.
+            planned = stops - {_stopped(record) for record in early}
             unplanned = []
         elif not isinstance(occurrence, NodeLoss) and (placement := _stopped(occurrence)):
             if placement not in planned:
@@ -43,12 +44,16 @@ def _stopped(record: LogRecord) -> Placement | None:
     return None
 
 
-def _early_stops(plan: LoggedPlan, stops: set[Placement], results: Sequence[LogRecord]) -> list[LogRecord]:
-    """Select the results that a plan asks for in the same second. The DC's log is in order by itself."""
+def _early_stops(plan: LoggedPlan, results: Sequence[LogRecord]) -> list[LogRecord]:
+    """Select the results that a plan asks for in the same second. The DC's log is in order by itself.
+
+    Their node does not matter: a plan names only one node of a resource that is active on several.
+    """
+    resources = {action.resource for action in plan.disruptions}
     return [
         record
         for record in results
-        if record.host != plan.host and plan.at - record.at < SAME_SECOND and _stopped(record) in stops
+        if record.host != plan.host and plan.at - record.at < SAME_SECOND and resource_of(record) in resources
     ]
 
 

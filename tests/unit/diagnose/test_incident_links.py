@@ -171,16 +171,19 @@ def test_a_plan_is_the_cause_of_the_stops_of_its_second(incidents, stop_is_merge
     assert sorted(outage.resource for outage in incident.downtime) == ["db", "ip"]
 
 
-@pytest.mark.parametrize("named_node", ["a", "b"])
-@pytest.mark.parametrize("earlier", [[], [*LOSS, (10, "b", *MOVE), (900, "b", transition(2), IDLE)]])
-def test_an_early_stop_of_a_resource_on_two_nodes_follows_from_its_plan(incidents, earlier, named_node):
-    """earlier: a plan with a stop on that node, which has never run."""
+@pytest.mark.parametrize(
+    ("named_node", "earlier", "between"),
+    [
+        pytest.param("b", [], [], id="other-node"),
+        pytest.param("a", [(10, "b", *MOVE), (11, "b", transition(2), IDLE)], [], id="stop-that-never-ran"),
+        pytest.param("a", [], [transition(2)], id="two-plans"),
+    ],
+)
+def test_an_early_stop_of_a_resource_on_two_nodes_follows_its_plan(incidents, named_node, earlier, between):
     twice = "s: ocf resource db might be active on 2 nodes (attempting recovery)"
-    recovered = (11, "b", result("start", "db", "b"), IDLE)
     stop = (2000, "a", result("stop", "db", "a"))
-    plan = (2000, "b", twice, f"s: Actions: Restart db ( {named_node} )", transition(3))
-    before = sorted([*earlier, recovered], key=lambda entry: entry[0])
-    assert codes(incidents(*before, stop, plan))[-1] == "multiple-active"
+    plan = (2000, "b", *between, twice, f"s: Actions: Restart db ( {named_node} )", transition(3))
+    assert codes(incidents(*earlier, stop, plan))[-1] == "multiple-active"
 
 
 def test_a_stop_that_is_merged_after_the_whole_move_belongs_to_it(incidents):

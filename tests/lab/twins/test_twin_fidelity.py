@@ -85,8 +85,8 @@ def test_the_page_shows_the_audit(twin, locale, tmp_path):
         tab.go("audit")
         tab.press("audit")
         tab.finished("audit")
-        tab.see(verdict="bad")
-        finding = tab.see(finding="service.down", severity="error")
+        tab.see(verdict="warn")
+        finding = tab.see(finding="service.down", severity="warning")  # a ban confines it to one node
         finding.locator("[data-reproduce] summary").click()
         expect(finding).to_contain_text("fault inject power-off a")
         expect(tab.find(tab.find(scenario="node:a"), outcome="down")).to_contain_text("cache")

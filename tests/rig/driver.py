@@ -103,6 +103,11 @@ class Driver:
         document: dict[str, Any] = json.loads(self.up("--json", *words).stdout)
         return document
 
+    def failed_checks(self) -> list[tuple[str, str | None]]:
+        """The id and node of each check that `validate` fails."""
+        checks = self.json("validate", check=False)["checks"]
+        return [(check["id"], check["node"]) for check in checks if check["status"] == "failed"]
+
     def down(self) -> RunResult:
         """Take the lab down; the connection to its podman goes with it."""
         self.disconnect()

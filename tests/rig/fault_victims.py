@@ -233,7 +233,9 @@ def test_a_node_that_reboots_during_a_cut_stays_isolated(lab):
         assert lab.on("node2", *received).stdout == at_boot
         assert "bytes from" not in lab.on("node1", "cat", "/run/t-ping").stdout
         fault(lab, "heal")
-        wait_until("the pings to arrive", lambda: lab.on("node2", *received).stdout != at_boot, timeout=60)
+        wait_until(
+            "the pings to arrive", lambda: lab.on("node2", *received).stdout != at_boot, timeout=lab.timeout
+        )
     finally:
         lab.on("node1", "sh", "-c", "systemctl stop t-ping; rm -f /run/t-ping")
         fault(lab, "heal")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 
 import pytest
@@ -34,15 +33,9 @@ def dr(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]
     yield from brought_up("dr", tmp_path_factory)
 
 
-def validated(lab: Driver) -> list[tuple[str, str | None]]:
-    """The checks that fail."""
-    document = json.loads(lab("validate", "--json", check=False).stdout)
-    return [(check["id"], check["node"]) for check in document["checks"] if check["status"] == "failed"]
-
-
 class TestQuorumDeviceHost:
     def test_the_host_is_no_member_and_answers(self, qdevice: Driver) -> None:
-        assert validated(qdevice) == []
+        assert qdevice.failed_checks() == []
         document = qdevice.json("status")
         host = next(node for node in document["nodes"] if node["name"] == "qdevice")
         assert (host["role"], host["cluster"], host["cluster_name"]) == ("qnetd", None, None)
@@ -55,13 +48,13 @@ class TestQuorumDeviceHost:
     def test_the_host_is_healed_and_the_cluster_left_alone(self, qdevice: Driver) -> None:
         before = {name: qdevice.started(name) for name in ALL}
         qdevice.on("qdevice", "systemctl", "disable", "--now", "corosync-qnetd")
-        assert ("qnetd.answers", "qdevice") in validated(qdevice)
+        assert ("qnetd.answers", "qdevice") in qdevice.failed_checks()
         assert ("start-qnetd", "qdevice") in dos(qdevice.up_json())
         qdevice("power", "off", "qdevice")
         assert dos(qdevice.up_json())[0] == ("start-node", "qdevice")
         qdevice.engine.remove("qdevice")
         assert ("create-node", "qdevice") in dos(qdevice.up_json())
-        assert validated(qdevice) == []
+        assert qdevice.failed_checks() == []
         assert {name: qdevice.started(name) for name in ALL} == before
 
     @pytest.mark.timeout(600)
@@ -76,13 +69,13 @@ class TestQuorumDeviceHost:
             )
 
         wait_until("the device to vote", votes, timeout=TIMEOUT)
-        assert validated(qdevice) == []
+        assert qdevice.failed_checks() == []
         qdevice.on("node1", "pcs", "quorum", "device", "remove")
 
 
 class TestTwoClusters:
     def test_each_cluster_is_one_of_its_own(self, dr: Driver) -> None:
-        assert validated(dr) == []
+        assert dr.failed_checks() == []
         document = dr.json("status")
         assert [cluster["online"] for cluster in document["clusters"]] == [
             [name + FQDN for name in s] for s in SITES
@@ -108,7 +101,7 @@ class TestTwoClusters:
         assert dr.state("node3") is State.ON
         dr.await_online(*SITES[1])
         dr.await_online(*SITES[0])
-        assert validated(dr) == []
+        assert dr.failed_checks() == []
 
     @pytest.mark.timeout(600)
     def test_both_clusters_come_back_from_a_snapshot(self, dr: Driver) -> None:

@@ -19,6 +19,7 @@ from labctl.trials.drills.service import DIRECTORY, GROUP, LOG, UNIT
 from tests.rig.driver import ALL, LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 from tests.rig.outages import assert_the_same_outage
+from tests.rig.user import failed
 
 pytestmark = pytest.mark.minutes(10)
 
@@ -59,10 +60,6 @@ def begin(lab: Driver, *words: str, until: str = "injecting fault 1 ") -> Begun:
     process = Begun(argv, lab.log / f"{lab.name}.log", None)
     process.await_words(until, timeout=LONG)
     return process
-
-
-def failed(document: dict[str, Any]) -> set[str]:
-    return {check["id"] for check in document["checks"] if check["status"] == "failed"}
 
 
 def nothing_is_left(lab: Driver) -> None:

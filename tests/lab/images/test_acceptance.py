@@ -114,10 +114,7 @@ def test_a_failed_unit_that_the_lab_does_not_need_is_a_warning(family):
     assert [finding["status"] for finding in findings if finding["id"] == "failed-units"] == ["warning"]
 
     lab("exec", "node1", "--", "systemd-run", "--wait", "--unit=mine", "false", check=False)
-    checks = json.loads(lab("validate", "--json", check=False).stdout)["checks"]
-    assert [(check["id"], check["node"]) for check in checks if check["status"] == "failed"] == [
-        ("node.units", "node1")
-    ]
+    assert lab.failed_checks() == [("node.units", "node1")]
 
 
 def test_a_timer_that_fails_offline_is_found_and_leaves_the_lab_healthy(family):

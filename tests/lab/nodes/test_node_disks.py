@@ -111,11 +111,6 @@ def test_a_full_disk_survives_a_reboot_and_a_deletion_makes_room(lab):
     restart(lab)  # after a boot with a full disk, journald keeps its journal in /run
 
 
-def failed_checks(lab):
-    checks = lab.json("validate", check=False)["checks"]
-    return {(check["id"], check["node"]) for check in checks if check["status"] == "failed"}
-
-
 def test_up_reboots_a_node_whose_disk_has_turned_read_only(lab):
     shell(lab, "echo kept >/root/synced; sync -f /")
     bystander = lab.started("node3")
@@ -123,15 +118,15 @@ def test_up_reboots_a_node_whose_disk_has_turned_read_only(lab):
     loop = Path("/sys/dev/block", device).resolve().name
     Path("/sys/fs/ext4", loop, "trigger_fs_error").write_text("test")
     # Some kernels refuse to read from it, too.
-    assert failed_checks(lab) & {("disk.room", "node1"), ("node.running", "node1")}
+    assert set(lab.failed_checks()) & {("disk.room", "node1"), ("node.running", "node1")}
     lab.up()
     assert shell(lab, "touch /root/synced && cat /root/synced").stdout == "kept\n"
-    assert (failed_checks(lab), lab.started("node3")) == (set(), bystander)
+    assert (lab.failed_checks(), lab.started("node3")) == ([], bystander)
 
 
 def test_a_stalled_disk_does_not_block_the_probe(lab):
     inject(lab, "stall-disk", "node1")
-    assert not failed_checks(lab) & {("disk.room", "node1"), ("node.running", "node1")}
+    assert not set(lab.failed_checks()) & {("disk.room", "node1"), ("node.running", "node1")}
 
 
 def test_a_power_loss_discards_only_unsynced_writes(lab):

@@ -85,9 +85,7 @@ def test_a_session_that_was_ended_is_begun_again(main: Driver) -> None:
 def test_a_target_that_is_gone_is_served_again_with_its_data(main: Driver, how: tuple[str, ...]) -> None:
     main.on("node1", "sh", "-c", "echo precious | dd of=/dev/sdb bs=512 count=1 conv=sync,fsync 2>/dev/null")
     main("podman", *how, "target")
-    failed = {
-        check["id"] for check in main.json("validate", check=False)["checks"] if check["status"] == "failed"
-    }
+    failed = {check for check, _ in main.failed_checks()}
     assert "storage.target" in failed
     assert [action["do"] for action in main.up_json()["actions"]] == ["serve-disks"]
     again = main.on("node4", "dd", "if=/dev/sdb", "bs=512", "count=1", "iflag=direct", timeout=TIMEOUT)

@@ -63,8 +63,7 @@ def test_a_node_that_does_not_boot(worn: Driver) -> None:
 def test_a_daemon_that_does_not_run_is_reported(worn: Driver) -> None:
     worn.up(*TWO)
     worn.on("node2", "systemctl", "stop", "sshd.service")
-    document = worn.json("validate", check=False)
-    assert {check["node"] for check in document["checks"] if check["status"] == "failed"} == {"node2"}
+    assert {node for _, node in worn.failed_checks()} == {"node2"}
 
 
 DAMAGES = [

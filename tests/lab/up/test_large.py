@@ -12,9 +12,7 @@ def test_sixteen_nodes_start_validate_and_fence(make_lab):
     lab = make_lab("t-large")
     lab.timeout = 900
     lab.up("--nodes", str(len(NODES)))
-    assert [
-        check for check in lab.json("validate", check=False)["checks"] if check["status"] == "failed"
-    ] == []
+    assert lab.failed_checks() == []
     assert "node" not in lab.on("node1", "stonith_admin", "--history", "*", "--verbose").stdout
     for node in NODES:  # a fencer that gave up on the CIB at boot has no devices
         devices = lab.on(node, "stonith_admin", "--list-registered").stdout.split()

@@ -12,9 +12,7 @@ VIP = "ocf:heartbeat:IPaddr2 ip=192.168.90.211 cidr_netmask=24"
 
 
 def failing(lab: Driver) -> set[str]:
-    return {
-        check["id"] for check in lab.json("validate", check=False)["checks"] if check["status"] == "failed"
-    }
+    return {check for check, _ in lab.failed_checks()}
 
 
 def test_up_restores_the_fence_devices(main: Driver) -> None:

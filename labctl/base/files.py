@@ -18,12 +18,18 @@ WRITE_SECONDS = 60.0
 
 @contextlib.contextmanager
 def locked(
-    path: Path, what: Text, *, timeout: float, on_wait: Callable[[], object] = lambda: None, mode: int = 0o600
+    path: Path,
+    what: Text,
+    *,
+    timeout: float,
+    on_wait: Callable[[], object] = lambda: None,
+    mode: int = 0o600,
+    fix: str = "",
 ) -> Iterator[int]:
     """Run the block alone among all processes and threads that lock this path; yields the open file.
 
     path: a folder, or a file, which is created if missing; the holder may remove it.
-    what: completes the sentence "waited for …".  timeout: seconds.
+    what: completes the sentence "waited for …".  timeout: seconds.  fix: for the error at the timeout.
     on_wait: called if the lock is taken.  mode: of a file that is created.
     The kernel releases the lock when the holder ends, however it ends (flock(2)).  Raises TimedOut.
     """
@@ -38,7 +44,7 @@ def locked(
         from labctl.base.wait import wait_until  # slow to import, and rarely needed
 
         on_wait()
-        wait_until(what, taken, timeout=Deadline.fixed(timeout), every=0.05)
+        wait_until(what, taken, timeout=Deadline.fixed(timeout), every=0.05, fix=fix)
     try:
         yield file
     finally:

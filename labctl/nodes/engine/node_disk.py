@@ -330,9 +330,9 @@ def fallback_warning(error: HostLacks) -> Text:
 def _lock_once_detached(image: Path) -> Iterator[int]:
     """Wait until no loop device has the image locked, and yield its descriptor. Raises TimedOut, OSError."""
     image.stat()  # files.locked() would create it
-    with files.locked(
-        image, Text("the disk of {node} to be unmounted", node=image.stem), timeout=SECONDS
-    ) as file:
+    awaited = Text("the disk of {node} to be unmounted", node=image.stem)
+    fix = Text("end the programs on the host that have files of this node open, and repeat the command")
+    with files.locked(image, awaited, timeout=SECONDS, fix=fix) as file:
         yield file
 
 

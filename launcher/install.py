@@ -119,10 +119,11 @@ class Installer:
             (self._directory / MAKING).touch()
             remove(self._directory / MADE)
             remove(self._directory / FAILED)
+            self._compile_in_background(f"{ROOT}/labctl", f"{ROOT}/launcher")  # pip uses only one CPU
             if not self._pip_install(extra):
                 self._explain_pip_failure()
                 return False
-            self._compile_in_background()
+            self._compile_in_background(f"{self._directory}/lib")
             (self._directory / MADE).write_bytes(os.fsencode(f"{self._venv.recipe()}{extra}\n"))
             remove(self._directory / MAKING)
         except OSError as error:
@@ -237,9 +238,8 @@ class Installer:
             "고정된 버전을 구할 수 없으면 LABCTL_CONSTRAINTS=/dev/null을 설정하세요.",
         )
 
-    def _compile_in_background(self) -> None:
+    def _compile_in_background(self, *directories: str) -> None:
         """Write the bytecode, which a user without write access would have to compile on each call."""
-        directories = [f"{ROOT}/labctl", f"{ROOT}/launcher", f"{self._directory}/lib"]
         argv = [self._venv.python, "-P", "-m", "compileall", "-q", "-x", DEV_TOOLS, *directories]
         # A shell's background job survives Ctrl-C. This one does not inherit the lock.
         subprocess.call(["sh", "-c", '"$@" </dev/null >/dev/null 2>&1 &', "sh", *argv], close_fds=True)

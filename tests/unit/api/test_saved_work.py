@@ -12,7 +12,7 @@ import yaml
 from labctl import Context, Lab
 from labctl.api.common import exercise_env
 from labctl.api.common.handle import LabHandle
-from labctl.api.course import saving, starting
+from labctl.api.course import saving, selection, starting
 from labctl.api.course.unfinished import unfinished_work
 from labctl.base import events
 from labctl.base.errors import FAILED, OK, ActionFailed, Busy, HostLacks
@@ -69,7 +69,7 @@ def write(paths, text):
 
 def state(course):
     """The active exercise, and what the nodes hold."""
-    return course.exercises().active, (course.lab.paths.storage / "file").read_text()
+    return selection.load_record(course.lab).active, (course.lab.paths.storage / "file").read_text()
 
 
 def record_pass(paths, exercise):

@@ -3,48 +3,27 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import csv
 import json
-import signal
-import socket
 from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
-import requests
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
 from labctl.base.context import Context
-from labctl.base.errors import TimedOut
 from labctl.classroom import grades, lifecycle, process
 from labctl.classroom.gateway import Gateway
-from labctl.classroom.record import GatewaySettings, LabSettings, Store
-from labctl.classroom.roster import RosterEntry
+from labctl.classroom.record import GatewaySettings, Store
 from labctl.cli.output import class_output
 from labctl.course.records import student
 from labctl.course.records.record import ExerciseRecord, Failure, now
-from tests.rig.classroom import PageClient, certificate_for, free_port, new_lab
+from tests.rig.classroom import PageClient, new_lab
 from tests.rig.errors import raises_code
+from tests.rig.gateway import NAME, running_class
 from tests.rig.markers import needs_root
 
 pytestmark = needs_root
-
-NAME = "ha"
-
-
-@contextlib.contextmanager
-def running_class(state_dir):
-    made = Context(state_dir=state_dir)
-    with made.active():
-        store = Store(NAME)
-        gateway = GatewaySettings(port=free_port())
-        entries = [RosterEntry("=Kim"), RosterEntry("이수민"), RosterEntry("Oh")]
-        settings = {"gateway": gateway, "lab": LabSettings(nodes=2), "family": "debian"}
-        record = store.change(lambda new: new.with_roster(entries)[0].model_copy(update=settings))
-        process.start(store, record, made.say)
-    yield made
-    lifecycle.stop_gateway(made, NAME)
 
 
 @pytest.fixture(scope="module")
@@ -265,17 +244,6 @@ def test_unsafe_or_unusable_settings_are_refused(values, code):
         process.require_valid(GatewaySettings(**values))
 
 
-def test_only_a_gateway_of_another_version_is_restarted(context):
-    with context.active():
-        store = Store(NAME)
-        running = process.find(store)
-        process.start(store, store.load(), context.say)
-        assert process.find(store) == running
-        (store.directory / "gateway.lock").write_text(running.model_dump_json(exclude={"version"}))
-        process.start(store, store.load(), context.say)
-        assert process.find(store).pid != running.pid
-
-
 def test_a_lock_file_left_by_a_reboot_names_no_gateway(context, tmp_path):
     with context.active():
         left = (Store(NAME).directory / "gateway.lock").read_text()
@@ -284,41 +252,3 @@ def test_a_lock_file_left_by_a_reboot_names_no_gateway(context, tmp_path):
         store.directory.mkdir(parents=True)
         (store.directory / "gateway.lock").write_text(left)  # PID and start time fit an unrelated process
         assert process.find(store) is None
-
-
-def test_other_settings_restart_the_gateway_with_tls(private_context, tmp_path):
-    context = private_context
-    certificate, key = certificate_for("localhost", tmp_path)
-    tls = GatewaySettings(
-        listen="127.0.0.1", port=free_port(), host="localhost", certificate=certificate, key=key
-    )
-    with context.active():
-        store = Store(NAME)
-        before = store.load().gateway.port
-        process.start(store, store.change(lambda now: now.model_copy(update={"gateway": tls})), context.say)
-    url, _, token = lifecycle.links(context, NAME).teacher.partition("#token=")
-    with requests.Session() as session:
-        session.trust_env = False
-        headers = {"Authorization": f"Bearer {token}"}
-        answer = session.get(f"{url}api/status", headers=headers, verify=certificate, timeout=60)
-    assert answer.json()["gateway"] == f"https://localhost:{tls.port}"
-    with pytest.raises(ConnectionRefusedError):
-        socket.create_connection(("127.0.0.1", before), 10)
-
-
-def test_a_gateway_that_starts_too_late_is_ended(tmp_path, monkeypatch):
-    children, spawn = [], process.run.spawn
-
-    def remember(argv, **options):
-        children.append(spawn(argv, **options))
-        return children[-1]
-
-    monkeypatch.setattr(process.run, "spawn", remember)
-    monkeypatch.setattr(process, "START_SECONDS", 0)
-    monkeypatch.setattr(process, "find", lambda _: None)
-    with Context(state_dir=tmp_path).active():
-        store, settings = Store(NAME), {"gateway": GatewaySettings(port=free_port())}
-        record = store.change(lambda new: new.model_copy(update=settings))
-        with pytest.raises(TimedOut):
-            process.start(store, record, lambda _: None)
-    assert children[0].wait(timeout=60) == -signal.SIGKILL

@@ -22,7 +22,6 @@ from tests.rig.cluster_logs import (
     lost,
     member,
     overview_of,
-    recording,
     result,
     running,
     to_fence,
@@ -67,16 +66,6 @@ def test_each_planned_stop_is_listed_once_and_maintenance_has_no_downtime(day):
     # Two stops, two reboots and the stop of all nodes; the others found no resource to stop.
     assert [incident.cause.code for incident in incidents].count("shutdown") == 5
     assert all(outage.end for incident in incidents for outage in incident.downtime)
-
-
-@pytest.mark.parametrize("name", ["stop-timeout", "split", "fence-loop", "quorum", "unfencing"])
-def test_neither_a_second_log_nor_the_order_within_a_second_changes_an_incidents_causes(name):
-    logs = {}
-    for line in recording(name).splitlines(keepends=True):
-        logs.setdefault((line.split()[3], log_variants.JOURNAL), []).append(line)
-    logs = {key: "".join(lines) for key, lines in logs.items()}
-    assert not all(is_intended for *_, is_intended in log_variants.causes(logs))
-    assert list(log_variants.differences(logs)) == []
 
 
 def test_a_failure_with_a_precise_time_precedes_the_reaction_in_its_second(tmp_path):

@@ -80,6 +80,17 @@ PLACES = {
 NETWORK = ["connected", "virtual", "listening"]
 OF_NODE2 = [*NETWORK, "local-file", "shared-disk"]
 ON_STORAGE = "--network storage"
+# The arguments of `fault inject`, and the victims that must stop working.
+NETWORK_FAULTS = [
+    (f"cut node2 {ON_STORAGE}", [*NETWORK, "shared-disk"]),
+    (f"cut node2 --one-way {ON_STORAGE}", ["connected", "virtual", "shared-disk"]),
+    (f"cut --between node1/node2,node3 {ON_STORAGE}", NETWORK),
+    (f"cut --between node2/node1 --one-way {ON_STORAGE}", ["connected", "virtual"]),
+    (f"cut --between node1/node2 --one-way {ON_STORAGE}", ["connected", "listening"]),
+    (f"cut --between node2/node3 {ON_STORAGE}", []),
+    (f"loss node2 --amount 100% {ON_STORAGE}", [*NETWORK, "shared-disk"]),
+    (f"unplug node2 {ON_STORAGE}", [*NETWORK, "shared-disk"]),
+]
 
 
 @pytest.fixture
@@ -143,14 +154,7 @@ def victims(lab):
 @pytest.mark.parametrize(
     ("words", "hit"),
     [
-        (f"cut node2 {ON_STORAGE}", [*NETWORK, "shared-disk"]),
-        (f"cut node2 --one-way {ON_STORAGE}", ["connected", "virtual", "shared-disk"]),
-        (f"cut --between node1/node2,node3 {ON_STORAGE}", NETWORK),
-        (f"cut --between node2/node1 --one-way {ON_STORAGE}", ["connected", "virtual"]),
-        (f"cut --between node1/node2 --one-way {ON_STORAGE}", ["connected", "listening"]),
-        (f"cut --between node2/node3 {ON_STORAGE}", []),
-        (f"loss node2 --amount 100% {ON_STORAGE}", [*NETWORK, "shared-disk"]),
-        (f"unplug node2 {ON_STORAGE}", [*NETWORK, "shared-disk"]),
+        *NETWORK_FAULTS,
         ("hang-daemon node2 --daemon t-victim", OF_NODE2),
         ("full-disk node2", ["local-file"]),
         ("stall-disk node2", ["local-file"]),
@@ -160,6 +164,10 @@ def victims(lab):
     ],
 )
 def test_a_fault_stops_exactly_its_victims(lab, words, hit):
+    assert_stops_exactly(lab, words, hit)
+
+
+def assert_stops_exactly(lab, words, hit):
     spared = set(PLACES) - set(hit)
     if lab.json("status")["storage"]["driver"] == "lio" and lab.engine.writable_layer("node2"):
         spared |= {"shared-disk"} if ON_STORAGE in words else set()  # the host has the session

@@ -23,7 +23,8 @@ from tests.rig.fault_contract import (  # noqa: F401 (collected here, with this 
     test_a_split_brain_ends_with_one_side,
 )
 from tests.rig.fault_victims import (  # noqa: F401
-    test_a_network_fault_reaches_every_victim,
+    NETWORK_FAULTS,
+    assert_stops_exactly,
     test_a_node_that_reboots_during_a_cut_stays_isolated,
     victims,
 )
@@ -49,6 +50,12 @@ def main(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Drive
     made.up("--storage", "userspace", env={"PATH": f"{programs}:{os.environ['PATH']}"})
     yield made
     made.down()
+
+
+@pytest.mark.usefixtures("victims")
+@pytest.mark.parametrize(("words", "hit"), NETWORK_FAULTS)
+def test_a_network_fault_stops_exactly_its_victims(lab, words, hit):  # noqa: F811
+    assert_stops_exactly(lab, words, hit)
 
 
 def test_a_fault_covers_a_port_that_appears_later(lab: Driver) -> None:  # noqa: F811

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 import pytest
 
 from labctl.base.wait import wait_until
+from labctl.nodes.engine.flush import flush_system_disks
 from labctl.nodes.engine.guest_files import peer_files
 from tests.rig.driver import ALL, Driver
 from tests.rig.fault_contract import (  # noqa: F401 (collected here, with this module's lab)
@@ -76,6 +77,7 @@ def test_a_node_that_boots_late_is_not_fenced(main: Driver) -> None:
     """Containers with the machines' unit: they are as fast as machines under KVM."""
     for node in ALL:
         main.engine.node(node).put(peer_files(seconds=600))
+    flush_system_disks(main.engine, ALL)
     for node in ALL:
         main.engine.power_off(node)
     for node in ALL[:3]:

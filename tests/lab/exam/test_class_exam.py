@@ -5,7 +5,6 @@ from __future__ import annotations
 import gc
 import json
 import re
-import shlex
 import warnings
 
 import pytest
@@ -13,14 +12,14 @@ from playwright.sync_api import expect
 
 from labctl import Lab
 from labctl.base.errors import FAILED, OK, USAGE, LabError
-from labctl.base.run import run
 from labctl.base.wait import wait_until
 from tests.rig.classroom import PageClient, forget, steps, write_class
 from tests.rig.driver import FAMILY, LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.exam import command_check, small_exam, words, write_exam
 from tests.rig.page import chromium, new_tab
+from tests.rig.terminal import on_terminal
 
-pytestmark = [pytest.mark.needs("browser", "test"), pytest.mark.minutes(5), pytest.mark.alone]
+pytestmark = [pytest.mark.needs("browser"), pytest.mark.minutes(5), pytest.mark.alone]
 
 NAME = "t-collect"
 QUESTION = re.compile(r"\[y/n\]", re.IGNORECASE)
@@ -102,24 +101,11 @@ def has(lab, path):
             gc.collect()
 
 
-def on_terminal(directory, *arguments, answer):
-    """Run labctl in tmux and answer its question. Returns its exit code."""
-    tmux = ["tmux", "-S", str(directory / "tmux"), "-f", "/dev/null"]
-
-    def shown(pattern):
-        def screen():
-            return run([*tmux, "capture-pane", "-pJ"], timeout=30).stdout
-
-        return wait_until(pattern, lambda: re.search(pattern, screen()), timeout=TIMEOUT, last_seen=screen)
-
-    command = f"{shlex.join([*LABCTL, *arguments])}; echo exit=$?; sleep {TIMEOUT}"
-    run([*tmux, "new-session", "-d", command], timeout=30)
-    try:
-        shown(QUESTION)
-        run([*tmux, "send-keys", answer, "Enter"], timeout=30)
-        return int(shown(r"exit=(\d+)")[1])
-    finally:
-        run([*tmux, "kill-server"], timeout=30)
+def answered(*arguments, answer):
+    """Run labctl on a terminal and answer its question. Returns its exit code."""
+    with on_terminal([*LABCTL, *arguments]) as terminal:
+        terminal.answer(f"{answer}\n")
+        return terminal.end()
 
 
 def test_a_lesson_runs_through_the_gateway(classroom, tab):
@@ -134,7 +120,7 @@ def test_a_lesson_runs_through_the_gateway(classroom, tab):
     assert class_("report")["students"][0]["done"] == 1
 
 
-def test_work_is_discarded_only_after_a_question_and_a_snapshot_brings_it_back(classroom, tab, tmp_path):
+def test_work_is_discarded_only_after_a_question_and_a_snapshot_brings_it_back(classroom, tab):
     classroom.start_exam()
     lab = classroom.labs[0]
     reset = ("exam", "start", "--reset", "--lab", lab.name)
@@ -143,7 +129,7 @@ def test_work_is_discarded_only_after_a_question_and_a_snapshot_brings_it_back(c
     lab.snapshot("create", "work")
 
     for command in (("down", "--lab", lab.name), reset):
-        assert on_terminal(tmp_path, *command, answer="") == FAILED
+        assert answered(*command, answer="") == FAILED
     tab.press("reset-exam")
     expect(tab.page.locator("dialog .command")).to_contain_text("--reset")
     tab.page.keyboard.press("Escape")
@@ -155,7 +141,7 @@ def test_work_is_discarded_only_after_a_question_and_a_snapshot_brings_it_back(c
     tab.type("n")
     assert has(lab, "/root/a")
 
-    assert on_terminal(tmp_path, *reset, answer="y") == OK
+    assert answered(*reset, answer="y") == OK
     lab("exec", "node1", "--", "sh", "-c", "test ! -e /root/a && touch /root/b")
     labctl(*reset)  # a script is not asked
     lab("exec", "node1", "--", "test", "!", "-e", "/root/b")

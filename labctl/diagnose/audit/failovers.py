@@ -1,7 +1,8 @@
 """The placements that failovers leave behind, and the failures that are tried again from them.
 
-A service stays where a failover has taken it, unless a preference brings it back. There is one placement for
-each node, so the verdicts do not depend on the node that the scheduler happens to choose first.
+There is one placement for each node, so the verdicts do not depend on the node that the scheduler happens to
+choose first. A service that returns at once gives none: a preference can bring it back, and so can the
+scheduler's balancing if it has no stickiness. That balancing depends on the nodes' names.
 """
 
 from __future__ import annotations

@@ -96,8 +96,22 @@ def test_renaming_and_reordering_the_nodes_changes_no_verdict(audit, tmp_path, n
     lab = random_lab(Random(f"{SEED}/{number}"))  # noqa: S311
     before = audit(lab, "node", "split")
     after = audit(rotated(lab, tmp_path, len(lab.cib.find("configuration/nodes"))), "node", "split")
-    assert (verdicts(after), after.ok) == (verdicts(before), before.ok)
+    assert (after.ok, verdicts(after).keys()) == (before.ok, verdicts(before).keys())
     assert verdicts(before)["vip"] != "survives"
+    # Without stickiness, Pacemaker itself decides by the names whether a service stays on the flawed node.
+    is_sticky = lab.cib.find(".//nvpair[@name='resource-stickiness']") is not None
+    for service, verdict in verdicts(before).items():
+        both = {verdict, verdicts(after)[service]}
+        assert len(both) == 1 or (both == {"down", "uncertain"} and not is_sticky), service
+
+
+@pytest.mark.parametrize(("stickiness", "expected"), [(0, ["uncertain", "down"]), (100, ["down", "down"])])
+def test_a_node_without_fencing_is_an_error_under_any_name(audit, tmp_path, stickiness, expected):
+    lab = without_preference(AuditedLab(3)).set("fence-node2", "instance_attributes", delay=900)
+    lab.set("vip", resource_stickiness=stickiness)
+    results = [audit(lab, "node"), audit(rotated(lab, tmp_path, 3), "node")]
+    assert [verdicts(result)["vip"] for result in results] == expected
+    assert [result.ok for result in results] == [False, False]
 
 
 # -- after a failover --------------------------------------------------------------------------------------

@@ -22,6 +22,7 @@ EXAMPLE = ROOT / "examples/ci/workflow.yml"
 LAST_WORDS = "::error::last words of a node"
 BREAK_THE_LAB = f"""
 labctl exec --all -- sh -c 'logger "{LAST_WORDS}"; echo "{LAST_WORDS}" >>/var/log/messages'
+labctl exec --all -- sh -c 'journalctl --sync; sync -f /'  # a power loss discards unsynced lines
 first=$(labctl wait resource web --json | jq -r '.nodes[0]')
 labctl fault inject power-off "$first"
 labctl wait resource web --not-on "$first"

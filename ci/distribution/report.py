@@ -8,13 +8,11 @@ GitHub's "Workflow commands for GitHub Actions".
 from __future__ import annotations
 
 import html
-import io
 import json
 import os
 import secrets
 import shutil
 import subprocess
-import tarfile
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -60,23 +58,9 @@ def read_logs(lab: str) -> dict[str, str]:
         name = log["name"]
         if log["source"] == "file":
             logs[f"labctl/{name}"] = log["text"]
-        elif log["source"] == "journal":
-            logs[f"{name}.log"] = log["text"]
         else:
-            parts = (log.get("error"), log["text"], read_syslog(lab, name))
-            logs[f"{name}.log"] = "\n".join(filter(None, parts))
+            logs[f"{name}.log"] = "\n".join(filter(None, (log.get("error"), log["text"])))
     return logs
-
-
-def read_syslog(lab: str, node: str) -> str:
-    """The system log of a container that is off, and so cannot run journalctl; empty if there is none."""
-    result = labctl("podman", f"--lab={lab}", "--", "cp", f"{node}:/var/log/messages", "-")
-    try:
-        with tarfile.open(fileobj=io.BytesIO(result.stdout)) as archive:
-            file = archive.extractfile("messages")
-            return file.read().decode(errors="replace").rstrip() if file else ""
-    except (tarfile.TarError, KeyError):
-        return ""
 
 
 def report_lab(lab: str, directory: Path) -> list[str]:

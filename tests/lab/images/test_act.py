@@ -20,8 +20,9 @@ pytestmark = pytest.mark.minutes(6)
 LAB = "t-workflow"
 EXAMPLE = ROOT / "examples/ci/workflow.yml"
 LAST_WORDS = "::error::last words of a node"
+# journalctl prefixes each line of a message, but not what follows a line separator. The report splits there.
 BREAK_THE_LAB = f"""
-labctl exec --all -- sh -c 'logger "{LAST_WORDS}"; echo "{LAST_WORDS}" >>/var/log/messages'
+labctl exec --all -- logger "a message\N{LINE SEPARATOR}{LAST_WORDS}"
 labctl exec --all -- sh -c 'journalctl --sync; sync -f /'  # a power loss discards unsynced lines
 first=$(labctl wait resource web --json | jq -r '.nodes[0]')
 labctl fault inject power-off "$first"

@@ -16,11 +16,13 @@ pytestmark = pytest.mark.minutes(10)
 PLAIN = {"x-lab": {"base_image": "debian:13"}}
 OF_CLUSTER = ("/etc/corosync", "/etc/pacemaker", "/var/lib/pcsd", "/etc/iscsi", "/etc/chrony", "/usr/lib/ocf")
 AGENT = ("env", "OCF_ROOT=/usr/lib/ocf")
+UP_SECONDS = 1200.0  # `up` may have to build the nodes' images first
 
 
 @pytest.fixture
 def up(image, tmp_path):
     lab = Driver("t-profiles")
+    lab.timeout = UP_SECONDS
 
     def start(services, *, check=True, **settings):
         file = tmp_path / "lab.json"

@@ -14,7 +14,7 @@ from labctl.base.text import Text
 from labctl.base.threads import in_parallel
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.labfile.model import LabSpec, NodeSpec
-from labctl.nodes.engine.base import Engine, ObservedMachine, State
+from labctl.nodes.engine.base import PCSD_TIMER, Engine, ObservedMachine, State
 from labctl.nodes.facts import NodeFacts, ProbeFailure
 from labctl.nodes.probe_client import access_version, probe_node
 
@@ -104,11 +104,14 @@ def request(
     qnetds = [other for other in lab.others if other.role == "qnetd" and pcsd and node.is_member]
     fenced = [other for other in lab.nodes if hardware and lab.fencing.enabled and other.role not in ARBITERS]
     bmc = {"address": str(lab.bmc_address), "user": lab.fencing.user, "password": lab.fencing.password}
+    units = [*units, *(["corosync-qnetd"] if node.role == "qnetd" else [])]
+    if node.runtime.boots_slowly and "pcsd" in units:
+        units.append(PCSD_TIMER)
     return {
         "member": node.is_member and lab.cluster.enabled,
         "since": since,
         "question": question if node.is_member else "",
-        "units": [*units, *(["corosync-qnetd"] if node.role == "qnetd" else [])],
+        "units": units,
         "names": [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)],
         "ping": [str(nic.address) for nic in peers if nic.network in networks],
         "outside": outside,

@@ -14,6 +14,7 @@ from functools import lru_cache
 from typing import Any, TypeAlias
 
 from labctl.base.text import Text
+from labctl.nodes.engine.base import PCSD_TIMER
 from labctl.pacemaker.cib.clones import Clone, parse_clones
 from labctl.pacemaker.cib.policy import ClusterPolicy, FenceSetup, parse_cib, parse_configuration
 from labctl.pacemaker.corosync_status import Corosync, parse_corosync
@@ -149,6 +150,7 @@ class NodeFacts:
     units: Mapping[str, Unit] = field(default_factory=dict)  # only those that are loaded
     failed_units: tuple[str, ...] = ()
     jobs: tuple[str, ...] = ()  # units that systemd is still starting or stopping
+    pcsd_timer_waits: bool = False  # whether a slow node's timer has yet to start pcsd
     nics: Mapping[str, NicFacts] = field(default_factory=dict)
     gateway: str = ""
     names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # name → its IPv4 addresses
@@ -215,13 +217,14 @@ class NodeFacts:
         return next((self.units[name] for name in names if name in self.units), None)
 
     def is_starting(self, unit: str) -> bool:
-        """Whether the unit is starting or has a queued job. Waiting for an auto-restart does not count."""
+        """Whether the unit is starting, or waits for a job or pcsd's timer, but not for an auto-restart."""
         known = self.units.get(unit)
         if known is None or known.active == "active":
             return False
         has_job = f"{unit}.service" in self.jobs
         is_activating = known.active == "activating" and known.sub != "auto-restart"
-        return has_job or is_activating
+        is_delayed = unit == "pcsd" and self.pcsd_timer_waits and known.enabled == "enabled"
+        return has_job or is_activating or (is_delayed and known.active == "inactive")
 
 
 Facts: TypeAlias = Mapping[str, NodeFacts | ProbeFailure]
@@ -260,13 +263,16 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     is_quorum_unanswered = "quorum" in commands and commands["quorum"]["rc"] is None  # it has no exit code
     if is_quorum_unanswered:
         corosync = None  # the other tools' answers alone would read as a cluster without members or votes
+    units = _units(output_if_exited.get("units", ""), float(document["monotonic"]))
+    pcsd_timer = units.pop(PCSD_TIMER, None)
     return NodeFacts(
         hostname=str(document["hostname"]),
         uptime=float(document["uptime"]),
         clock=clock,
-        units=_units(output_if_exited.get("units", ""), float(document["monotonic"])),
+        units=units,
         failed_units=parse_failed_units(output_if_exited.get("failed", "")),
         jobs=_units_with_jobs(output_if_exited.get("jobs", "")),
+        pcsd_timer_waits=pcsd_timer is not None and pcsd_timer.sub == "waiting",
         nics={nic.name: nic for nic in map(_nic, _json_objects(output_if_ok, "addresses"))},
         gateway=_default_gateway(_json_objects(output_if_ok, "routes")),
         names={name: tuple(addresses) for name, addresses in document["names"].items()},

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from labctl.nodes.engine.base import RELEASE_PCSD, UNITS, WANTS, File
+from labctl.nodes.engine.base import PCSD_TIMER, RELEASE_PCSD, UNITS, WANTS, File
 
 if TYPE_CHECKING:
     from labctl.nodes.engine.base import NodeAccess
@@ -29,7 +29,7 @@ until jobs=$(systemctl list-jobs --no-legend --plain pcsd.service 2>/dev/null); 
 case $jobs in
   *start*) ;;
   *) [ -e {WANTS}/pcsd.service ] || exit 0
-     [ "$(systemctl show --property=SubState --value labctl-pcsd.timer)" = waiting ] || exit 0 ;;
+     [ "$(systemctl show --property=SubState --value {PCSD_TIMER})" = waiting ] || exit 0 ;;
 esac
 echo waited
 exec systemctl start pcsd.service

@@ -24,6 +24,7 @@ UNITS, VENDOR_UNITS = "/etc/systemd/system", "/usr/lib/systemd/system"
 WANTS = f"{UNITS}/multi-user.target.wants"  # a link here starts a unit at boot (systemd.unit(5))
 # In the container images of older releases, pcsd waits up to 30 s for this file before it starts.
 RELEASE_PCSD = "touch /run/labctl-formed"
+PCSD_TIMER = "labctl-pcsd.timer"  # starts pcsd some minutes after a slow node's boot
 KILLED_BY_SIGNAL = 128  # the lowest exit code of an init that a signal ended (pid_namespaces(7), reboot(2))
 
 

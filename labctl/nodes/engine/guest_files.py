@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from labctl.base.deadline import scaled
 from labctl.base.resolver import RESOLVER
-from labctl.nodes.engine.base import UNITS, WANTS, File, at_boot
+from labctl.nodes.engine.base import PCSD_TIMER, UNITS, WANTS, File, at_boot
 from labctl.nodes.engine.container import mac
 from labctl.nodes.engine.timeout_factor import EMULATED
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 PROFILES = "/etc/NetworkManager/system-connections"
 # Starting pcsd takes more CPU time than the rest of a boot, and would make Pacemaker's daemons time out.
 # So on a slow node it starts after the cluster: `up` starts it the first time, and this timer after a reboot.
-PCSD_TIMER = """\
+PCSD_TIMER_UNIT = """\
 [Unit]
 Description=pcsd, when the cluster has had time to start
 # systemctl disable removes this link (see cluster_timeout_files).
@@ -186,8 +186,8 @@ def cluster_timeout_files(timeout_factor: float) -> list[File]:
         File(f"{UNITS}/pcsd.service.d/vm-pace.conf", PCSD_POLL_INTERVAL.encode()),
         File(f"{UNITS}/pacemaker.service.d/vm-pace.conf", pacemaker_drop_in.encode()),
         File(f"{UNITS}/systemd-udevd.service.d/vm-pace.conf", UDEV_FIRST.encode()),
-        File(f"{UNITS}/labctl-pcsd.timer", PCSD_TIMER.format(delay=pcsd_delay, wants=WANTS).encode()),
-        File(f"{UNITS}/timers.target.wants/labctl-pcsd.timer", b"", link_to=f"{UNITS}/labctl-pcsd.timer"),
+        File(f"{UNITS}/{PCSD_TIMER}", PCSD_TIMER_UNIT.format(delay=pcsd_delay, wants=WANTS).encode()),
+        File(f"{UNITS}/timers.target.wants/{PCSD_TIMER}", b"", link_to=f"{UNITS}/{PCSD_TIMER}"),
         File(f"{UNITS}/{pcs_unit}", PCS_TIMEOUT_UNIT.encode()),
         at_boot(pcs_unit, UNITS),
         *pcs_timeout_files(timeout_factor),

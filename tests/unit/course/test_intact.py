@@ -14,7 +14,9 @@ from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.guarantees import fencing, nodes, resources
 from labctl.course.files.check_types import IntactCheck
 from labctl.diagnose.checks.roster import rosters
+from labctl.diagnose.gather import request
 from labctl.labfile.load import load_lab
+from labctl.nodes.engine.base import PCSD_TIMER
 from labctl.nodes.facts import parse_node
 from labctl.pacemaker.cib.building import option_set
 from labctl.pacemaker.cib.configuration import CibConfiguration
@@ -125,6 +127,30 @@ def test_a_fence_device_is_judged_by_its_effect(option, value, works):
         facts[node.name] = parse_node(document)
     found = fencing.of_fencing(ExerciseFacts(lab, tuple(facts), facts, {}), *rosters(lab, facts))
     assert broken(found) == (set() if works else {Guarantee("fenceable", "node2")})
+
+
+@pytest.mark.parametrize(
+    ("state", "enabled", "timer", "works"),
+    [
+        ("inactive", "enabled", "waiting", True),
+        ("inactive", "enabled", "elapsed", False),
+        ("inactive", "disabled", "waiting", False),
+        ("failed", "enabled", "waiting", False),
+    ],
+)
+def test_a_pcsd_that_waits_for_its_timer_in_a_rebooted_vm_is_no_loss(state, enabled, timer, works):
+    lab = load_lab("spike", environment={}).with_mode("vm")
+    shown = {
+        "pcsd": f"Id=pcsd.service\nActiveState={state}\nUnitFileState={enabled}",
+        PCSD_TIMER: f"Id={PCSD_TIMER}\nActiveState=active\nSubState={timer}",
+    }
+    asked = request(lab, lab.node("node1"), list(lab.nodes))["units"]
+    document = recorded.document("healthy", "node1")
+    blocks = [f"{shown[unit]}\nLoadState=loaded\n" for unit in asked if unit in shown]
+    document["commands"]["units"]["out"] = "\n".join(blocks)
+    observed = ExerciseFacts(lab, ("node1",), {"node1": parse_node(document)}, {})
+    problem = dict(nodes.of_machines(observed))[Guarantee("pcsd", "node1")]
+    assert bool(problem) is not works
 
 
 def test_the_corpus_changes_every_container_exercise():

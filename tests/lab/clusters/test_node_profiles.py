@@ -8,7 +8,7 @@ from labctl import Lab
 from labctl.base.errors import BAD_FILE, HOST_LACKS
 from labctl.base.paths import image_store
 from labctl.image.store import ImageStore
-from tests.rig.driver import Driver, refused
+from tests.rig.driver import FAMILY, Driver, refused
 from tests.rig.user import failed
 
 pytestmark = pytest.mark.minutes(10)
@@ -22,12 +22,11 @@ UP_SECONDS = 1200.0  # `up` may have to build the nodes' images first
 @pytest.fixture
 def up(image, tmp_path):
     lab = Driver("t-profiles")
-    lab.timeout = UP_SECONDS
 
     def start(services, *, check=True, **settings):
         file = tmp_path / "lab.json"
         file.write_text(json.dumps({"services": services, "x-lab": settings}))
-        result = lab.up("--file", str(file), check=check)
+        result = lab("up", "--family", FAMILY, "--file", str(file), check=check, timeout=UP_SECONDS)
         return lab if check else result
 
     yield start

@@ -206,7 +206,7 @@ class NodeFacts:
 
     @property
     def has_pcsd(self) -> bool:
-        """Whether pcsd is running or starting."""
+        """Whether pcsd is running or starting. Its timer does not count, so `up` starts pcsd at once."""
         return self.runs("pcsd", "activating") or "pcsd.service" in self.jobs
 
     def runs(self, unit: str, *other_states: str) -> bool:
@@ -223,8 +223,12 @@ class NodeFacts:
             return False
         has_job = f"{unit}.service" in self.jobs
         is_activating = known.active == "activating" and known.sub != "auto-restart"
-        is_delayed = unit == "pcsd" and self.pcsd_timer_waits and known.enabled == "enabled"
-        return has_job or is_activating or (is_delayed and known.active == "inactive")
+        return has_job or is_activating or self.is_delayed(known)
+
+    def is_delayed(self, unit: Unit) -> bool:
+        """Whether the unit is an enabled pcsd that labctl's timer has yet to start."""
+        is_due = unit.enabled == "enabled" and unit.active == "inactive"
+        return unit.name == "pcsd" and is_due and self.pcsd_timer_waits
 
 
 Facts: TypeAlias = Mapping[str, NodeFacts | ProbeFailure]

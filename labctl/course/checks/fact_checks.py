@@ -235,7 +235,8 @@ def _units(observed: ExerciseFacts, check: UnitCheck, facts: NodeFacts) -> Itera
                 )
             )
             continue
-        if check.active is not None and (unit.active == "active") is not check.active:
+        is_in_state = check.active is None or (unit.active == "active") is check.active
+        if not is_in_state and not facts.is_delayed(unit):
             right = "active" if check.active else "inactive"
             yield Text("{unit} is {found}, not {right}", unit=name, right=right, found=unit.active)
         if check.enabled is not None and (unit.enabled in ENABLED) is not check.enabled:

@@ -10,9 +10,9 @@ from ci.corpus.grader_corpus import plan
 from labctl.course import catalog
 from labctl.course.attempt_notes import Guarantee
 from labctl.course.checks import intact
-from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.fact_checks import ExerciseFacts, judge
 from labctl.course.checks.guarantees import fencing, nodes, resources
-from labctl.course.files.check_types import IntactCheck
+from labctl.course.files.check_types import IntactCheck, UnitCheck
 from labctl.diagnose.checks.roster import rosters
 from labctl.diagnose.gather import request
 from labctl.labfile.load import load_lab
@@ -138,7 +138,7 @@ def test_a_fence_device_is_judged_by_its_effect(option, value, works):
         ("failed", "enabled", "waiting", False),
     ],
 )
-def test_a_pcsd_that_waits_for_its_timer_in_a_rebooted_vm_is_no_loss(state, enabled, timer, works):
+def test_a_pcsd_that_waits_for_its_timer_in_a_rebooted_vm_fails_no_check(state, enabled, timer, works):
     lab = load_lab("spike", environment={}).with_mode("vm")
     shown = {
         "pcsd": f"Id=pcsd.service\nActiveState={state}\nUnitFileState={enabled}",
@@ -151,6 +151,8 @@ def test_a_pcsd_that_waits_for_its_timer_in_a_rebooted_vm_is_no_loss(state, enab
     observed = ExerciseFacts(lab, ("node1",), {"node1": parse_node(document)}, {})
     problem = dict(nodes.of_machines(observed))[Guarantee("pcsd", "node1")]
     assert bool(problem) is not works
+    check = UnitCheck(type="unit", id="pcsd", point={"en": "runs"}, look="pcs", units=["pcsd"], active=True)
+    assert [point.status for point in judge(observed, check)] == ["passed" if works else "failed"]
 
 
 def test_the_corpus_changes_every_container_exercise():

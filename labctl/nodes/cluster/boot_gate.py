@@ -72,19 +72,20 @@ class BootGate:
         """
         is_overdue = self._fencing_deadline.expired
         try:
-            peer, is_member = _peer_to_ask(self._running_peers(), self._addresses)
+            running = [name for name, machine in self._engine.observe().items() if machine.state is State.ON]
         except LabError as error:
             if str(error) != self._last_error:
                 log.warning("%s: cannot list the other nodes before starting it: %s", self._name, error)
             self._last_error = str(error)
             return 0 if is_overdue else POLL_SECONDS
+        peer, is_member = _peer_to_ask(self._peers_among(running), self._addresses)
         # No other node runs corosync, so there is no cluster to wait for.
         if peer is None:
             return 0
         if is_member and self._is_within_head_start(peer):
             return 0
         # Corosync still lists the stopped node. If it returned now, it would learn of its own fencing.
-        if is_member and not is_overdue:
+        if is_member and not is_overdue and not self._runs_corosync(running):
             return SHORT_POLL_SECONDS
         # The cluster's leader (the DC) is busy while it recovers resources, which a joining node interrupts.
         if self._recovery_deadline is None:
@@ -105,13 +106,25 @@ class BootGate:
             self._earliest_start = self._cycled_at + _loss_detection_seconds(peer) - head_start
         return monotonic() >= self._earliest_start
 
-    def _running_peers(self) -> list[NodeAccess]:
-        peers = []
-        for name, machine in self._engine.observe().items():
-            is_peer = name != self._name and (self._peers is None or name in self._peers)
-            if is_peer and machine.state is State.ON:
-                peers.append(self._engine.node(name))
-        return peers
+    def _runs_corosync(self, running: Collection[str]) -> bool:
+        """Whether the node is a live member, which its cluster will never drop.
+
+        Its boot may have started corosync meanwhile, or only its Pacemaker may be stopped.
+        """
+        return self._name in running and _member_states(self._engine.node(self._name)) is not None
+
+    def _peers_among(self, running: Iterable[str]) -> list[NodeAccess]:
+        others = [name for name in running if name != self._name]
+        return [self._engine.node(name) for name in others if self._peers is None or name in self._peers]
+
+
+def _member_states(node: NodeAccess) -> dict[str, bool] | None:
+    """Return whether each address that the node's corosync knows is a member, or None without an answer."""
+    try:
+        result = node.run(["corosync-cmapctl", "runtime.members."], timeout=5, check=False)
+    except LabError:  # it is booting, or has lost power
+        return None
+    return member_states(result.stdout) if result.ok else None
 
 
 def _peer_to_ask(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tuple[NodeAccess | None, bool]:
@@ -122,15 +135,12 @@ def _peer_to_ask(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tupl
     """
     fallback = None
     for peer in peers:
-        try:
-            result = peer.run(["corosync-cmapctl", "runtime.members."], timeout=5, check=False)
-        except LabError:  # it is booting, or has lost power
+        is_member_by_address = _member_states(peer)  # has each past or present member
+        if is_member_by_address is None:
             continue
-        # This has the address of each past or present member.
-        is_member_by_address = member_states(result.stdout) if result.ok else {}
         if known_addresses := addresses & is_member_by_address.keys():
             return peer, any(is_member_by_address[address] for address in known_addresses)
-        if result.ok and fallback is None:
+        if fallback is None:
             fallback = peer
     return fallback, False
 

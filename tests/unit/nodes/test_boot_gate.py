@@ -7,6 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.base.errors import ActionFailed
+from labctl.base.run import RunResult
 from labctl.nodes.cluster.boot_gate import BootGate
 from tests.fakes.engine import FakeEngine
 from tests.fakes.peer import Peer
@@ -38,6 +39,21 @@ def engine():
 def test_each_condition_has_a_limit_that_follows_the_timeout_factor(engine, state, limit, timeout_factor):
     vars(Peer(engine, "node2", ADDRESS)).update(state)
     assert seconds_closed(engine, timeout_factor=timeout_factor) == limit * timeout_factor
+
+
+@pytest.mark.parametrize(("is_fencing", "seconds"), [(False, 0), (True, 60)])
+def test_a_node_whose_corosync_runs_waits_only_for_fencing(is_fencing, seconds):
+    engine = FakeEngine(on=["node1", "node2"])
+    for name in ("node1", "node2"):
+        vars(Peer(engine, name, ADDRESS)).update(is_member=True, is_fencing=is_fencing)
+    assert seconds_closed(engine) == seconds
+
+
+def test_a_running_node_whose_corosync_has_died_waits_to_be_dropped():
+    engine = FakeEngine(on=["node1", "node2"])
+    engine.script(["corosync-cmapctl"], RunResult(("corosync-cmapctl",), 1, "", ""), node="node1")
+    Peer(engine, "node2", ADDRESS).is_member = True
+    assert seconds_closed(engine) == 60
 
 
 def test_a_virtual_machine_does_not_wait_for_the_recovery(engine):

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from labctl.base import internal_failures
+from labctl.base.deadline import scaled
 from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
@@ -68,8 +69,9 @@ def gather(
     def probe(node: NodeSpec) -> NodeFacts | ProbeFailure:
         if (state := states.get(node.name, State.MISSING)) is not State.ON:
             return ProbeFailure(node.name, state.value, NOT_ON[state])
-        argument = {**request(lab, node, on, **options), "lab": version}
-        return probe_node(engine.node(node.name), argument, timeout=timeout, fresh=fresh)
+        # The probe also contacts the other nodes, so a container needs the timeouts of the lab's slowest VM.
+        argument = {**request(lab, node, on, **options), "lab": version, "pace": engine.timeout_factor}
+        return probe_node(engine.node(node.name), argument, timeout=scaled(timeout, engine), fresh=fresh)
 
     at_once = PROBES_PER_CPU * len(os.sched_getaffinity(0)) if lab.is_large else len(wanted)
     return dict(zip((node.name for node in wanted), in_parallel(probe, wanted, at_once), strict=True))

@@ -18,6 +18,7 @@ from labctl.guest.scripts import probe as script
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import State
+from labctl.nodes.engine.mixed import MixedEngine
 from labctl.nodes.facts import FORMAT, NodeFacts, ProbeFailure
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
@@ -79,6 +80,20 @@ def test_gather_of_some_nodes_asks_no_other(lab: LabSpec) -> None:
     engine = answers()
     assert list(gather(engine, lab, ["node3"], timeout=8)) == ["node3"]
     assert engine.called("run") == [("run", "node3")]
+
+
+def test_a_container_gives_the_emulated_vm_of_its_lab_time_to_answer(lab):
+    containers, machines = FakeEngine(on=NODES[1:]), FakeEngine(on=NODES[:1])
+    machines.timeout_factor = 8.0
+    requests = []
+
+    def answer(_argv, stdin):
+        requests.append(json.loads(stdin))
+        return recorded.answer()
+
+    containers.script(recorded.PROBE, answer)
+    gather(MixedEngine(containers, machines, NODES[:1]), lab, ["node2"], timeout=8, pcsd=True)
+    assert [sent["pace"] for sent in requests] == [8.0]
 
 
 def test_a_clock_is_narrowed_down_between_two_readings(lab: LabSpec) -> None:

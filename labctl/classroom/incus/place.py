@@ -106,9 +106,11 @@ class OnIncus(ClassBackend):
 
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
         if isinstance(task, Reset) and task.recreate and student.token:  # the instance itself may be broken
+            with self._locked(student) as (now, found):
+                graded = self._grade_and_remove_lab(self._record(now, ready=False), found)
             self._provide(student, PlacedLab("absent"))
             self._start(student)
-            return None
+            return graded
         return run_task(self._target(record, student), task)
 
     def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[StudentOutcome]:
@@ -213,19 +215,24 @@ class OnIncus(ClassBackend):
 
     def _remove(self, student: Student) -> JsonValue:
         """The result is that of the task, which grades the student's open exercise."""
-        graded = None
         with self._locked(student) as (now, found):
-            active = found.get(now.instance.number) if now.instance else None
-            if active and active.state == "running":
-                try:
-                    graded = run_task(self._target(self.store.load(), now), Remove())
-                except (ActionFailed, BadFile) as error:
-                    log.warning("the lab in %s is removed without a grading: %s", active.name, error)
+            graded = self._grade_and_remove_lab(now, found)
             self._remove_leftovers(self._record(now, instance=None), found)
             for instance in found.values():
                 if instance.state == "silent":
                     self._instances.remove(instance)
         return graded
+
+    def _grade_and_remove_lab(self, student: Student, found: Mapping[int, Found]) -> JsonValue:
+        """Return the grading of the student's open exercise. An instance that is off or broken gives None."""
+        active = found.get(student.instance.number) if student.instance else None
+        if active is None or active.state != "running":
+            return None
+        try:
+            return run_task(self._target(self.store.load(), student), Remove())
+        except (ActionFailed, BadFile) as error:
+            log.warning("the lab in %s is removed without a grading: %s", active.name, error)
+            return None
 
     def _remove_leftovers(self, student: Student, found: Mapping[int, Found]) -> None:
         for leftover in _leftovers(student, found):

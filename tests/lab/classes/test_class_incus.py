@@ -221,10 +221,13 @@ def test_a_returning_host_starts_no_duplicate(class_):
 
 
 @pytest.mark.builds_on("test_a_returning_host_starts_no_duplicate")
-def test_a_recreated_lab_is_new_and_has_the_same_link(class_, browser):
+def test_a_recreated_lab_is_graded_first_and_has_the_same_link(class_, browser):
     link, before = class_.link("03"), class_.running("03")
-    class_.inside("03", "exec", "node1", "--", "touch", "/root/old")
-    assert steps(class_.json("reset", "03", "--recreate")) == [("reset", None)]
+    class_("exercise", EXERCISE, "--student", "03")
+    class_.inside("03", "exec", "node1", "--", "touch", "/root/old", "/root/done")
+    recreated = class_.json("reset", "03", "--recreate")
+    assert steps(recreated) == [("reset", None)]
+    assert recreated["students"][0]["graded"] == {"exercise": EXERCISE, "result": "passed"}
     assert before[0] not in class_.instances()
     with new_tab(browser) as student:
         student.open(link)
@@ -250,7 +253,16 @@ def test_the_gateway_copies_every_instance_to_another_member(class_):
         assert (first, second, here != there) == ("Running", "Stopped", True)
 
 
-@pytest.mark.builds_on("test_a_returning_host_starts_no_duplicate")
+def without_open_gradings(report):
+    """A new instance restarts its student's exercise, and `down` grades that attempt if it can reach it."""
+    for student in report["students"]:
+        for record in student["exercises"].values():
+            if record["passed"] < record["started"]:
+                del record["checks"], record["right"], record["wrong"]
+    return report
+
+
+@pytest.mark.builds_on("test_a_recreated_lab_is_graded_first_and_has_the_same_link")
 def test_down_leaves_only_the_grades(class_):
     cluster, grades = class_.cluster, class_.json("report")
     cluster.kill("m3")
@@ -265,5 +277,5 @@ def test_down_leaves_only_the_grades(class_):
     assert list(cluster.instances()) == [class_.foreign]
     assert cluster.incus("image", "list", "--columns", "l", "--format", "csv").split() == [BASE]
     assert process.find(Store(NAME)) is None
-    assert class_.json("report") == grades
-    assert sum(student["done"] for student in grades["students"]) == 3
+    assert without_open_gradings(class_.json("report")) == without_open_gradings(grades)
+    assert sum(student["done"] for student in grades["students"]) == 4

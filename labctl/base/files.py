@@ -82,6 +82,18 @@ def is_open_in(path: Path, pid: int) -> bool:
     return False
 
 
+def is_mount_point(directory: Path) -> bool:
+    """Whether another file system is mounted on a directory, which may be below /proc/PID/root.
+
+    Path.is_mount() of Python 3.12 resolves the parent with realpath(), which reads that link as "/" and so
+    leaves the process's mount namespace (Lib/posixpath.py).
+    """
+    try:
+        return directory.stat().st_dev != directory.parent.stat().st_dev
+    except OSError:
+        return False
+
+
 @contextlib.contextmanager
 def replacing(path: Path, *, mode: int = 0o644) -> Iterator[IO[bytes]]:
     """A new file to write to, which replaces path at the end of the block, or disappears if that fails.

@@ -132,7 +132,9 @@ def _input_file(stdin: str | bytes | Path | None) -> Iterator[IO[bytes] | None]:
         with stdin.open("rb") as file:
             yield file
     elif isinstance(stdin, bytes):
-        with os.fdopen(os.memfd_create("stdin"), "w+b") as file:
+        from labctl.base import syscalls  # ctypes is slow to import, and rarely needed
+
+        with os.fdopen(syscalls.memfd_create("stdin"), "w+b") as file:
             file.write(stdin)
             file.seek(0)
             yield file

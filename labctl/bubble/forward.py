@@ -14,13 +14,12 @@ import select
 import socket
 from pathlib import Path
 
-from labctl.base import files
+from labctl.base import files, syscalls
 from labctl.base.callers import callers
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import lab_flag
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
-from labctl.bubble import kernel
 from labctl.bubble.start import Bubble
 from labctl.host.peers import CONNECTIONS, PeerUidFilter
 
@@ -67,7 +66,7 @@ def serve(bubble: Bubble, listener: socket.socket, address: str, port: int, stop
         # The host's TCP table shows which user has connected. It is opened before leaving the host's network.
         connections = os.open(CONNECTIONS, os.O_RDONLY | os.O_CLOEXEC)
         stack.callback(os.close, connections)
-        init_pidfd = os.pidfd_open(bubble.init)  # becomes readable when the lab stops
+        init_pidfd = syscalls.pidfd_open(bubble.init)  # becomes readable when the lab stops
         stack.callback(os.close, init_pidfd)
         permitted = PeerUidFilter(connections, frozenset(callers()))  # root, and the user who ran labctl
         _enter_network(bubble)
@@ -108,7 +107,7 @@ def neighbour(bubble: Bubble, address: str) -> str | None:
 
 
 def _enter_network(bubble: Bubble) -> None:
-    kernel.setns(f"/proc/{bubble.init}/ns/net", kernel.CLONE_NEWNET)
+    syscalls.setns(f"/proc/{bubble.init}/ns/net", syscalls.CLONE_NEWNET)
 
 
 def _not_running(bubble: Bubble) -> ActionFailed:

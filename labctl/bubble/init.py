@@ -23,13 +23,13 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from labctl.base import crashes, files
+from labctl.base import crashes, files, syscalls
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.resolver import RESOLVER
 from labctl.base.run import run, spawn, succeeds
 from labctl.base.threads import ThreadPool
-from labctl.bubble import apparmor, code, kernel, memory_limits
+from labctl.bubble import apparmor, code, memory_limits
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, enter_network_namespace, isolate_internal_networks, make_bridge
 from labctl.bubble.settings import BubbleForward, BubbleSettings, libvirt_mount_points_file
@@ -83,7 +83,7 @@ def main() -> int:
             installation.result()
         # The nodes run as root, but share the clock, the kernel modules, the kernel log and raw memory with
         # the host.
-        kernel.drop_capabilities()
+        syscalls.drop_capabilities()
     except Exception as error:  # noqa: BLE001 (labctl on the host reports the error)
         log.error("bubble: %s", error)
         if isinstance(error, LabError) and error.fix:
@@ -106,7 +106,7 @@ def tell(settings: BubbleSettings, what: dict[str, object]) -> None:
 def enter_mount_namespace() -> int:
     """Enter a new mount namespace, and return a file descriptor of the host's."""
     before = os.open("/proc/self/ns/mnt", os.O_RDONLY)
-    kernel.unshare(kernel.CLONE_NEWNS)
+    syscalls.unshare(syscalls.CLONE_NEWNS)
     return before
 
 
@@ -122,7 +122,7 @@ def enter_cgroup(name: Path, *, limits_memory: bool = False) -> None:
     if limits_memory:
         memory_limits.delegate(CGROUP, name)
     (lab_cgroup / "cgroup.procs").write_text("0")  # 0 stands for the process that writes it
-    kernel.unshare(kernel.CLONE_NEWCGROUP)
+    syscalls.unshare(syscalls.CLONE_NEWCGROUP)
     # Mount the tree again, so that it starts at the lab's cgroup. Inside a cgroup namespace, a mount does not
     # change the options of the hierarchy.
     run(["umount", str(CGROUP)], timeout=10)

@@ -5,10 +5,10 @@ from __future__ import annotations
 import socket
 from collections.abc import Sequence
 
+from labctl.base import syscalls
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
-from labctl.bubble import kernel
 from labctl.bubble.settings import BubbleForward
 
 
@@ -87,7 +87,7 @@ def _listen_on_host(host: int, wanted: BubbleForward) -> socket.socket:
     """Listen on a forward's port in the host's network namespace, whose file descriptor is `host`."""
 
     def enter_and_listen() -> socket.socket:
-        kernel.setns(f"/proc/self/fd/{host}", kernel.CLONE_NEWNET)
+        syscalls.setns(f"/proc/self/fd/{host}", syscalls.CLONE_NEWNET)
         return listen(wanted.first, wanted.last)
 
     with ThreadPool(1) as pool:

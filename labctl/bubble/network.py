@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from ipaddress import ip_address, ip_interface
 from pathlib import Path
 
+from labctl.base import syscalls
 from labctl.base.run import run
-from labctl.bubble import kernel
 from labctl.bubble.settings import Bridge
 
 MULTICAST = "224.0.0.0/4"
@@ -20,7 +20,7 @@ def enter_network_namespace(subnets: list[str]) -> None:
     A packet for a node would otherwise follow the default route, and reach whoever has that address on the
     host's network.
     """
-    kernel.unshare(kernel.CLONE_NEWNET)
+    syscalls.unshare(syscalls.CLONE_NEWNET)
     run(["ip", "link", "set", "lo", "up"], timeout=10)
     for subnet in subnets:
         run(["ip", "route", "add", "unreachable", subnet, "metric", LOWEST_PRIORITY], timeout=10)

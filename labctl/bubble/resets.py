@@ -15,8 +15,8 @@ import signal
 import threading
 from collections.abc import Collection
 
+from labctl.base import syscalls
 from labctl.base.errors import LabError
-from labctl.bubble import kernel
 from labctl.bubble.power import PowerSupply
 from labctl.nodes.engine.podman import PodmanEngine
 from labctl.nodes.engine.running_container import RunningContainer
@@ -72,12 +72,12 @@ class ResetTracer:
         """Disconnect and kill a node whose dying init is held by ptrace, then wait for it to exit."""
         # The mounts are kept, because unmounting a shared disk would hang if its FUSE server exits last.
         with contextlib.ExitStack() as descriptors, container.mounts_kept():
-            init_pidfd = os.pidfd_open(container.pid)
+            init_pidfd = syscalls.pidfd_open(container.pid)
             descriptors.callback(os.close, init_pidfd)
             # The BMC reports the node as on until its pending disk I/O has been aborted.
             with self._supply.losing_power(name):
                 container.cut_power()
-                kernel.ptrace(kernel.PTRACE_DETACH, container.pid)  # lets the init finish its exit
+                syscalls.ptrace(syscalls.PTRACE_DETACH, container.pid)  # lets the init finish its exit
             # A pidfd becomes readable when its process has exited.
             poller = select.poll()
             poller.register(init_pidfd, select.POLLIN)
@@ -90,24 +90,24 @@ def await_kill(pid: int) -> bool:
     Returns True if another process has killed it. It then stays stopped until this thread detaches or ends.
     In an orderly shutdown it exits or calls reboot(2) itself, and is not stopped.
     """
-    kernel.ptrace(kernel.PTRACE_SEIZE, pid, kernel.PTRACE_O_TRACEEXIT)
+    syscalls.ptrace(syscalls.PTRACE_SEIZE, pid, syscalls.PTRACE_O_TRACEEXIT)
     while True:
-        _, status = os.waitpid(pid, kernel.WAIT_ALL)
+        _, status = os.waitpid(pid, syscalls.WAIT_ALL)
         if not os.WIFSTOPPED(status):
             return False  # it has exited
         # A traced process stops at a ptrace event, or, if `event` is 0, before it receives a signal.
         event, signal_number = status >> 16, os.WSTOPSIG(status)
-        if event == kernel.PTRACE_EVENT_EXIT and _is_killed(pid):
+        if event == syscalls.PTRACE_EVENT_EXIT and _is_killed(pid):
             return True
         # Let it continue with its signal, except for SIGSTOP. The kernel shields an init from the SIGSTOP of
         # its own namespace only while it is not traced.
         is_delivered = not event and signal_number != signal.SIGSTOP
         with contextlib.suppress(ProcessLookupError):  # killed while stopped: the next wait reports it
-            kernel.ptrace(kernel.PTRACE_CONT, pid, signal_number if is_delivered else 0)
+            syscalls.ptrace(syscalls.PTRACE_CONT, pid, signal_number if is_delivered else 0)
 
 
 def _is_killed(pid: int) -> bool:
     try:
-        return os.WIFSIGNALED(kernel.ptrace_event_message(pid))
+        return os.WIFSIGNALED(syscalls.ptrace_event_message(pid))
     except ProcessLookupError:
         return False

@@ -12,8 +12,8 @@ import logging
 import os
 from pathlib import Path
 
+from labctl.base import syscalls
 from labctl.base.threads import ThreadPool
-from labctl.bubble import kernel
 from labctl.host.processes import PROC, server_pid
 
 log = logging.getLogger("labctl.labd")
@@ -47,10 +47,10 @@ def _unmount_all(namespace: str) -> None:
     Unmounting alone would not do, because the parked thread has its root directory there. pivot_root(2)
     moves that of every thread; its manual also describes the call with two equal arguments.
     """
-    kernel.unshare(kernel.CLONE_FS)
-    kernel.setns(namespace, kernel.CLONE_NEWNS)
-    kernel.mount("/", flags=kernel.MS_REC | kernel.MS_PRIVATE)
-    kernel.mount("/proc", file_system="tmpfs")
+    syscalls.unshare(syscalls.CLONE_FS)
+    syscalls.setns(namespace, syscalls.CLONE_NEWNS)
+    syscalls.mount("/", flags=syscalls.MS_REC | syscalls.MS_PRIVATE)
+    syscalls.mount("/proc", file_system="tmpfs")
     os.chdir("/proc")
-    kernel.pivot_root(".", ".")
-    kernel.detach_mount(".")
+    syscalls.pivot_root(".", ".")
+    syscalls.detach_mount(".")

@@ -10,9 +10,11 @@ import select
 import signal
 import sys
 
+from labctl.base import syscalls
+
 
 def main(pid: int) -> None:
-    watched = os.pidfd_open(pid)  # readable when the process has exited
+    watched = syscalls.pidfd_open(pid)  # readable when the process has exited
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # the parent's exit hangs up the session's terminal
     if os.fork():
         return

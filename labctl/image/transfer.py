@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, cast
 
-from labctl.base import run
+from labctl.base import run, syscalls
 from labctl.base.errors import CommandFailed, TimedOut, reported_full_disk
 from labctl.base.text import Measured, ProgressCallback, Text, without_colours
 from labctl.base.threads import ThreadPool
@@ -158,7 +158,7 @@ def _with_environment(variables: Mapping[str, str]) -> Iterator[list[str]]:
     reads the variables from an in-memory file, which only users who may trace this process can open
     (proc_pid_fd(5)).
     """
-    with os.fdopen(os.memfd_create("environment"), "wb", buffering=0) as file:
+    with os.fdopen(syscalls.memfd_create("environment"), "wb", buffering=0) as file:
         assignments = shlex.join(f"{name}={value}" for name, value in variables.items())
         file.write(os.fsencode(f"unset {' '.join(run.NOT_INHERITED)}\nexport {assignments}\n"))
         yield ["sh", "-c", '. "$0" && exec "$@"', f"/proc/{os.getpid()}/fd/{file.fileno()}"]

@@ -11,6 +11,7 @@ from functools import partial
 from labctl.api import shell
 from labctl.api.lab import Lab
 from labctl.api.watching.live_result import LiveState
+from labctl.base import syscalls
 from labctl.base.errors import Busy, unknown
 from labctl.base.language import Code, known, load
 from labctl.base.text import Text
@@ -30,7 +31,7 @@ class Terminals:
         self, lab: Lab, settings: WebSettings, board: MessageBoard, on_command: Callable[[], object]
     ) -> None:
         self._lab, self._settings, self._board, self._on_command = lab, settings, board, on_command
-        self._language = os.memfd_create("language")  # the labctl terminal reads it before each command
+        self._language = syscalls.memfd_create("language")  # the labctl terminal reads it before each command
         self._terminals: dict[str, Terminal] = {}
         self._state: LiveState | None = None
         self._post()

@@ -34,6 +34,7 @@ RELEASES = (
     Release("145d06f", "0.3.0"),
     Release("80cd56b", "0.4.0"),
     Release("64dbd4c", "0.5.0"),
+    Release("268a64c", "0.6.0"),
 )
 PREVIOUS = RELEASES[-1]
 

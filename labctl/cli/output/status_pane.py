@@ -22,7 +22,7 @@ import tty
 from collections.abc import Iterator, Sequence
 from typing import Final, Protocol
 
-from labctl.base import run
+from labctl.base import run, syscalls
 
 QUIET, LONGEST = 0.05, 0.5  # seconds: draw after a pause in the output, or at the latest after this
 CHUNK = 65536
@@ -120,7 +120,7 @@ def run_above(argv: Sequence[str], pane: Pane, wake: tuple[int, int]) -> int:
         process = run.within(argv, inside)
         os.close(inside)
         try:
-            shared.relay(wake[0], os.pidfd_open(process.pid))
+            shared.relay(wake[0], syscalls.pidfd_open(process.pid))
         finally:
             os.close(program)  # a hang-up, to a program that is still there
             ended = run.hung_up(process)

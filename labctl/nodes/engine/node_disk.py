@@ -201,7 +201,7 @@ class NodeDisk:
 
     def flush(self) -> None:
         """Write the cached data to the image (syncfs(2)). A disk that has lost its power has none."""
-        if self._directory.is_mount():
+        if files.is_mount_point(self._directory):
             succeeds(["sync", "--file-system", self._directory], timeout=SECONDS)
 
     def flush_journal(self) -> None:
@@ -244,18 +244,18 @@ class NodeDisk:
         """Whether the file system is mounted, and has neither lost its power nor met an error."""
         try:
             os.utime(self._directory)
-            return self._directory.is_mount()
+            return files.is_mount_point(self._directory)
         except OSError:
             return False
 
     def _unmount(self) -> None:
-        if self._directory.is_mount():
+        if files.is_mount_point(self._directory):
             self._run("umount", "--lazy", self.mount_point)
 
     def _ioctl(self, request: int, argument: bytes | int = 0) -> None:
         """Send an ioctl to the disk's file system. Raises OSError, with EINVAL if it is not mounted."""
         # Without the mount, the request would reach the file system of the mount point, the lab's /run.
-        if not self._directory.is_mount():
+        if not files.is_mount_point(self._directory):
             raise OSError(errno.EINVAL, os.strerror(errno.EINVAL), str(self._directory))
         directory = os.open(self._directory, os.O_RDONLY | os.O_DIRECTORY)
         try:

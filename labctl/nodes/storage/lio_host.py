@@ -191,7 +191,7 @@ def load_modules(*, sys: Path = lio_kernel.SYS) -> None:
         if not (sys / "module" / name).is_dir():
             run.run(["modprobe", name], timeout=60)
     folder = sys / "kernel/config"
-    if not os.path.ismount(folder):
+    if not files.is_mount_point(folder):
         run.run(["mount", "-t", "configfs", "configfs", folder], timeout=20)
 
 

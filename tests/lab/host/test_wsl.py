@@ -10,10 +10,10 @@ import pytest
 
 from labctl import Lab
 from labctl.api.common import host_user
+from labctl.base import syscalls
 from labctl.base.run import run
 from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
-from labctl.bubble import kernel
 from tests.fakes.wsl import Distribution, keepers
 from tests.rig.driver import FAMILY
 
@@ -36,11 +36,11 @@ nsenter --net="$1" sh -ec '
 def is_windows_accepted():
     """Connect to 127.0.0.1 through an interface, as Windows does. The thread stays in a private network."""
     with contextlib.ExitStack() as stack:
-        kernel.unshare(kernel.CLONE_NEWNET)
+        syscalls.unshare(syscalls.CLONE_NEWNET)
         client = stack.enter_context(socket.socket())
         windows = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
         stack.callback(os.close, windows)
-        kernel.unshare(kernel.CLONE_NEWNET)
+        syscalls.unshare(syscalls.CLONE_NEWNET)
         run(["sh", "-ec", LINK, "sh", f"/proc/{os.getpid()}/fd/{windows}"], timeout=60)
         server = stack.enter_context(socket.create_server(("127.0.0.1", 0)))
         client.settimeout(30)

@@ -143,13 +143,13 @@ def test_a_power_loss_discards_only_unsynced_writes(lab):
 # podman's service gets into this state only by chance, so this server stands in for it.
 PARKED_SERVER = """
 import os, socket, sys, time
-from labctl.bubble import kernel
+from labctl.base import syscalls
 ready, tell = os.pipe()
 if os.fork():
     os.close(tell)
     sys.exit(not os.read(ready, 1))
 server = socket.create_server("/run/t-parked", family=socket.AF_UNIX)
-kernel.setns(f"/proc/{sys.argv[1]}/ns/mnt", kernel.CLONE_NEWNS)
+syscalls.setns(f"/proc/{sys.argv[1]}/ns/mnt", syscalls.CLONE_NEWNS)
 os.setsid()
 os.closerange(0, 3)
 os.write(tell, b"!")

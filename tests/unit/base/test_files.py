@@ -110,3 +110,10 @@ def test_the_tail_of_a_log_has_no_partial_first_line(tmp_path: Path, limit: int,
     (tmp_path / "log").write_text("ab\ncd\nef")
     assert files.tail(tmp_path / "log", limit) == expected
     assert files.tail(tmp_path / "absent", limit) == ""
+
+
+def test_a_mount_point_is_told_from_a_directory_and_from_a_missing_path(tmp_path):
+    assert files.is_mount_point(Path("/proc/self/root/proc"))
+    (tmp_path / "directory").mkdir()
+    assert not files.is_mount_point(tmp_path / "directory")
+    assert not files.is_mount_point(tmp_path / "missing")

@@ -10,9 +10,10 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base import syscalls
 from labctl.base.errors import ActionFailed
 from labctl.base.run import kill_group, run, spawn
-from labctl.bubble import forward, kernel
+from labctl.bubble import forward
 from labctl.bubble.listeners import listen
 from labctl.bubble.start import Bubble
 from labctl.host.peers import CONNECTIONS, PeerUidFilter
@@ -94,7 +95,7 @@ def test_another_user_is_sent_away() -> None:
 
 def test_a_forward_ends_with_its_lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """It would hold the port, and the lab's network namespace, for ever."""
-    monkeypatch.setattr(kernel, "setns", lambda *_: None)
+    monkeypatch.setattr(syscalls, "setns", lambda *_: None)
     lab = spawn(["sleep", "60"], log_file=tmp_path / "log")
     timer = threading.Timer(0.3, kill_group, (lab,))
     timer.start()

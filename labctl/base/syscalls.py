@@ -1,4 +1,9 @@
-"""The system calls that Python 3.11 does not offer, for namespaces, mounts, capabilities and tracing."""
+"""The system calls that some or all builds of Python lack.
+
+CPython has os.pidfd_open and os.memfd_create only if the system that built it had them (its
+Modules/posixmodule.c), and conda-forge and uv build on old systems. These functions call the C library, so
+every build runs the same code. pyproject.toml bans the optional names of the standard library.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +15,8 @@ CLONE_NEWNS = 0x00020000  # mounts
 CLONE_NEWCGROUP = 0x02000000
 CLONE_NEWNET = 0x40000000
 PR_CAPBSET_DROP = 24
+MFD_CLOEXEC = 1  # linux/memfd.h
+SYS_PIDFD_OPEN = 434  # asm-generic/unistd.h, and the same on x86
 MS_REC, MS_PRIVATE, MNT_DETACH = 0x4000, 0x40000, 2  # sys/mount.h
 # linux/ptrace.h, linux/wait.h
 PTRACE_CONT, PTRACE_DETACH, PTRACE_GETEVENTMSG, PTRACE_SEIZE = 7, 17, 0x4201, 0x4206
@@ -29,6 +36,21 @@ CAPABILITIES = {
 }
 
 _libc = ctypes.CDLL(None, use_errno=True)
+
+
+def pidfd_open(pid: int) -> int:
+    """Return a descriptor that becomes readable when the process exits (pidfd_open(2)). Raises OSError."""
+    # glibc has a function for it only since 2.36.
+    descriptor: int = _libc.syscall(ctypes.c_long(SYS_PIDFD_OPEN), ctypes.c_long(pid), ctypes.c_long(0))
+    _check(descriptor, "pidfd_open")
+    return descriptor
+
+
+def memfd_create(name: str) -> int:
+    """Return the descriptor of a new file in memory (memfd_create(2)). Raises OSError."""
+    descriptor: int = _libc.memfd_create(os.fsencode(name), MFD_CLOEXEC)
+    _check(descriptor, "memfd_create")
+    return descriptor
 
 
 def unshare(flags: int) -> None:
@@ -80,6 +102,6 @@ def ptrace_event_message(pid: int) -> int:
 
 
 def _check(answer: int, what: str) -> None:
-    if answer != 0:
+    if answer < 0:
         number = ctypes.get_errno()
         raise OSError(number, f"{what}: {os.strerror(number)}")

@@ -7,6 +7,7 @@ describes the file's notation.
 from __future__ import annotations
 
 import re
+from fractions import Fraction
 from ipaddress import AddressValueError, IPv4Address, IPv4Network, NetmaskValueError
 from typing import Annotated, Final
 
@@ -21,9 +22,19 @@ _HOST_LABEL: Final = _LABEL.replace("a-z", "A-Za-z")
 _IQN: Final = re.compile(rf"iqn\.[0-9]{{4}}-(?:0[1-9]|1[0-2])\.{_LABEL}(?:\.{_LABEL})*(?::[a-z0-9.:_-]+)?")
 MAX_IQN_BYTES: Final = 223  # RFC 3720, section 3.2.6.1
 ON_HOST = "host"  # the disk size of a container whose files are on the host's file system
-# Also accepts Compose's byte values, such as 512m and 2gb (compose-spec, 11-extension.md).
-_SIZE: Final = re.compile(r"([0-9]{1,9}) ?([MGT])(?:I?B)?", re.IGNORECASE)
+# Also accepts Compose's byte values, such as 512m, 2gb and 1.5g (compose-spec, 11-extension.md).
+_SIZE: Final = re.compile(r"([0-9]{1,9}(?:\.[0-9]{1,9})?) ?([MGT])(?:I?B)?", re.IGNORECASE)
 _MIB_PER_UNIT: Final = {"M": 1, "G": 1024, "T": 1024 * 1024}
+# Even a plain node runs systemd, its journal and sshd. A lower value is usually 4M written for 4G.
+MIN_NODE_MEMORY_MIB: Final = 32
+# The grammar of github.com/distribution/reference, which podman uses. Only a registry's name and a tag may
+# have capitals, and a registry's name differs from a path by its dot or port.
+_REGISTRY: Final = rf"{_HOST_LABEL}(?:(?:\.{_HOST_LABEL})+(?::[0-9]+)?|:[0-9]+)"
+_IMAGE_PATH_PART: Final = r"[a-z0-9]+(?:(?:\.|__?|-+)[a-z0-9]+)*"
+_IMAGE: Final = (
+    rf"(?:(?:docker://)?{_REGISTRY}/)?{_IMAGE_PATH_PART}(?:/{_IMAGE_PATH_PART})*"
+    r"(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?(?:@sha256:[0-9a-f]{64})?"
+)
 # The dynamic ports of RFC 6335, section 6. They are used if a file publishes a port without choosing one.
 ANY_PORTS: Final = (49152, 65535)
 # Placeholders for omitted values, which labctl.labfile.parser.complete replaces.
@@ -79,14 +90,24 @@ def _subnet(value: object) -> IPv4Network:
 
 
 def _size(value: object) -> int:
-    """Parse a size with a unit into MiB."""
+    """Parse a size with a unit into MiB, rounded down."""
     match = _SIZE.fullmatch(value) if isinstance(value, str) else None
-    if match is None or int(match[1]) == 0:
+    if match is None:
         raise ValueError(Text("must be a size with a unit, such as 512MiB or 2GiB"))
-    size = int(match[1]) * _MIB_PER_UNIT[match[2].upper()]
+    size = int(Fraction(match[1]) * _MIB_PER_UNIT[match[2].upper()])
+    if size == 0:
+        raise ValueError(Text("must be at least 1 MiB"))
     if size > 64 * _MIB_PER_UNIT["T"]:
         raise ValueError(Text("must be at most 64 TiB"))
     return size
+
+
+def _node_memory(mib: int) -> int:
+    if mib < MIN_NODE_MEMORY_MIB:
+        raise ValueError(
+            Text("must be at least {least} MiB, because a node cannot run in less", least=MIN_NODE_MEMORY_MIB)
+        )
+    return mib
 
 
 def _disk_size(value: object) -> int:
@@ -164,16 +185,21 @@ HostName = Annotated[
         Text("must be a valid hostname (RFC 1123): letters, digits, and hyphens between them"),
     ),
 ]
-GroupName = Annotated[  # Ansible's syntax for group names, without its two built-in groups
+# Ansible has two built-in groups. It warns about hyphens, but keeps them (force_valid_group_names).
+GroupName = Annotated[
     str,
     _matching(
-        r"(?!(all|ungrouped)$)[A-Za-z][A-Za-z0-9_]{0,63}",
-        Text("must be a letter followed by letters, digits and underscores, and neither all nor ungrouped"),
+        r"(?!(all|ungrouped)$)[A-Za-z][A-Za-z0-9_-]{0,63}",
+        Text(
+            "must be a letter followed by letters, digits, hyphens and underscores, and neither all nor"
+            " ungrouped"
+        ),
     ),
 ]
 ImageName = Annotated[
     str,
-    _matching(r"[A-Za-z0-9][\w./:@-]{0,400}", Text("must be the name of an image, such as debian:13")),
+    Field(max_length=401),
+    _matching(_IMAGE, Text("must be the name of an image, in lower case, such as debian:13")),
 ]
 NodeName = Annotated[
     str,
@@ -190,6 +216,7 @@ Size = Annotated[
     PlainSerializer(lambda mib: f"{mib}MiB", return_type=str, when_used="json"),
 ]
 """A size in whole MiB. Lab files and stored labs have it as text with a unit, e.g. 512MiB or 2GiB."""
+NodeMemory = Annotated[Size, AfterValidator(_node_memory)]
 DiskSize = Annotated[
     int,
     BeforeValidator(_disk_size, json_schema_input_type=str),

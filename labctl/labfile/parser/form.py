@@ -32,9 +32,9 @@ from labctl.labfile.values import (
     InterfaceName,
     NetworkName,
     NodeId,
+    NodeMemory,
     NodeName,
     PackageName,
-    Size,
     Subnet,
     Votes,
 )
@@ -72,7 +72,7 @@ class NodeForm(Section):
     groups: tuple[GroupName, ...] = ()
     packages: tuple[PackageName, ...] = ()
     disk: DiskSize | None = None
-    memory: Size | None = None
+    memory: NodeMemory | None = None
     cpus: Annotated[int, Field(strict=True, ge=1, le=256)] | None = None
 
 
@@ -162,6 +162,10 @@ class IpamForm(ComposeSection):
     )
 
 
+def _is_mtu(value: object) -> bool:
+    return bool(re.fullmatch(r"[0-9]{1,5}", str(value))) and int(str(value)) in MTUS
+
+
 class NetworkForm(ComposeSection):
     """A network with its one IPv4 subnet."""
 
@@ -175,15 +179,20 @@ class NetworkForm(ComposeSection):
     @property
     def mtu_option(self) -> str | None:
         """The key of driver_opts, in Docker's or podman's spelling, that gives a valid MTU; or None."""
-        options = self.driver_opts if isinstance(self.driver_opts, dict) else {}
-        for key in MTU_OPTIONS:
-            if re.fullmatch(r"[0-9]{1,5}", str(options.get(key))) and int(options[key]) in MTUS:
-                return key
-        return None
+        return next((key for key, value in self._given_mtus().items() if _is_mtu(value)), None)
+
+    @property
+    def invalid_mtu_options(self) -> list[str]:
+        """The keys of driver_opts that would set the MTU if their value were valid."""
+        return [key for key, value in self._given_mtus().items() if not _is_mtu(value)]
 
     @property
     def mtu(self) -> int | None:
         return int(self.driver_opts[self.mtu_option]) if self.mtu_option else None
+
+    def _given_mtus(self) -> dict[str, object]:
+        options = self.driver_opts if isinstance(self.driver_opts, dict) else {}
+        return {key: options[key] for key in MTU_OPTIONS if key in options}
 
 
 class NamedVolumeForm(ComposeSection):

@@ -11,6 +11,7 @@ from labctl.base.yamlfile.mistake import KeyPath, shown
 from labctl.base.yamlfile.tree import Item
 from labctl.labfile.parser.compose_section import ANY_VALUE, ComposeSection
 from labctl.labfile.parser.form import (
+    MTUS,
     AttachmentForm,
     BuildForm,
     ComposeForm,
@@ -74,6 +75,7 @@ def notices(root: Item, form: ComposeForm, *, built_in: Sequence[Path]) -> Itera
     """
     if keys := _describe_ignored_keys(root, form, built_in):
         yield Text("These keys have no effect in this lab: {keys}", keys=", ".join(keys))
+    yield from _invalid_mtus(form)
     ports_without_address = [
         f"{name}:{port.published}"
         for name, service in form.services.items()
@@ -95,6 +97,15 @@ def notices(root: Item, form: ComposeForm, *, built_in: Sequence[Path]) -> Itera
             place=".".join(PLACE),
             names=", ".join(names),
         )
+
+
+def _invalid_mtus(form: ComposeForm) -> Iterator[str]:
+    """Yield a message with the valid range for each MTU that is ignored because of its value."""
+    problem = Text("must be a number from {least} to {most}", least=MTUS[0], most=MTUS[-1])
+    for name, network in form.networks.items():
+        for key in network.invalid_mtu_options:
+            place = f"networks.{name}.driver_opts.{key}"
+            yield Text("{place} is ignored: the value {problem}", place=place, problem=problem)
 
 
 def _describe_ignored_keys(root: Item, form: ComposeForm, built_in: Sequence[Path]) -> list[str]:
@@ -126,11 +137,11 @@ def _ignored_keys(root: Item, form: ComposeForm) -> Iterator[KeyPath]:
     root, form: the file as a YAML tree and as a validated model. EACH matches any key or list position.
     """
     yield from _unused_compose_keys(root)
-    # Of a network's driver options, only the one that sets the MTU is used.
+    # Of a network's driver options, only the MTU is used. An invalid one has its own notice.
     for path, item in _items_at(root, ("networks", EACH, "driver_opts")):
-        network_name = str(path[1])
-        mtu_option = form.networks[network_name].mtu_option
-        yield from ((*path, key) for key in _entries(item) if key != mtu_option)
+        network = form.networks[str(path[1])]
+        mtu_options = (network.mtu_option, *network.invalid_mtu_options)
+        yield from ((*path, key) for key in _entries(item) if key not in mtu_options)
     for path, item in _items_at(root, ("networks", EACH, "ipam", "config", EACH, "subnet")):
         is_ipv6 = ":" in str(item.value)
         if is_ipv6:

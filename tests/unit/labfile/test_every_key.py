@@ -136,11 +136,52 @@ def test_no_key_is_dropped_silently(describe, mode):
 
 
 @pytest.mark.parametrize("option", ["com.docker.network.driver.mtu", "mtu"])
-@pytest.mark.parametrize(("value", "mtu"), [("9000", 9000), (1400, 1400), (12, None), ("${UNSET}", None)])
+@pytest.mark.parametrize(
+    ("value", "mtu"), [("9000", 9000), (1400, 1400), (12, None), ("9k", None), ("${UNSET}", None)]
+)
 def test_an_mtu_is_applied_or_named(describe, option, value, mtu):
     lab, notices = describe(with_key("networks.back.driver_opts", {option: value}))
     assert lab.network("back").mtu == mtu
-    assert any(option in text for text in notices) == (mtu is None)
+    named_with_range = ["65520" in text for text in notices if option in text]
+    assert named_with_range == ([] if mtu else [True])
+
+
+@pytest.mark.parametrize(("size", "mib"), [("1.5g", 1536), ("0.5 GiB", 512), ("1.1G", 1126), ("32m", 32)])
+def test_a_size_may_have_a_fraction(describe, size, mib):
+    lab, _ = describe(with_key("services.b.x-lab", {"memory": size}))
+    assert lab.node("b").memory_limit_mib == mib
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        {"groups": ["db-servers"]},
+        {"base_image": "Registry.example.com:5000/a_b/c--d:V1.0"},
+        {"base_image": "docker://quay.io/centos/centos:stream9"},
+        {"base_image": "localhost/mine"},
+        {"base_image": "debian:13@sha256:" + "0" * 64},
+    ],
+)
+def test_names_that_ansible_and_podman_take_are_kept(describe, settings):
+    lab, _ = describe(with_key("services.b.x-lab", settings))
+    assert settings.items() <= lab.node("b").model_dump(mode="json").items()
+
+
+@pytest.mark.parametrize(
+    ("key", "value"),
+    [
+        *[("memory", size) for size in ("4M", "0.01g", "0.5m", "1.g", "1,5g")],
+        *[
+            ("base_image", name)
+            for name in ("Debian:13", "debian:", "debian::13", "quay.io//a", "a@sha256:1")
+        ],
+        ("groups", ["-db"]),
+    ],
+)
+def test_a_value_that_cannot_work_is_refused(describe, key, value):
+    with pytest.raises(BadFile) as refusal:
+        describe(with_key("services.b.x-lab", {key: value}))
+    assert key in f"{refusal.value} {refusal.value.details}"
 
 
 @pytest.mark.parametrize(

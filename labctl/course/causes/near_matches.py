@@ -7,9 +7,10 @@ from collections.abc import Iterator
 from pathlib import PurePosixPath
 from typing import NamedTuple
 
+from labctl.base.spelling import closest
 from labctl.base.text import Text
 from labctl.course.causes.evidence import CheckEvidence, Lead
-from labctl.course.causes.words import closest, parts, tokens, words
+from labctl.course.causes.words import parts, tokens, words
 from labctl.course.causes.work import StudentEdit, describe_place
 from labctl.pacemaker.cib.settings import RULE_ATTRIBUTE
 

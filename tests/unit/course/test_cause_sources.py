@@ -10,12 +10,13 @@ from hypothesis import given, seed
 from hypothesis import strategies as st
 
 from labctl.api.course.marks import of_checks
+from labctl.base.spelling import edit_distance
 from labctl.course.causes import work
 from labctl.course.causes.evidence import CheckEvidence
 from labctl.course.causes.explain import apply, failed_checks
 from labctl.course.causes.resources import ShownCause
 from labctl.course.causes.vocabulary import Vocabulary
-from labctl.course.causes.words import edit_distance, tokens
+from labctl.course.causes.words import tokens
 from labctl.course.causes.work import NodeWork, StudentWork
 from labctl.course.checks.fact_checks import ExerciseFacts, result
 from labctl.course.environment import ExerciseEnv

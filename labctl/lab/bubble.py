@@ -36,6 +36,8 @@ SSH_PORTS = (20000, 32767)
 
 # Relative to /run inside the bubble, which is empty at every start: run-time state must not
 # outlive the processes that it describes.
+# A node's disk and its image are different file systems. Without xino, the overlay's files would have other
+# device numbers than its directories, and `du -x` would skip them (Linux's filesystems/overlayfs.rst).
 STORAGE_CONF = """\
 [storage]
 driver = "overlay"
@@ -43,6 +45,8 @@ runroot = "/run/containers/storage"
 graphroot = "{graphroot}"
 [storage.options]
 additionalimagestores = ["{images}"]
+[storage.options.overlay]
+mountopt = "xino=on"
 """
 # This many seconds after each exec, conmon starts a podman process to clean up; 300 is the default of
 # containers.conf(5). It is scaled on a slow host, where those processes would start while `up` still runs,

@@ -140,6 +140,21 @@ def test_a_power_loss_discards_only_unsynced_writes(lab):
     assert shell(lab, "cat /root/synced /root/cached", check=False).stdout == "kept\n"
 
 
+@pytest.mark.parametrize("command", ["sync", "sync -f"])
+def test_sync_saves_only_the_writes_of_its_own_node(lab, command):
+    for node in ("node1", "node3"):
+        shell(lab, "rm -f /root/cached; sync -f /; echo data >/root/cached", node)
+    shell(lab, command, "node3")
+    for node, content in (("node1", ""), ("node3", "data\n")):
+        restart(lab, node)
+        assert shell(lab, "cat /root/cached", node, check=False).stdout == content
+
+
+def test_du_counts_the_files_of_one_file_system(lab):
+    used = shell(lab, "mkdir /srv/du; fallocate -l 64M /srv/du/big; du -xsm /srv/du; rm -r /srv/du").stdout
+    assert int(used.split()[0]) >= 64
+
+
 # podman's service gets into this state only by chance, so this server stands in for it.
 PARKED_SERVER = """
 import os, socket, sys, time

@@ -52,12 +52,11 @@ jobs:
 
   unit:
     runs-on: ubuntu-24.04
-    continue-on-error: ${{ matrix.python != '3.11' }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.11", "3.12", "3.13", "3.14"]
+        python: ["3.11", "3.12", "3.13", "3.14", "3.15"]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -67,6 +66,17 @@ jobs:
           python-version: ${{ matrix.python }}
       - run: python -m pip install --constraint constraints.txt --editable '.[dev]'
       - run: pytest tests/unit
+
+  conda:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - env:
+          LABCTL_FAMILY: debian
+        run: ./lab test tests/hosts/test_conda_python.py
 
   # From a fresh clone to a lab and back, on GitHub's own machines. Here and below, ci/hosts prints what failed.
   hosts:
@@ -219,7 +229,7 @@ jobs:
       - if: steps.kernel.outputs.lio
         env:
           FAMILY: ${{ matrix.family }}
-        run: ci/hosts --expect-family "$FAMILY" --expect-driver lio here -- --family "$FAMILY" --nodes 2 --storage lio
+        run: ci/hosts --expect-family "$FAMILY" --expect-driver lio here -- --family "$FAMILY" --storage lio
 
   vm: # the runner has KVM; four machines of each family
     runs-on: ubuntu-24.04

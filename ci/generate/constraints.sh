@@ -18,7 +18,7 @@ printf '%s\n' hatchling editables | "${compile[@]}" - --extra dev --extra slow -
     --no-annotate --custom-compile-command ci/generate/constraints.sh --output-file constraints.txt "$@"
 
 # Users have no compiler: each pin that labctl needs to run must have a wheel.
-for python in 3.11 3.12 3.13 3.14; do
+for python in 3.11 3.12 3.13 3.14 3.15; do
     for machine in x86_64 aarch64; do
         "${compile[@]}" --constraints constraints.txt --only-binary :all: \
             --python-version "$python" --python-platform "$machine-manylinux_2_34" >/dev/null

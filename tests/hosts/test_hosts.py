@@ -1,4 +1,4 @@
-"""`./lab` in the user lands of other distributions: every case of ci/hosts."""
+"""labctl in the user lands of other distributions: every case of ci/hosts."""
 
 from __future__ import annotations
 

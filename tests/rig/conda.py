@@ -1,4 +1,7 @@
-"""Programs for the tests that not every distribution packages, from conda-forge."""
+"""Programs for the tests that not every distribution packages, from conda-forge.
+
+`python -m tests.rig.conda ROOT PREFIX SPEC…` installs them for use at PREFIX in the user land ROOT.
+"""
 
 from __future__ import annotations
 
@@ -15,14 +18,27 @@ PROGRAMS = Path(sys.prefix, "conda")
 def installed(*specs: str) -> Path:
     """The bin directory of an environment with these packages. It is kept in the virtual environment."""
     prefix = PROGRAMS / hashlib.sha256(" ".join(specs).encode()).hexdigest()[:12]
-    if not (prefix / "complete").exists():
-        asyncio.run(_install(specs, prefix))
-        (prefix / "complete").touch()
+    provide(specs, prefix, prefix)
     return prefix / "bin"
 
 
-async def _install(specs: tuple[str, ...], prefix: Path) -> None:
+def provide(specs, directory, prefix):
+    """Install these packages into a directory, unless it has them. prefix: its path when they run."""
+    if not (directory / "complete").exists():
+        asyncio.run(_install(specs, directory, prefix))
+        (directory / "complete").touch()
+
+
+async def _install(specs, directory, prefix):
     gateway = rattler.Gateway(cache_dir=PROGRAMS / "index")
     host = rattler.VirtualPackage.detect()
     records = await rattler.solve(["conda-forge"], specs, gateway=gateway, virtual_packages=host)
-    await rattler.install(records, prefix, cache_dir=PROGRAMS / "packages", show_progress=False)
+    cache = PROGRAMS / "packages"
+    await rattler.install(
+        records, directory, cache_dir=cache, show_progress=False, alternative_target_prefix=prefix
+    )
+
+
+if __name__ == "__main__":
+    root, prefix, *specs = sys.argv[1:]
+    provide(specs, Path(root + prefix), prefix)

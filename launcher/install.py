@@ -15,7 +15,7 @@ from backup import SAVED, Backup, remove
 from console import USAGE, Console
 from state import FAILED, MADE, MAKING, ROOT, VirtualEnvironment
 
-# As in the function `fits` of ./lab.
+# An existing environment stays if its Python passes this part of the function `fits` of ./lab.
 PYTHON_FITS = "import sys; assert sys.version_info >= (3, 11); import venv, ensurepip"
 LABCTL_IS_INSTALLED = "import importlib.metadata; importlib.metadata.version('labctl')"
 SHOWN_LOG_LINES = 15

@@ -47,7 +47,7 @@ case "$*" in
         mkdir -p "$5/bin" "$5/lib"
         : >"$5/pyvenv.cfg"
         cp "$0" "$5/bin/python" ;;
-    -V) echo "Python 3.12.0" ;;
+    -V) echo "Python 3.12.0 of $0" ;;
     "-m venv"*)
         log venv
         mkdir -p "$4/bin" "$4/lib"
@@ -82,6 +82,10 @@ class Clone:
     @property
     def bin(self) -> Path:
         return self.base / "bin"
+
+    @property
+    def distribution_bin(self) -> Path:
+        return self.base / "usr-bin"
 
     @property
     def venv(self) -> Path:
@@ -121,6 +125,9 @@ def clone(tmp_path: Path) -> Clone:
     made.bin.mkdir()
     for name in ("lab", "pyproject.toml", "constraints.txt"):
         shutil.copy2(ROOT / name, made.root / name)
+    made.distribution_bin.mkdir()
+    script = (ROOT / "lab").read_text().replace("_bin=/usr/bin\n", f"_bin={made.distribution_bin}\n")
+    (made.root / "lab").write_text(script)
     shutil.copytree(ROOT / "launcher", made.root / "launcher", ignore=shutil.ignore_patterns("__pycache__"))
     for tool in TOOLS:
         found = shutil.which(tool)
@@ -288,6 +295,24 @@ def test_the_python_named_is_taken(clone: Clone) -> None:
     clone.put("my-python", PYTHON)
     clone.put("python3", "exit 1")
     assert clone.lab("ls", LABCTL_PYTHON=str(clone.bin / "my-python")).stdout == "labctl[ls]"
+
+
+@pytest.mark.parametrize("name", ["python3", "python3.12", "python3.15"])
+def test_the_distributions_python_goes_before_the_one_on_path(clone: Clone, name: str) -> None:
+    shutil.copy2(clone.bin / "python3", clone.distribution_bin / name)
+    assert f"of {clone.distribution_bin / name}\n" in clone.lab("ls").stderr
+
+
+def test_an_update_keeps_the_python_of_the_environment(clone: Clone) -> None:
+    """That Python's pip serves the environment, and the distribution's may have none."""
+    clone.lab("ls", STANDIN_PIP="yes")
+    (clone.venv / "bin/python").unlink()
+    (clone.venv / "bin/python").symlink_to(clone.bin / "python3")
+    clone.put("without-pip", f'STANDIN_PIP= exec "{clone.bin}/python3" "$@"')
+    shutil.move(clone.bin / "without-pip", clone.distribution_bin / "python3")
+    (clone.root / "constraints.txt").write_text("# changed\n")
+    assert clone.lab("ls", STANDIN_PIP="yes").stdout == "labctl[ls]"
+    assert [line.split()[0] for line in clone.log()] == ["venv", "pip", "pip"]
 
 
 @pytest.mark.parametrize("name", ["pyproject.toml", "launcher/main.py"])
@@ -464,12 +489,30 @@ def no_python(clone: Clone) -> Clone:
     [("apt-get", "python3.12-venv"), ("dnf", "python3.12"), ("zypper", "python311"), ("pacman", "python")],
 )
 def test_installs_pythons_until_one_fits(no_python: Clone, manager: str, package: str) -> None:
-    install = f'cp "{no_python.bin}/packaged-python" "{no_python.bin}/python3.12"'
+    install = f'cp "{no_python.bin}/packaged-python" "{no_python.distribution_bin}/python3.12"'
     no_python.put(manager, f'echo Unpacking; case "$*" in *" {package}") {install} ;; esac')
     result = no_python.lab("ls")
     assert result.stdout == "labctl[ls]"
     assert "Unpacking" not in result.stderr
     assert (no_python.root / ".venv-packages.log").read_text().endswith(f" {package}\nUnpacking\n")
+
+
+@pytest.mark.parametrize(
+    ("uid", "installs", "taken"), [("0", True, "usr-bin"), ("0", False, "bin"), ("1000", True, "bin")]
+)
+def test_root_completes_a_distributions_python_that_lacks_venv(
+    no_python: Clone, uid: str, installs: bool, taken: str
+) -> None:
+    """Otherwise the Python on PATH serves."""
+    incomplete = no_python.distribution_bin / "python3"
+    no_python.put("python3", 'case "$*" in *"import venv"*) exit 1 ;; esac')
+    shutil.move(no_python.bin / "python3", incomplete)
+    no_python.put("python3", PYTHON)
+    no_python.put("id", f"echo {uid}")
+    no_python.put(
+        "apt-get", f'cp "{no_python.bin}/packaged-python" "{incomplete}"' if installs else "exit 100"
+    )
+    assert f"of {no_python.base / taken}/python3\n" in no_python.lab("--version").stderr
 
 
 def test_a_failed_installation_of_python_shows_its_reason(no_python: Clone) -> None:

@@ -20,7 +20,7 @@ from pathlib import Path
 from urllib.parse import SplitResult, unquote, urlsplit
 from urllib.request import proxy_bypass_environment  # type: ignore[attr-defined]
 
-from labctl.base import files
+from labctl.base import files, tls
 from labctl.base.paths import LabPaths
 from labctl.base.run import python_module, spawn
 from labctl.bubble.forward import lab_socket, pump
@@ -183,7 +183,8 @@ def _send_error(writer: asyncio.StreamWriter, status: str, text: str) -> None:
 
 async def _connect_to_proxy(proxy: SplitResult) -> Streams:
     port = proxy.port or DEFAULT_PORTS[proxy.scheme]
-    return await asyncio.open_connection(proxy.hostname, port, ssl=proxy.scheme == "https")
+    context = tls.client_context() if proxy.scheme == "https" else None
+    return await asyncio.open_connection(proxy.hostname, port, ssl=context)
 
 
 async def _connect_directly(bubble: Bubble, url: SplitResult) -> Streams:

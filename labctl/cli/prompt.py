@@ -232,7 +232,9 @@ def main(lab: str, home: str, language: str) -> None:
     signal.signal(signal.SIGINT, signal.default_int_handler)
     readline.set_completer(_complete)
     readline.set_completer_delims(" ")
-    readline.parse_and_bind("tab: complete")
+    # uv's builds of Python use libedit, which has another syntax (the documentation of readline).
+    uses_libedit = "libedit" in (readline.__doc__ or "")
+    readline.parse_and_bind("bind ^I rl_complete" if uses_libedit else "tab: complete")
     _print_help()
     while True:
         try:

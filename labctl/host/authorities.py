@@ -9,19 +9,15 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base import files
+from labctl.base.tls import BUNDLES
 
-# Where administrators add them, and the bundle that is generated from those and the distribution's own:
-# update-ca-certificates(8) of Debian and SUSE, update-ca-trust(8) of Fedora and Arch.
+# Where administrators add them: update-ca-certificates(8) of Debian and SUSE, update-ca-trust(8) of Fedora
+# and Arch.
 ANCHORS = (
     "usr/local/share/ca-certificates/**/*.crt",
     "etc/pki/ca-trust/source/anchors/*",
     "etc/pki/trust/anchors/*",
     "etc/ca-certificates/trust-source/anchors/*",
-)
-BUNDLES = (
-    "etc/ssl/certs/ca-certificates.crt",
-    "etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-    "etc/ssl/ca-bundle.pem",
 )
 # Only these blocks are taken, because a file may also hold a private key.
 _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")

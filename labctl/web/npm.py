@@ -11,12 +11,12 @@ import hashlib
 import http.client
 import os
 import re
-import ssl
 import urllib.error
 import urllib.request
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
+from labctl.base import tls
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
 
@@ -81,7 +81,7 @@ def _get(url: str, config: Mapping[str, str]) -> bytes:
     proxies = urllib.request.getproxies()
     if (proxy := config.get("https-proxy") or config.get("proxy")) not in (None, "", "false", "null"):
         proxies |= {"http": str(proxy), "https": str(proxy)}
-    context = ssl.create_default_context()
+    context = tls.client_context()
     if config.get("cafile"):
         context.load_verify_locations(config["cafile"])
     opener = urllib.request.build_opener(

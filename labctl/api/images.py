@@ -104,13 +104,14 @@ def build(
 
     mode: with "vm", also build the base disk for virtual machines, unless this image has one.
     """
-    from labctl.host import vm_needs
+    from labctl.host import libvirt_build, vm_needs
     from labctl.image.vm import build_vm_image
 
     if mode == "vm":
         vm_needs.require_supported()
     packages.install_missing(packages.lab_groups(mode))
     if mode == "vm":
+        libvirt_build.provide_binding()
         vm_needs.require()
     store = ImageStore(image_store())
     with staged(store, context.say) as say:

@@ -223,6 +223,10 @@ def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
         asked_for(request, resolved.load(lab.paths, lab.paths.root), hypervisor_of(lab.paths))
         packages.install_missing(groups)
     packages.require(["up"])
+    if request.options.mode == "vm" and not request.dry_run:
+        from labctl.host.libvirt_build import provide_binding
+
+        provide_binding()
     if not request.dry_run and not ImageStore(image_store()).records("images"):
         from labctl.host.doctor import unusable_state  # only the first `up` needs it
 

@@ -3,7 +3,7 @@
 labctl mostly runs in a virtual environment, which does not see the distribution's packages, and the
 registry has the binding only as source, to be compiled against libvirt's headers. So the distribution's
 build is taken as well, file by file: a whole site directory on sys.path would shadow labctl's own versions
-of other packages.
+of other packages. For another Python than the distribution's, labctl.host.libvirt_build compiles it.
 """
 
 from __future__ import annotations
@@ -11,13 +11,16 @@ from __future__ import annotations
 import importlib
 import importlib.machinery
 import importlib.util
+import os
 import sys
+import sysconfig
 import threading
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from types import ModuleType
 
 from labctl.base.errors import HostLacks
+from labctl.base.paths import state_root
 from labctl.base.text import Text
 from labctl.host import packages
 
@@ -45,13 +48,18 @@ def agent_binding() -> ModuleType:
     return load(LIBVIRT_QEMU)
 
 
+def built_directory() -> Path:
+    """Return the directory for a binding that labctl has compiled for this kind of Python."""
+    return state_root() / "bindings" / str(sysconfig.get_config_var("SOABI"))
+
+
 def load(
     names: tuple[str, str],
     *,
     root: Path = Path("/"),
     suffixes: Sequence[str] = importlib.machinery.EXTENSION_SUFFIXES,
 ) -> ModuleType:
-    """The first of names, imported as usual, else from the distribution's directories below root.
+    """The first of names, imported as usual, else from the distribution below root, or labctl's build.
 
     names: the Python module and the extension module that it imports.  suffixes: see candidates().
     Raises HostLacks; its remedy is the command that installs what is missing.
@@ -85,13 +93,14 @@ def candidates(names: tuple[str, str], root: Path, suffixes: Sequence[str]) -> I
     suffixes: as in importlib.machinery.EXTENSION_SUFFIXES, such as ".cpython-311-x86_64-linux-gnu.so".
     """
     plain, extension = names
-    for pattern in SITE_FOLDERS:
-        for folder in sorted(root.glob(pattern)):
-            source = folder / f"{plain}.py"
-            for suffix in suffixes:
-                built = folder / f"{extension}{suffix}"
-                if source.is_file() and built.is_file():
-                    yield source, built
+    of_distribution = [folder for pattern in SITE_FOLDERS for folder in sorted(root.glob(pattern))]
+    for folder in (*of_distribution, built_directory()):
+        source = folder / f"{plain}.py"
+        for suffix in suffixes:
+            built = folder / f"{extension}{suffix}"
+            # Unlike Path.is_file() before Python 3.14, this is False in a directory that only root may read.
+            if os.path.isfile(source) and os.path.isfile(built):  # noqa: PTH113
+                yield source, built
 
 
 def _load_file(name: str, path: Path) -> ModuleType:
@@ -114,9 +123,7 @@ def _fix(name: str, root: Path) -> str:
     there = any((folder / f"{name}.py").is_file() for site in SITE_FOLDERS for folder in root.glob(site))
     if there:
         return Text(
-            "{python} -m pip install libvirt-python   (builds from source; requires gcc, pkg-config, and"
-            " the Python and libvirt headers)",
-            python=sys.executable,
+            "run `labctl up --mode vm` or `labctl build --mode vm`, which compile them for this Python"
         )
     needs = [need for need in packages.table() if need.group == "vm" and "libvirt.py" in need.name]
     return packages.install_hint(needs, packages.manager())

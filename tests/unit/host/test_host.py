@@ -139,7 +139,7 @@ def test_debian_gets_no_libvirt_of_its_own() -> None:
     rows = [row for row in packages.table() if row.group == "vm"]
     assert set(packages.packages_for(rows, "apt")) == {
         "libvirt-clients", "libvirt-daemon", "libvirt-daemon-driver-qemu", "python3-libvirt",
-        "qemu-system-x86", "qemu-utils", "e2fsprogs",
+        "qemu-system-x86", "qemu-utils",
     }  # fmt: skip
     assert [row.name for row in rows if not all(row.packages.values())] == []
 

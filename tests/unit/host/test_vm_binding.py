@@ -91,4 +91,11 @@ def test_one_for_another_python_has_to_be_built(tmp_path: Path) -> None:
     put(tmp_path, "usr/lib64/python3.9/site-packages", tag=".cpython-39.py")
     with pytest.raises(HostLacks) as caught:
         libvirt_binding.load(NAMES, root=tmp_path, suffixes=FITTING)
-    assert "pip install libvirt-python" in caught.value.fix
+    assert "labctl build --mode vm" in caught.value.fix
+
+
+def test_labctls_own_build_serves_another_python(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path / "state"))
+    put(tmp_path, "usr/lib64/python3.9/site-packages", tag=".cpython-39.py", built="ANSWER = 9")
+    put(libvirt_binding.built_directory(), ".", tag=FITTING[0])
+    assert libvirt_binding.load(NAMES, root=tmp_path, suffixes=FITTING).ANSWER == 42

@@ -11,22 +11,20 @@ from pydantic import Field
 import labctl
 from labctl.api.common.handle import require_root
 from labctl.api.common.result import Result
-from labctl.base import output_file, revision, run
+from labctl.base import output_file, revision
 from labctl.base.context import Context
-from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, UsageError
+from labctl.base.errors import ActionFailed, HostLacks, UsageError
 from labctl.base.paths import image_store, labs_root, state_root
 from labctl.base.text import Joined, Text
-from labctl.host import capacity, doctor, packages, vm_needs
+from labctl.host import capacity, doctor, libvirt_build, packages, vm_needs
 from labctl.host.needs import HostFinding
 from labctl.image import auto_order
 from labctl.image.store import ImageStore
-from labctl.lab import podman_check, stored_state
+from labctl.lab import host_trial, stored_state
 from labctl.lab.up.options import LabOptions, Mode, Storage
 from labctl.labfile.family import AUTO, families, load_family
 from labctl.labfile.load import load_lab
 from labctl.nodes.storage import choose, lio_host
-
-BMC_TEST_SECONDS = 60.0
 
 
 class HostReport(Result):
@@ -75,6 +73,8 @@ def check_host(
     with context.active():
         if accept:
             packages.install_missing(packages.lab_groups(mode))
+        if accept and mode == "vm":
+            libvirt_build.provide_binding()
         findings = _findings()
         if fix:
             doctor.fix(findings, context.say)
@@ -97,22 +97,9 @@ def _findings() -> list[HostFinding]:
     machines = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
     findings = doctor.examine(state_root())
     if os.geteuid() == 0 and not any(finding.blocks for finding in findings):
-        findings.append(podman_check.finding(doctor.existing(state_root())))
-        findings.append(_bmc())
+        findings += host_trial.findings(doctor.existing(state_root()))
         findings += stored_state.findings()
     return [*findings, choose.finding(kernel), *machines, _families()]
-
-
-def _bmc() -> HostFinding:
-    """A library of another version can break fencing on a host that has everything else."""
-    argv = ["unshare", "--net", *run.python_module("labctl.bubble.bmc.self_test")]
-    try:
-        run.run(argv, timeout=BMC_TEST_SECONDS)
-    except ActionFailed as error:
-        reason = error.details.splitlines()[-1] if isinstance(error, CommandFailed) else error.message
-        message = Text("labctl's BMC does not work, so no node can be fenced: {reason}", reason=reason)
-        return HostFinding.of("bmc", False, message, Text("reinstall labctl in a new virtual environment"))
-    return HostFinding.of("bmc", True, Text("labctl's BMC accepts a login and a power command"))
 
 
 def _families() -> HostFinding:

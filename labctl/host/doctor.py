@@ -7,12 +7,12 @@ each trial bounded in time, so the host stays as it is.
 from __future__ import annotations
 
 import contextlib
+import importlib.util
 import os
 import platform
 import resource
 import shlex
 import shutil
-import sys
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -31,6 +31,9 @@ from labctl.host.needs import Cgroups, HostFinding
 TRIAL_SECONDS = 15.0
 RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/reference/stability.md
 TEST_GROUPS = ("test", "browser")  # `./lab test` installs these
+# A Python that was compiled without their libraries' headers lacks these. No lab starts without the first.
+# The others serve `why`, `audit`, virtual machines and the page's terminal.
+LAB_MODULES, FEATURE_MODULES = ("_ctypes", "_ssl", "zlib"), ("_bz2", "_lzma", "readline")
 # The program without which a trial says nothing about the kernel.
 TRIAL_PROGRAMS = {
     "namespaces": "unshare",
@@ -154,13 +157,17 @@ def _root() -> HostFinding:
 
 
 def _python() -> HostFinding:
-    ok = sys.version_info >= (3, 11)
-    return HostFinding.of(
-        "python",
-        ok,
-        f"Python {platform.python_version()}",
-        "" if ok else Text("run ./lab doctor, which installs a supported Python version"),
+    version = platform.python_version()
+    missing = [name for name in (*LAB_MODULES, *FEATURE_MODULES) if importlib.util.find_spec(name) is None]
+    if not missing:
+        return HostFinding.of("python", True, f"Python {version}")
+    message = Text(
+        "Python {version} was built without these modules: {modules}",
+        version=version,
+        modules=", ".join(name.removeprefix("_") for name in missing),
     )
+    ok = False if set(missing) & set(LAB_MODULES) else None
+    return HostFinding.of("python", ok, message, Text("install labctl with the distribution's Python"))
 
 
 def unlisted_ids() -> set[str]:
@@ -176,8 +183,8 @@ def _program_id(need: packages.Need) -> str:
 def _programs() -> Iterator[HostFinding]:
     name = packages.manager()
     for need in packages.table():
-        # labctl.host.vm_needs and labctl.nodes.storage.choose report vm and iscsi. The others are for tests.
-        if need.group in ("vm", "iscsi", *packages.TEST_TOOL_GROUPS):
+        # labctl.host.vm_needs and labctl.nodes.storage.choose report the first three. The rest is for tests.
+        if need.group in ("vm", "binding", "iscsi", *packages.TEST_TOOL_GROUPS):
             continue
         required = need.group == "up"
         found = next((path for path in map(packages.find_program, need.programs) if path), None)

@@ -7,16 +7,14 @@ whether podman, its runtime, conmon and netavark are compatible, and which of th
 from __future__ import annotations
 
 import contextlib
-import os
 import shutil
-import tempfile
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from labctl.base.errors import ActionFailed, HostLacks, LabError, summary
-from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
+from labctl.base.paths import LabPaths
 from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
@@ -24,8 +22,8 @@ from labctl.host import doctor, packages
 from labctl.host.containers_conf import parse_version, programs
 from labctl.host.limits import container_limits
 from labctl.host.needs import HostFinding
-from labctl.lab.bubble import prepare
 from labctl.labfile.load import load_lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine import container
 from labctl.nodes.engine.podman_api import Api, reason_of
 
@@ -95,41 +93,27 @@ class ContainerTrialResult:
         repair = None
         if package_manager and to_install:
             repair = packages.install_command(package_manager, to_install)
-        return _failed(error.message, error.fix, fix=repair, packages=to_install)
+        return failed_finding(error.message, error.fix, fix=repair, packages=to_install)
 
     def _packages_at_fault(self) -> list[packages.Need]:
         name = self.parts[self.at_fault].name if self.at_fault else ""
         return [need for need in packages.table() if name in need.programs]
 
 
-def _failed(reason: str, mend: str, **more: Any) -> HostFinding:
+def failed_finding(reason: str, mend: str, **more: Any) -> HostFinding:
+    """Return the finding that no test container starts. more: further arguments of HostFinding.of()."""
     return HostFinding.of(
         ID, False, Text("Cannot start a test container: {reason}", reason=reason), mend, **more
     )
 
 
-def finding(state: Path) -> HostFinding:
-    """Start a test container as `up` would, remove it again, and return the result for `doctor`.
-
-    It runs in a temporary bubble (a lab's set of Linux namespaces), with its files in the directory `state`.
-    If the path of podman's socket would be too long there, the system's temporary directory is used.
-    """
-    socket_path_fits = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
-    with tempfile.TemporaryDirectory(prefix=".try-", dir=state if socket_path_fits else None) as folder:
-        paths = LabPaths("trial", Path(folder, "x"))
-        lab = load_lab(paths.lab)  # the built-in lab, whose first node is the model for the test container
-        images = Path(folder, "images")  # podman requires the additional image store to exist
-        images.mkdir()
-        settings = prepare(lab, paths, images)
-        try:
-            without_listeners = replace(settings, forwards=[], ssh={}, bmcs=[])
-            bubble.start(paths, without_listeners, lasting=False)
-            node = container.of_node(paths.lab, lab, lab.nodes[0], image="", limits=container_limits())
-            return _run_trial(paths, node).finding()
-        except LabError as error:
-            return _failed(summary(error), error.fix)
-        finally:
-            bubble.stop(paths)
+def finding(paths: LabPaths, lab: LabSpec) -> HostFinding:
+    """Run a test container in a running bubble, modelled on the lab's first node, for `doctor`."""
+    try:
+        node = container.of_node(paths.lab, lab, lab.nodes[0], image="", limits=container_limits())
+        return _run_trial(paths, node).finding()
+    except LabError as error:
+        return failed_finding(summary(error), error.fix)
 
 
 def why_refused(paths: LabPaths) -> HostLacks | None:

@@ -102,6 +102,35 @@ def test_doctor_names_the_program_that_does_not_fit(name: str, with_unfit: Unfit
     assert left_behind() == []
 
 
+def doctor_with(statement, directory):
+    """Run `doctor` with a statement that breaks each of its Python processes. Returns the findings' states."""
+    imports = "from labctl.base import files, syscalls; from labctl.nodes.engine import node_disk"
+    (directory / "sitecustomize.py").write_text(f"{imports}\n{statement}\n")
+    result = labctl("doctor", "--json", check=False, env={"PYTHONPATH": str(directory)})
+    assert left_behind() == []
+    return result.rc, {finding["id"]: finding["status"] for finding in json.loads(result.stdout)["findings"]}
+
+
+@pytest.mark.parametrize(
+    ("statement", "code", "problems"),
+    [
+        ("", 0, {}),
+        ("node_disk.MKE2FS = ('false',)", 0, {"node-disk": "warning"}),
+        (
+            "files.is_mount_point = lambda _: False; node_disk.SECONDS = 5",
+            HOST_LACKS,
+            {"node-disk": "failed"},
+        ),
+        ("syscalls.SYS_PIDFD_OPEN = 9999", HOST_LACKS, {"system-calls": "failed"}),
+        ("syscalls.PTRACE_SEIZE = 9999", 0, {"tracing": "warning"}),
+    ],
+)
+def test_doctor_tries_a_disk_and_the_daemons_system_calls(tmp_path, statement, code, problems):
+    exit_code, states = doctor_with(statement, tmp_path)
+    tried = ("node-disk", "system-calls", "tracing")
+    assert (exit_code, {name: states[name] for name in tried if states[name] != "ok"}) == (code, problems)
+
+
 def test_up_names_it_too(make_lab: Callable[[str], Driver], with_unfit: Unfit) -> None:
     lab = make_lab("t-unfit")
     result = with_unfit("crun", "up", "--lab", lab.name, "--family", FAMILY, "--nodes", "2")

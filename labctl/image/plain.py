@@ -6,7 +6,7 @@ The layer is images/common/layer, which the course's image has too. images/plain
 from __future__ import annotations
 
 import contextlib
-import shlex
+import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
@@ -30,14 +30,17 @@ REFUSAL = "labctl: unusable: "  # begins the line in which images/plain/install 
 RELATIVES = {"debian": "debian", "ubuntu": "debian", "rhel": "centos", "centos": "centos", "fedora": "centos"}
 # These files of images/node belong to packages that a plain node lacks.
 COURSE_FILES = ("etc/systemd/system/", "usr/lib/labctl/no-web-ui.html", "usr/lib/labctl/add-packages")
+# The system's directories come first in PATH, as on a server: the guards are there, and labctl's scripts need
+# a complete Python, which that of conda is not. labctl.nodes.engine.container replaces the other settings.
 CONTAINERFILE = """\
 FROM {base}
 USER root
+ENV HOME=/root PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin${{PATH:+:$PATH}}
 COPY images/plain/install /usr/lib/labctl/install
 RUN ["/bin/sh", "/usr/lib/labctl/install"]
 COPY images/node/ /usr/lib/labctl/overlay/
 COPY images/common/ images/plain/finish images/centos/root/usr/lib/labctl/ /usr/lib/labctl/
-RUN sh /usr/lib/labctl/finish
+RUN ["/bin/sh", "/usr/lib/labctl/finish"]
 {packages}
 ENV container=podman
 STOPSIGNAL SIGRTMIN+3
@@ -68,7 +71,8 @@ def plain_image(name: str, packages: Sequence[str], store: ImageStore, say: Prog
     with staged(store, say) as on_line:
         base_id = _obtain(name, store, on_line)
         files = _layer_files()
-        install_step = f"RUN sh /usr/lib/labctl/install {shlex.join(packages)}" if packages else ""
+        install_argv = ["/bin/sh", "/usr/lib/labctl/install", *packages]
+        install_step = f"RUN {json.dumps(install_argv)}" if packages else ""  # without the image's SHELL
         containerfile = CONTAINERFILE.format(base=base_id, packages=install_step)
         inputs = hashed(containerfile, files)
         tag = f"{PLAIN_IMAGES}:{inputs[:16]}"

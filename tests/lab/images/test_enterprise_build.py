@@ -67,12 +67,12 @@ def test_the_node_image_is_built(stand_in, family):
     assert left_out == (RESILIENT_STORAGE if family == "centos10" else set())
     assert "crm_feature_set" in image.empty_cib
 
-    units = ("sshd", "chronyd", "corosync", "NetworkManager", "systemd-logind")
+    units = ("sshd", "chronyd", "corosync", "NetworkManager", "systemd-logind", "getty.target")
     script = f"""systemctl is-enabled {" ".join(units)}
         test -e /usr/share/man/man8/pcs.8
         find /var/cache -name '*.rpm' -o -name repomd.xml"""
     states = stand_in.run(image.id, script).split()
-    assert states == ["enabled", "enabled", "disabled", "disabled", "static"]
+    assert states == ["enabled", "enabled", "disabled", "disabled", "static", "static"]
 
 
 def test_podman_builds_the_default_node_in_a_clone(stand_in, tmp_path):
@@ -103,9 +103,9 @@ def test_a_kernel_is_added_although_epel_is_unreachable(stand_in, family):
 def test_a_plain_image_keeps_its_guards_when_dnf_installs_packages_later(stand_in):
     stand_in.provide_users_image("localhost/users-own:9")
     image = plain_image("localhost/users-own:9", ["users-own"], stand_in.store, print)
-    # The image is not booted here, so the script runs the boot's command that registers the guard.
+    # The image is not booted here, so the script runs the boot's command that registers the guards.
     script = """rpm -q --qf '%{NAME}\n' users-own; systemctl is-enabled sshd
-        grep '^"$here/divert" .*ocf-shellfuncs' /usr/lib/labctl/container-init | here=/usr/lib/labctl sh -e
+        /usr/lib/labctl/guard-host
         ! test -e /usr/lib/ocf || echo unexpected
         dnf install -qy --enablerepo=highavailability resource-agents >&2
         readlink /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs"""

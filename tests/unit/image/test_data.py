@@ -95,22 +95,6 @@ def test_chronyd_never_sets_the_clock(family: str, merged: Path) -> None:
     assert "ConditionCapability=\n" in drop_in.read_text()
 
 
-def test_centos_takes_back_what_its_base_has_masked(tmp_path: Path) -> None:
-    """finish.sh in a small file system: no login prompt in a virtual machine otherwise."""
-    units = tmp_path / "etc/systemd/system"
-    units.mkdir(parents=True)
-    (units / "getty.target").symlink_to("/dev/null")
-    (units / "dbus.service").symlink_to("/usr/lib/systemd/system/dbus-broker.service")
-    (units / "own.service").touch()
-    (tmp_path / "etc/chrony.conf").touch()
-    script = (IMAGES / "centos/finish.sh").read_text().replace("/etc/", f"{tmp_path}/etc/")
-    script = script.partition("# Last, dnf")[0]  # tests/lab/images has a dnf
-    run(["sh", "-euc", script], timeout=10)
-    assert sorted(path.name for path in units.iterdir()) == [
-        "dbus.service", "own.service", "sshd-keygen@rsa.service",
-    ]  # fmt: skip
-
-
 def test_container_masks_are_units_and_spare_what_a_node_needs() -> None:
     masks = words(IMAGES / "common" / "container-masks.txt")
     assert len(masks) == len(set(masks))

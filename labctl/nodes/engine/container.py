@@ -20,6 +20,19 @@ _EMPTIED_IMAGE_LABELS = {"labctl.packages": "", "labctl.empty_cib": ""}
 JOURNAL = "/var/log/journal"
 SIGTERM = 15
 SIGRTMIN_3 = 37  # systemd's orderly halt
+# The images of labctl 0.2.0 and older have no container-init.
+BOOT = "test -e /usr/lib/labctl/container-init && exec /usr/lib/labctl/container-init; exec /sbin/init"
+# These replace what a user's image declares (CompleteSpec and getImageVolumes in podman's specgen/generate).
+# Its ENTRYPOINT or CMD would skip the guards for the host. A VOLUME would bypass the node's disk, or keep
+# /run across boots. A HEALTHCHECK never runs, because podman's timers need the host's systemd.
+_INSTEAD_OF_IMAGE_SETTINGS = {
+    "entrypoint": ["/bin/sh", "-c"],
+    "command": [BOOT],
+    "user": "root",
+    "work_dir": "/",
+    "image_volume_mode": "ignore",
+    "stop_signal": SIGRTMIN_3,
+}
 
 Limits = Mapping[str, tuple[int, int]]
 
@@ -51,14 +64,14 @@ def of_node(
         volumes.insert(0, {"Dest": JOURNAL})
     return {
         **common,
-        "env": {**common["env"], **extras.environment},
+        **_INSTEAD_OF_IMAGE_SETTINGS,
+        "env": {**common["env"], "HOME": "/root", **extras.environment},
         "sysctl": dict(extras.sysctls),
         "networks": nics,
         "mounts": [*_binds(journal_directories), *_mounts(extras.volumes)],
         # podman would log the image's long labels for every command.
         "labels": {**_EMPTIED_IMAGE_LABELS, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
         "systemd": "always",
-        "stop_signal": SIGRTMIN_3,
         "volumes": volumes,
     }
 

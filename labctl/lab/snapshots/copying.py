@@ -7,8 +7,8 @@ import errno
 import os
 import shutil
 import stat
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from labctl.base.context import cancellation
@@ -17,7 +17,7 @@ from labctl.base.errors import ActionFailed, HostLacks, full_disk_details, is_fu
 from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.lab.snapshots.entries import clone, copy_attributes, copy_entry
+from labctl.lab.snapshots.entries import ByteRange, clone, copy_attributes, copy_entry, update_file
 
 SYNC_SECONDS = 60.0
 MARGIN = 64 * 1024**2  # bytes that must remain free after the copy
@@ -41,13 +41,15 @@ class TreeUsage:
 class TreeChanges:
     """The differences between a tree and its copy, as relative paths.
 
-    folders and files must be copied, gone must be removed. disk: the allocated bytes of files.
+    folders and files must be copied, gone must be removed. disk: at most how many bytes must be read.
+    ranges: the changed parts of those files for which they are known.
     """
 
     folders: tuple[str, ...]
     files: tuple[str, ...]
     gone: tuple[str, ...]
     disk: int
+    ranges: Mapping[str, Sequence[ByteRange]] = field(default_factory=dict)
 
     def __bool__(self) -> bool:
         return bool(self.folders or self.files or self.gone)
@@ -145,14 +147,23 @@ def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = Fals
     apply_changes(top, names, copy, everything, moving=moving)
 
 
-def changes(top: Path, names: Collection[str], copy: Path, *, since: float | None) -> TreeChanges:
+def changes(
+    top: Path,
+    names: Collection[str],
+    copy: Path,
+    *,
+    since: float | None,
+    tracked: Mapping[Path, Sequence[ByteRange]] | None = None,
+) -> TreeChanges:
     """Return the paths to copy and to remove, so that `copy` matches the entries `names` of `top` again.
 
     Entries are compared recursively by type, size, owner, mode and mtime.
     since: the time of a flush() before the last copy. Files changed after it count as different even if their
     attributes match, because a write through mmap(2) only updates the timestamps when it first dirties a
     clean page. None compares attributes only.
+    tracked: for some files, all parts that have changed since the last copy. Their attributes are ignored.
     """
+    ranges = {str(file.relative_to(top)): parts for file, parts in (tracked or {}).items()}
     folders, files, bytes_to_copy = [], [], 0
     in_source = set()
     for path, info in walk(top, names):
@@ -160,12 +171,17 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
         if stat.S_ISDIR(info.st_mode):
             if _differs(info, copy / path, since, DIRECTORY_FIELDS):
                 folders.append(path)
+        elif path in ranges and (copy / path).exists():
+            if ranges[path]:
+                files.append(path)
+                changed_bytes = sum(end - start for start, end in ranges[path])
+                bytes_to_copy += min(changed_bytes, info.st_blocks * BLOCK_BYTES)
         elif _differs(info, copy / path, since, FILE_FIELDS):
             files.append(path)
             bytes_to_copy += info.st_blocks * BLOCK_BYTES
     in_copy = {path for path, _ in walk(copy, [entry.name for entry in copy.iterdir()])}
     gone = sorted(in_copy - in_source, key=len, reverse=True)  # a directory's content before the directory
-    return TreeChanges(tuple(folders), tuple(files), tuple(gone), bytes_to_copy)
+    return TreeChanges(tuple(folders), tuple(files), tuple(gone), bytes_to_copy, ranges)
 
 
 def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChanges, *, moving: bool) -> None:
@@ -181,7 +197,7 @@ def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChan
             if not _is_directory(copy / path):
                 remove(copy / path)  # a file or a symlink may have had this name
                 (copy / path).mkdir(mode=0o700)
-    _copy_files(top, found.files, copy, moving=moving)
+    _copy_files(top, found, copy, moving=moving)
     # The directories' attributes come last, because creating an entry changes its directory's mtime.
     changed = set(found.folders)
     for path, info in walk(top, names):
@@ -265,25 +281,55 @@ def _differs(info: os.stat_result, copy: Path, since: float | None, fields: Sequ
     return any(getattr(info, field) != getattr(other, field) for field in fields)
 
 
-def _copy_files(top: Path, paths: Iterable[str], copy: Path, *, moving: bool) -> None:
-    """Copy these files from `top` to `copy`, replacing what is there. Hard links among them stay hard links.
+def _copy_files(top: Path, found: TreeChanges, copy: Path, *, moving: bool) -> None:
+    """Copy the changed files from `top` to `copy`. Hard links among them stay hard links.
 
     moving: the source may change during the copy, so errors other than a full disk are ignored.
     """
     first_copies: dict[tuple[int, int], Path] = {}  # of the files with several links, by the source's inode
-    for path in paths:
+    for path in found.files:
         cancellation().check()  # raises if the operation has been cancelled
         source, target = top / path, copy / path
         with _copy_errors(target, moving=moving):
             info = source.lstat()
+            if _is_unshared_file(info) and _try_update(source, target, found.ranges.get(path)):
+                continue
             inode = (info.st_dev, info.st_ino)
             remove(target)  # also a directory that a file or an overlay whiteout has replaced
             if inode in first_copies:
                 os.link(first_copies[inode], target, follow_symlinks=False)
             else:
-                copy_entry(source, target)
+                _copy_or_remove(source, target)
                 if info.st_nlink > 1:
                     first_copies[inode] = target
+
+
+def _is_unshared_file(info: os.stat_result) -> bool:
+    """Whether an entry is a regular file without further hard links."""
+    return stat.S_ISREG(info.st_mode) and info.st_nlink == 1
+
+
+def _try_update(source: Path, target: Path, ranges: Sequence[ByteRange] | None) -> bool:
+    """Update the earlier copy of a file in place. Returns False if the file must be copied anew.
+
+    That is also the case if the update fails, e.g. because the file system cannot punch holes.
+    """
+    try:
+        if not _is_unshared_file(target.lstat()):
+            return False
+        update_file(source, target, ranges)
+    except OSError:
+        return False
+    return True
+
+
+def _copy_or_remove(source: Path, target: Path) -> None:
+    """Copy an entry, and leave no incomplete copy, of which a later pass would update only some parts."""
+    try:
+        copy_entry(source, target)
+    except OSError:
+        remove(target)
+        raise
 
 
 @contextlib.contextmanager

@@ -7,19 +7,32 @@ shutil copies no special files, holes or owners, and the cp(1) of uutils fails o
 from __future__ import annotations
 
 import contextlib
+import ctypes
 import errno
 import fcntl
 import os
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 from labctl.base.context import cancellation
 
 FICLONE = 0x40049409  # ioctl_ficlone(2)
 CHUNK = 64 * 1024**2  # bytes between two checks for a cancellation
+COMPARED_BYTES = 128 * 1024  # at a time, so that they stay in the CPU's cache
+PUNCH_HOLE = 0x03  # FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE of fallocate(2)
 # The kernel manages these, and may refuse to change them.
 KERNEL_XATTRS = frozenset({"security.selinux", "security.evm"})
+
+_libc = ctypes.CDLL(None, use_errno=True)
+
+
+class ByteRange(NamedTuple):
+    """A part of a file. The byte at `end` does not belong to it."""
+
+    start: int
+    end: int
 
 
 def copy_entry(source: Path, copy: Path) -> None:
@@ -34,6 +47,20 @@ def copy_entry(source: Path, copy: Path) -> None:
         os.symlink(os.readlink(source), copy)  # noqa: PTH115, PTH211 (Path would normalize the target)
     else:  # a device, a FIFO or a socket
         os.mknod(copy, stat.S_IFMT(info.st_mode) | 0o600, info.st_rdev)
+    copy_attributes(source, info, copy)
+
+
+def update_file(source: Path, copy: Path, ranges: Iterable[ByteRange] | None = None) -> None:
+    """Make the earlier copy of a regular file equal to it again, writing only what differs. Raises OSError.
+
+    ranges: the only parts that can differ; None if they are unknown.
+    """
+    info = source.lstat()
+    with _opened(source, copy, os.O_RDWR) as (reader, writer):
+        os.ftruncate(writer, info.st_size)
+        if not clone(reader, writer):
+            for start, end in [ByteRange(0, info.st_size)] if ranges is None else ranges:
+                _update_range(reader, writer, start, end)
     copy_attributes(source, info, copy)
 
 
@@ -75,14 +102,21 @@ def _xattr_names(path: Path) -> set[str]:
         return set()
 
 
-def _copy_data(source: Path, copy: Path, size: int) -> None:
-    """Copy a regular file's content: as a reflink if possible, and otherwise keeping its holes."""
+@contextlib.contextmanager
+def _opened(source: Path, copy: Path, copy_flags: int) -> Iterator[tuple[int, int]]:
+    """Yield the descriptors of a regular file and its copy."""
     with contextlib.ExitStack() as stack:
         # A running node may have replaced the file by a link or a FIFO.
         reader = os.open(source, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
         stack.callback(os.close, reader)
-        writer = os.open(copy, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+        writer = os.open(copy, copy_flags | os.O_NOFOLLOW, 0o600)
         stack.callback(os.close, writer)
+        yield reader, writer
+
+
+def _copy_data(source: Path, copy: Path, size: int) -> None:
+    """Copy a regular file's content: as a reflink if possible, and otherwise keeping its holes."""
+    with _opened(source, copy, os.O_WRONLY | os.O_CREAT | os.O_EXCL) as (reader, writer):
         if clone(reader, writer):
             return
         for start, end in _data_ranges(reader, size):
@@ -93,15 +127,45 @@ def _copy_data(source: Path, copy: Path, size: int) -> None:
         os.ftruncate(writer, size)  # the file may end with a hole
 
 
-def _data_ranges(file: int, size: int) -> Iterator[tuple[int, int]]:
-    """The start and end of each part of an open file that is not a hole (lseek(2))."""
+def _update_range(reader: int, writer: int, start: int, end: int) -> None:
+    """Give the open copy the data and the holes that its source has between these positions."""
+    position = start
+    while position < end:
+        cancellation().check()
+        data_start = _next_data(reader, position, end)
+        if data_start > position:
+            if _next_data(writer, position, data_start) < data_start:
+                _punch_hole(writer, position, data_start)
+            position = data_start
+            continue
+        length = min(COMPARED_BYTES, end - position)
+        data = os.pread(reader, length, position)
+        if data != os.pread(writer, length, position):
+            written = 0
+            while written < len(data):  # a write is short just before the disk is full
+                written += os.pwrite(writer, data[written:], position + written)
+        position += length
+
+
+def _punch_hole(file: int, start: int, end: int) -> None:
+    if _libc.fallocate(file, PUNCH_HOLE, ctypes.c_int64(start), ctypes.c_int64(end - start)) != 0:
+        number = ctypes.get_errno()
+        raise OSError(number, os.strerror(number))
+
+
+def _next_data(file: int, start: int, end: int) -> int:
+    """Return the first position from `start` on that is not in a hole, but at most `end` (lseek(2))."""
+    try:
+        return min(os.lseek(file, start, os.SEEK_DATA), end)
+    except OSError as error:
+        if error.errno != errno.ENXIO:
+            raise
+        return end  # no data follows
+
+
+def _data_ranges(file: int, size: int) -> Iterator[ByteRange]:
+    """The parts of an open file that are not holes."""
     end = 0
-    while end < size:
-        try:
-            start = os.lseek(file, end, os.SEEK_DATA)
-            end = os.lseek(file, start, os.SEEK_HOLE)
-        except OSError as error:
-            if error.errno != errno.ENXIO:
-                raise
-            return  # no data follows
-        yield start, end
+    while (start := _next_data(file, end, size)) < size:
+        end = os.lseek(file, start, os.SEEK_HOLE)
+        yield ByteRange(start, end)

@@ -2,19 +2,20 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed, LabError
-from labctl.base.paths import LabPaths
+from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
-from labctl.lab.snapshots import copying, memory, swap
+from labctl.lab.snapshots import changed_blocks, copying, memory, swap
 from labctl.lab.up import vms
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
@@ -49,6 +50,76 @@ class StateDuringCopy:
     frozen: float = 0.0
 
 
+class LabCopy:
+    """The copy of a running lab's directory in `tree`. Each pass copies what has changed since the last."""
+
+    def __init__(self, paths: LabPaths, tree: Path, disks: Sequence[NodeDisk]) -> None:
+        self._paths, self._tree, self._disks = paths, tree, disks
+        self._changed_blocks: changed_blocks.ChangedBlocks | None = None
+        self._last_pass_began: float | None = None
+
+    @contextlib.contextmanager
+    def tracking_disks(self, say: ProgressCallback) -> Iterator[None]:
+        """Let the passes in the block read only the changed parts of the node disks, if the host can."""
+        with contextlib.ExitStack() as stack:
+            if self._disks:
+                name = "-".join(self._paths.cgroup.parts)  # unique on the host
+                tracking = changed_blocks.tracking(name, [disk.image for disk in self._disks])
+                try:
+                    self._changed_blocks = stack.enter_context(tracking)
+                except OSError as error:
+                    say(Text("cannot trace disk writes, so the pause is longer: {refused}", refused=error))
+            yield
+
+    def copy_while_running(self, say: ProgressCallback) -> None:
+        """Copy in passes, until one is so short that little can have changed during it."""
+        for _ in range(ROUNDS):
+            began = time.time() - CLOCK_TICK_SECONDS
+            # After this, a write through mmap(2) updates its file's timestamps again. It also writes the
+            # previous pass to disk, behind which the flush during the pause would have to wait.
+            copying.flush(self._paths.root)
+            in_parallel(NodeDisk.flush, self._disks)
+            changes = self._changes(since=self._last_pass_began)
+            is_short = changes.disk <= FROZEN_COPY_BYTES
+            if not is_short:
+                amount = copying.format_size(changes.disk)
+                say(Text("copying {amount} of lab data while the lab runs", amount=amount))
+            self._apply(changes, moving=True)
+            self._last_pass_began = began
+            if is_short:
+                return
+
+    def complete_while_frozen(self) -> None:
+        """Copy the rest. Raises ActionFailed if files keep changing."""
+        in_parallel(NodeDisk.flush, self._disks)
+        if self._last_pass_began is None:
+            copying.copy_all(self._paths.root, swap.content(self._paths), self._tree)
+        else:
+            self._apply(self._changes(since=self._last_pass_began), moving=False)
+        # The kernel may still complete writes that it had received before the freeze, e.g. as iSCSI target.
+        for _ in range(ROUNDS):
+            changes = self._changes(since=None)
+            if not changes:
+                return
+            self._apply(changes, moving=False)
+        if changes := self._changes(since=None):
+            raise ActionFailed(
+                Text("The snapshot failed: files kept changing while the lab was paused."),
+                details="\n".join([*changes.files, *changes.folders, *changes.gone][:MAX_LISTED_PATHS]),
+                fix=Text("try again"),
+                code="snapshot.files_changing",
+            )
+
+    def _changes(self, *, since: float | None) -> copying.TreeChanges:
+        """Return what the copy lacks. It must be applied, because a changed block is reported only once."""
+        tracked = self._changed_blocks.take() if self._changed_blocks else None
+        content = swap.content(self._paths)
+        return copying.changes(self._paths.root, content, self._tree, since=since, tracked=tracked)
+
+    def _apply(self, changes: copying.TreeChanges, *, moving: bool) -> None:
+        copying.apply_changes(self._paths.root, swap.content(self._paths), self._tree, changes, moving=moving)
+
+
 def copy_lab(
     engine: Engine,
     lab: LabSpec,
@@ -71,7 +142,7 @@ def copy_lab(
         return StateDuringCopy()
     # Only for a lab of containers does the limit grow with the timeout factor of a slow host.
     max_frozen_seconds = freeze.LONGEST if lab.has_vms else scaled(freeze.LONGEST, engine)
-    with freeze.Freezer(paths, longest=max_frozen_seconds) as freezer:
+    with freeze.Freezer(paths, longest=max_frozen_seconds) as freezer, contextlib.ExitStack() as stack:
         machines, quorate = _flush_and_observe(engine, say, fast=fast)
         vm_names, container_disks = vms.names(lab), _node_disks(paths)
         if vm_names:
@@ -79,16 +150,18 @@ def copy_lab(
         if vm_names or container_disks:  # flushing makes their image files grow, so measure again
             in_parallel(NodeDisk.flush, container_disks)
             used = copying.usage(paths.root, swap.content(paths))
-        # With reflinks, the whole copy is fast enough to be made while the lab is frozen.
-        last_pass_began = None if copying.can_clone(tree) else _copy_while_running(paths, tree, used, say)
+        copy = LabCopy(paths, tree, container_disks)
+        # With reflinks or little data, the whole copy is fast enough to be made while the lab is frozen.
+        if used.disk > FROZEN_COPY_BYTES and not copying.can_clone(tree):
+            stack.enter_context(copy.tracking_disks(say))
+            copy.copy_while_running(say)
         say(Text("pausing the lab briefly"))
         pause_began = time.monotonic()
         # In a lab of only VMs, this also pauses them and saves their RAM.
         with memory.saved(engine, lab, paths, tree.parent / memory.MEMORY, say):
             freezer.freeze()
             try:
-                in_parallel(NodeDisk.flush, container_disks)
-                _copy_while_frozen(paths, tree, last_pass_began)
+                copy.complete_while_frozen()
             finally:
                 stayed_frozen = freezer.thaw()
         frozen_seconds = time.monotonic() - pause_began
@@ -99,7 +172,11 @@ def copy_lab(
                 "s. The lab is still running.",
                 seconds=max_frozen_seconds,
             ),
-            fix=Text("stop the heavy disk writes on the nodes, then retry"),
+            fix=Text(
+                "stop the programs that write to large files or shared disks, or power the lab off with"
+                " {command}; then retry",
+                command=f"labctl down --keep{lab_flag(paths.lab)}",
+            ),
             code="snapshot.too_many_writes",
         )
     say(Text("resumed the lab after a pause of {seconds:.2f} s", seconds=frozen_seconds))
@@ -140,65 +217,6 @@ def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> No
             say(Text("{node}: could not flush the disk cache: {refused}", node=name, refused=error.message))
 
     in_parallel(sync, names)
-
-
-def _copy_while_running(
-    paths: LabPaths, tree: Path, used: copying.TreeUsage, say: ProgressCallback
-) -> float | None:
-    """Copy the running lab's files to `tree` in passes, until the rest is small enough to copy while frozen.
-
-    Returns the time of the last flush, after which changed files must be copied again, or None if the lab is
-    so small that nothing was copied.
-    """
-    remaining_bytes = used.disk
-    since = None
-    changes: copying.TreeChanges | None = None
-    for _ in range(ROUNDS):
-        if remaining_bytes <= FROZEN_COPY_BYTES:
-            break
-        say(
-            Text(
-                "copying {amount} of lab data while the lab runs", amount=copying.format_size(remaining_bytes)
-            )
-        )
-        # File timestamps come from the kernel's coarse clock, which lags by up to one tick.
-        since = time.time() - CLOCK_TICK_SECONDS
-        copying.flush(paths.root)  # after this, a write through mmap(2) updates its file's timestamps again
-        content = swap.content(paths)  # the entries of the lab's directory that belong in a snapshot
-        if changes is None:  # the first pass
-            copying.copy_all(paths.root, content, tree, moving=True)
-        else:
-            copying.apply_changes(paths.root, content, tree, changes, moving=True)
-        changes = copying.changes(paths.root, content, tree, since=since)
-        remaining_bytes = changes.disk
-    return since
-
-
-def _copy_while_frozen(paths: LabPaths, tree: Path, since: float | None) -> None:
-    """Complete `tree`, the copy of the lab's directory, while the lab's processes are frozen.
-
-    since: when the last pass over the running lab began; None if there was none, so everything is copied.
-    """
-    content = swap.content(paths)
-    if since is None:
-        copying.copy_all(paths.root, content, tree)
-    else:
-        changes = copying.changes(paths.root, content, tree, since=since)
-        copying.apply_changes(paths.root, content, tree, changes, moving=False)
-    # The kernel's iSCSI target may still complete writes that it had received before the freeze.
-    for _ in range(ROUNDS):
-        changes = copying.changes(paths.root, content, tree, since=None)
-        if not changes:
-            return
-        copying.apply_changes(paths.root, content, tree, changes, moving=False)
-    changes = copying.changes(paths.root, content, tree, since=None)
-    if changes:
-        raise ActionFailed(
-            Text("The snapshot failed: files kept changing while the lab was paused."),
-            details="\n".join([*changes.files, *changes.folders, *changes.gone][:MAX_LISTED_PATHS]),
-            fix=Text("try again"),
-            code="snapshot.files_changing",
-        )
 
 
 def _flush_and_observe(

@@ -122,6 +122,24 @@ def test_a_disk_that_is_written_to_all_the_time(kept: Driver) -> None:
     kept.snapshot("delete", "busy")
 
 
+def test_a_node_with_much_data_that_keeps_writing(kept: Driver) -> None:
+    """The node's disk is copied in passes, and still holds one moment's state: no line is missing."""
+    fill = "seq 25000000 >/root/data; sha256sum /root/data >/root/sum"
+    writer = "for n in $(seq 100000); do echo $n >>/root/lines; sync /root/lines; sleep 0.02; done"
+    kept.on("node1", "sh", "-ec", fill)
+    kept.on("node1", "systemd-run", "--quiet", "--unit=lines", "bash", "-c", writer.replace("$", "$$"))
+    written_before = int(kept.on("node1", "sh", "-c", "sleep 1; wc -l </root/lines").stdout)
+    kept.snapshot("create", "large")
+    kept.snapshot("restore", "large")
+    kept.on("node1", "sha256sum", "--check", "/root/sum")
+    lines = kept.on("node1", "cat", "/root/lines").stdout.split()
+    assert len(lines) > written_before
+    assert lines == [str(number) for number in range(1, len(lines) + 1)]
+    kept.on("node1", "rm", "/root/data")
+    kept.await_online(*ALL)
+    kept.snapshot("delete", "large")
+
+
 # -- killed, interrupted, at once -----------------------------------------------------------------
 
 

@@ -822,6 +822,35 @@ def test_holes_stay_holes(trees: tuple[Path, Path], data_at: tuple[int, ...], mo
     assert (copy / "disk").stat().st_blocks * 512 < (len(data_at) + 1) * 1024**2
 
 
+@pytest.mark.parametrize("mebibytes", [3, 8, 12])
+def test_a_changed_file_is_updated_in_place_with_its_holes(trees: tuple[Path, Path], mebibytes: int) -> None:
+    top, copy = trees
+    (top / "disk").write_bytes(os.urandom(8 * 1024**2))
+    copying.copy_all(top, ["disk"], copy)
+    with (copy / "disk").open("rb") as first_copy:
+        with (top / "disk").open("wb") as disk:
+            disk.seek(1024**2)
+            disk.write(os.urandom(1024**2))
+            disk.truncate(mebibytes * 1024**2)
+        copying.apply_changes(
+            top, ["disk"], copy, copying.changes(top, ["disk"], copy, since=0.0), moving=False
+        )
+        assert first_copy.read() == (top / "disk").read_bytes()
+    assert not copying.changes(top, ["disk"], copy, since=None)
+    assert (copy / "disk").stat().st_blocks * 512 < 2 * 1024**2
+
+
+def test_a_file_that_is_no_longer_a_hard_link_changes_alone(trees: tuple[Path, Path]) -> None:
+    top, copy = trees
+    copying.copy_all(top, ["a", "b"], copy)
+    (top / "a" / "other").unlink()
+    (top / "a" / "other").write_text("separate")
+    copying.apply_changes(
+        top, ["a", "b"], copy, copying.changes(top, ["a", "b"], copy, since=None), moving=False
+    )
+    assert described(copy) == described(top)
+
+
 def test_only_a_running_lab_may_lose_files_during_the_copy(trees: tuple[Path, Path]) -> None:
     top, copy = trees
     found = copying.changes(top, ["a", "b"], copy, since=None)

@@ -9,6 +9,7 @@
     ci/bench.py audit [--commit COMMIT] [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
+    ci/bench.py pause [--rounds N] [--json FILE]
     ci/bench.py course [--rounds N] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
@@ -44,6 +45,7 @@ from ci.benchmarks import (
     bench_first,
     bench_gfs2,
     bench_image,
+    bench_pause,
     bench_plain,
     bench_report,
     bench_scale,
@@ -69,6 +71,7 @@ BENCHES = (
     "audit",
     "start",
     "snapshot",
+    "pause",
     "course",
     "failover",
     "image",
@@ -98,6 +101,7 @@ def main() -> int:
             "audit": _bench_audit,
             "start": _bench_start,
             "snapshot": _bench_snapshot,
+            "pause": _bench_pause,
             "course": _bench_course,
             "failover": _bench_failover,
             "image": _bench_image,
@@ -146,8 +150,9 @@ def _arguments() -> argparse.Namespace:
     arguments.parts = arguments.parts.split(",") if arguments.parts else known
     if unknown := set(arguments.parts) - set(known):
         parser.error(f"{arguments.what} has no part {min(unknown)}; parts {choices}")
-    if arguments.what == "compare" and {"check", "saving"} & set(arguments.parts) and arguments.nodes != 4:
-        parser.error("the parts check and saving need four nodes; select the others with --parts")
+    needs_four_nodes = {"check", "saving", "failover"} & set(arguments.parts)
+    if arguments.what == "compare" and needs_four_nodes and arguments.nodes != 4:
+        parser.error("the parts check, saving and failover need four nodes; select the others with --parts")
     arguments.rounds = arguments.rounds or (1 if arguments.what in ("image", "gfs2") else 5)
     return arguments
 
@@ -380,6 +385,16 @@ def _bench_start(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_snapshot(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, bench_snapshot.measure, bench_snapshot.table)
+
+
+def _bench_pause(arguments: argparse.Namespace) -> dict[str, Any]:
+    this = bench_subject.Subject(lab=UP)
+    family = _prepared(this, arguments.family)
+    host = {**_host(), "family": family, "nodes": 2, "loads": [bench_table.busy()]}
+    pauses = bench_pause.measure(this, family, arguments.rounds)
+    print(bench_table.caption(host, arguments.rounds), end="\n\n")
+    print(bench_pause.tables(pauses))
+    return {"host": host, "pauses": pauses}
 
 
 def _bench_course(arguments: argparse.Namespace) -> dict[str, Any]:

@@ -12,12 +12,16 @@ from labctl import Lab
 from labctl.api.cib_reset import record_baseline, reset_cib
 from labctl.base.errors import CommandFailed
 
-PARTS = ("start", "status", "commands", "idle", "pcsd", "reset", "restore", "check", "saving", "plain")
-OF_BOTH = {"start", "commands", "idle", "pcsd", "restore", "check", "saving"}  # the rest need only this one
+PARTS = (
+    "start", "status", "commands", "idle", "pcsd", "reset", "snapshot", "restore", "failover", "check",
+    "saving", "plain",
+)  # fmt: skip
+OF_BOTH = set(PARTS) - {"status", "reset", "plain"}  # these three need only this checkout
 IDLE_SECONDS = 60.0  # the monitor interval of the fence devices
 READY, PCS, CHECK = "up until pcsd answers", "pcs status in a node", "check --quick"
 RESET, RESTORE, PLAIN, IDLE = "CIB reset", "restore", "plain sequence", "idle lab"
 RESTORE_COMMAND, RESTART = "snapshot restore", "restart of an unfinished exercise"
+SNAPSHOT, FAILOVER = "snapshot create", "failover after a power loss"
 GUI = "status request of pcsd's GUI"
 CURL = ("curl", "-fskm", "60", "-H", "X-Requested-With: XMLHttpRequest", "-b", "/run/jar", "-c", "/run/jar")
 PCSD = "https://localhost:2224"
@@ -50,6 +54,13 @@ cibadmin --modify --allow-create --xml-text '<configuration><resources><group id
 crm_attribute --node=node1.example.com --name=standby --update=on
 crm_resource --wait
 """
+AWAIT_FAILOVER = """
+for try in $(seq 600); do
+  crm_resource --resource app --locate --quiet 2>/dev/null | grep -qv node2 && exit
+  sleep 0.1
+done
+exit 1
+"""
 UNITS = {"wall": "seconds", "cpu": "CPU seconds", "cores": "cores", "memory": "MiB"}
 
 
@@ -69,6 +80,7 @@ GOALS = (
     Goal(RESET, 0.2, RESTORE),
     *(Goal(name, NO_SLOWER) for name in (READY, FIRST, REPEATED, RESTORE_COMMAND, CHECK, *COMMANDS)),
     *(Goal(name, NO_SLOWER, unit="cpu") for name in (READY, GUI)),
+    *(Goal(name, NO_SLOWER) for name in (SNAPSHOT, FAILOVER)),
     Goal(FAILING_CHECK, 1.5),
     Goal(RESTART, 1.1),  # it saves the work
     Goal(IDLE, 1.0, unit="cores"),
@@ -94,8 +106,12 @@ def measure(
             figures[GUI] = _gui_status(subject)
         if "reset" in parts:
             figures |= _reset(subject)
+        if "snapshot" in parts:
+            figures[SNAPSHOT] = middle([subject.timed(SNAPSHOT, f"bench-{run}") for run in range(REPEATS)])
         if "restore" in parts:
             figures[RESTORE_COMMAND] = subject.repeated("snapshot restore", "fresh")
+        if "failover" in parts:
+            figures[FAILOVER] = _failover(subject)
         if "saving" in parts:
             subject.on_lab("exercise", EXERCISE)
             figures[RESTART] = subject.repeated("exercise", EXERCISE, "--reset")
@@ -116,6 +132,17 @@ def _failing_check(subject: Subject) -> Figures:
     except CommandFailed:
         return {"wall": time.monotonic() - began}
     raise RuntimeError("The check has passed despite the mistake.")
+
+
+def _failover(subject: Subject) -> Figures:
+    """From the command that cuts node2's power until its resources run on another node."""
+    subject.in_node("sh", "-ec", TEST)
+    began = time.monotonic()
+    subject.on_lab("power", "off", "node2")
+    subject.in_node("sh", "-c", AWAIT_FAILOVER)
+    seconds = time.monotonic() - began
+    subject.on_lab("snapshot restore", "fresh")
+    return {"wall": seconds}
 
 
 def _idle(subject: Subject, seconds: float) -> Figures:

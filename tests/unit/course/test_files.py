@@ -104,9 +104,8 @@ def texts(part):
 
 @pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda exercise: exercise.id)
 def test_every_task_is_judged(exercise: Exercise) -> None:
-    """But for those that ask for a look, or begin what another one ends."""
     judged = {check.task for check in exercise.checks}
-    assert judged
+    assert set(range(1, len(exercise.tasks) + 1)) - judged == set()
 
 
 @pytest.mark.parametrize("name", [exercise.id for exercise in OWN.exercises if exercise.day == "day3"])

@@ -35,7 +35,7 @@ from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base.yamlfile.validate import load
 from labctl.course.exam import draw
 from labctl.course.exam.model import Exam
-from labctl.course.files.check_types import On
+from labctl.course.files.base_check import On
 from labctl.course.files.exercise import ExerciseStep
 from labctl.course.records import progress
 from labctl.course.steps import run_step

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Iterator
 
 from labctl.course import catalog
 from labctl.course.files import variables
-from labctl.course.files.check_types import CommandCheck, Proof, UnitCheck
 from labctl.course.files.exercise import HOST, Exercise
+from labctl.course.files.roles import Role, texts_with_role
 from labctl.course.files.shell import programs
 from labctl.course.needs import absent_from, needs_vms
 from labctl.labfile.family import load_family
@@ -39,8 +39,8 @@ def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
     scripts = list(_scripts(offered))
     text = "\n".join(scripts)
     used = set(variables.used(text))
-    unit_checks = [check for exercise in offered for check in exercise.checks if isinstance(check, UnitCheck)]
-    used |= {f"unit.{name}" for check in unit_checks for name in check.units}
+    checks = [check for exercise in offered for check in exercise.checks]
+    used |= {f"unit.{name}" for check in checks for name in texts_with_role(check, Role.UNIT)}
     known = load_family(family)
     return Contents(
         units=frozenset(unit for name, unit in known.units.items() if f"unit.{name}" in used),
@@ -59,8 +59,4 @@ def _scripts(exercises: Iterable[Exercise]) -> Iterator[str]:
             if step.on != (HOST,):
                 yield from (step.run, *step.conditions.values())
         for check in exercise.checks:
-            if isinstance(check, CommandCheck):
-                yield check.run
-            elif isinstance(check, Proof):
-                yield from filter(None, (check.run, check.undo))
-                yield from check.service.commands.values() if check.service else ()
+            yield from texts_with_role(check, Role.COMMAND)

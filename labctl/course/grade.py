@@ -6,18 +6,19 @@ import contextlib
 import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
+from functools import partial
 
 from labctl.base import internal_failures
 from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
 from labctl.course.causes.explain import explain
-from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, judge, skipped
+from labctl.course.checks.evaluate import evaluate
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, skipped
 from labctl.course.checks.observe import observe
-from labctl.course.checks.query_checks import ask
 from labctl.course.checks.quiescence import too_slow, unsettled, wait_while
 from labctl.course.environment import ExerciseEnv
-from labctl.course.files.check_types import Check, ClusterCheck, Proof, QueryCheck
+from labctl.course.files.check_types import Check, Proof
 from labctl.course.files.exercise import Exercise
 from labctl.course.proofs.runner import Prover
 from labctl.course.reminders import reminding
@@ -64,15 +65,15 @@ def _grade(
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
     if wait:
-        observed, found = _until_stable(env, exercise, plain, say, fresh=proofs)
+        observed, found = _evaluate_until_stable(env, exercise, plain, say, fresh=proofs)
     else:
-        observed, found = _once(env, exercise, plain, fresh=proofs)
+        observed, found = _evaluate_once(env, exercise, plain, fresh=proofs)
     found = explain(env, exercise, observed, found, since=observed.began if wait else None, fresh=proofs)
     for warning in stray_addresses(env.lab, observed.facts):
         warn(warning)
 
     def again(wanted: Sequence[Check]) -> list[PointResult]:
-        after, outcomes = _until_stable(env, exercise, wanted, say, fresh=True)
+        after, outcomes = _evaluate_until_stable(env, exercise, wanted, say, fresh=True)
         return explain(env, exercise, after, outcomes, since=after.began, fresh=True)
 
     results: list[PointResult] = []
@@ -80,7 +81,7 @@ def _grade(
         for check in exercise.checks:
             if not isinstance(check, Proof):
                 results += [result for result in found if result.id == check.id]
-            elif missing := _missing(results, (*check.requires, *check.checks)):
+            elif missing := _not_passed(results, check.prerequisites):
                 results.append(_blocked(check, missing))
             elif undecided := [result.id for result in results if result.not_judged]:
                 results.append(_blocked(check, undecided))  # the lab has not recovered from that proof
@@ -88,11 +89,12 @@ def _grade(
                 results.append(skipped(check, Text("Skipped in a quick check because it changes the lab.")))
             else:
                 internal_failures.check()
-                results += _proven(env, exercise, prover, check)
-    return [_filled(env, result) for result in results]
+                results += _run_proof(env, exercise, prover, check)
+    return [_for_learner(env, result) for result in results]
 
 
-def _proven(env: ExerciseEnv, exercise: Exercise, prover: Prover, proof: Proof) -> list[PointResult]:
+def _run_proof(env: ExerciseEnv, exercise: Exercise, prover: Prover, proof: Proof) -> list[PointResult]:
+    """Run a proof. If it fails, observe the lab again to find the cause."""
     began = time.time()
     outcome = prover.prove(proof)
     if not outcome.failed or outcome.not_judged:
@@ -104,7 +106,7 @@ def _blocked(check: Check, missing: list[str]) -> PointResult:
     return skipped(check, Text("Skipped until these checks pass: {names}.", names=", ".join(missing)))
 
 
-def _filled(env: ExerciseEnv, result: PointResult) -> PointResult:
+def _for_learner(env: ExerciseEnv, result: PointResult) -> PointResult:
     """The result with its variables filled in, and its message prefixed with the number of its task."""
     message = env.fill_text(result.message)
     return replace(
@@ -116,42 +118,40 @@ def _filled(env: ExerciseEnv, result: PointResult) -> PointResult:
     )
 
 
-def _missing(results: list[PointResult], names: Iterable[str]) -> list[str]:
-    bad = {result.id for result in results if result.status is not CheckStatus.PASSED}
-    return [name for name in dict.fromkeys(names) if name in bad]
+def _not_passed(results: list[PointResult], names: Iterable[str]) -> list[str]:
+    """Return those of the named checks that have failed or were skipped."""
+    unpassed = {result.id for result in results if result.status is not CheckStatus.PASSED}
+    return [name for name in dict.fromkeys(names) if name in unpassed]
 
 
-def _once(
+def _evaluate_once(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], *, fresh: bool
 ) -> tuple[ExerciseFacts, list[PointResult]]:
     """Observe the lab and evaluate each check once, in parallel as far as `requires` allows."""
     observed = observe(env, exercise, fresh=fresh)
     found: dict[str, list[PointResult]] = {}
-    left = list(checks)
+    pending = list(checks)
     with ThreadPool(PARALLEL_CHECKS) as pool:
-        while left:
-            waited_for = {check.id for check in left}
-            ready = [check for check in left if not waited_for.intersection(check.requires)]
-            known = [result for results in found.values() for result in results]
-            judged = pool.map(lambda check, known=known: _one(env, observed, check, known), ready)
+        while pending:
+            pending_ids = {check.id for check in pending}
+            ready = [check for check in pending if pending_ids.isdisjoint(check.requires)]
+            earlier = [result for results in found.values() for result in results]
+            judged = pool.map(partial(_evaluate_unless_blocked, env, observed, earlier=earlier), ready)
             found |= dict(zip((check.id for check in ready), judged, strict=True))
-            left = [check for check in left if check.id not in found]
+            pending = [check for check in pending if check.id not in found]
     return observed, [result for check in checks for result in found[check.id]]
 
 
-def _one(
-    env: ExerciseEnv, observed: ExerciseFacts, check: Check, known: list[PointResult]
+def _evaluate_unless_blocked(
+    env: ExerciseEnv, observed: ExerciseFacts, check: Check, earlier: list[PointResult]
 ) -> list[PointResult]:
-    if missing := _missing(known, check.requires):
+    """Evaluate a check, or skip it if the earlier results show that a required check has not passed."""
+    if missing := _not_passed(earlier, check.requires):
         return [_blocked(check, missing)]
-    if isinstance(check, QueryCheck):
-        return ask(env, observed, check)
-    if isinstance(check, ClusterCheck) and check.name is not None:
-        check = check.model_copy(update={"name": env.fill(check.name, shell=False)})
-    return [] if isinstance(check, Proof) else judge(observed, check)
+    return evaluate(env, observed, check)
 
 
-def _until_stable(
+def _evaluate_until_stable(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback, *, fresh: bool
 ) -> tuple[ExerciseFacts, list[PointResult]]:
     """Evaluate the checks until all pass or the lab has stopped changing. The last results count."""
@@ -161,7 +161,7 @@ def _until_stable(
 
     def busy() -> str:
         nonlocal observed, results, retries
-        observed, results = _once(env, exercise, checks, fresh=fresh)
+        observed, results = _evaluate_once(env, exercise, checks, fresh=fresh)
         failed_ids = {result.id for result in results if result.failed}
         failing = [check for check in checks if check.id in failed_ids]
         if not failing or any(check.final for check in failing):

@@ -17,6 +17,7 @@ from labctl.course import shop
 from labctl.course.files import sizes
 from labctl.course.files.check_types import ClusterCheck
 from labctl.course.files.exercise import Exercise
+from labctl.course.files.roles import Role, texts_with_role
 from labctl.course.files.variables import of_lab, used
 from labctl.labfile.family import AUTO, load_family
 from labctl.labfile.kernel_features import NEED_VM
@@ -233,10 +234,8 @@ def _missing_nodes(exercise: Exercise, lab: LabSpec) -> list[str]:
 def _nodes(exercise: Exercise) -> list[str]:
     """Its own nodes, and those that only a variable, a step or a check names."""
     named = [name.partition(".")[0] for name in _variables(exercise)]
-    named += [name for check in exercise.checks if isinstance(check, ClusterCheck) for name in check.members]
-    named += [
-        name for part in (*exercise.prepare, *exercise.solution, *exercise.checks) for name in part.on or ()
-    ]
+    named += [name for step in (*exercise.prepare, *exercise.solution) for name in step.on]
+    named += [name for check in exercise.checks for name in texts_with_role(check, Role.NODE, Role.LAB_NODE)]
     return list(dict.fromkeys([*exercise.nodes, *sorted(filter(NUMBERED_NODE.fullmatch, named))]))
 
 

@@ -17,8 +17,8 @@ from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import Item
 from labctl.course import catalog
 from labctl.course.files import crosscheck
+from labctl.course.files.base_check import COMPILES, Nodes
 from labctl.course.files.bilingual import Bilingual, NonEmpty
-from labctl.course.files.check_types import COMPILES, Nodes
 from labctl.course.files.exercise import Exercise, ExerciseStep, ExplainedStep, Start
 from labctl.course.files.variables import unknown_variables
 from labctl.labfile.sections import Frozen

@@ -15,14 +15,11 @@ from labctl.course.causes.vocabulary import Vocabulary
 from labctl.course.causes.work import StudentWork, read_work
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult
 from labctl.course.environment import ExerciseEnv
-from labctl.course.files.check_types import CommandCheck, LoginCheck, Proof, TimeSourceCheck
 from labctl.course.files.exercise import Exercise
 from labctl.diagnose.checks.cluster import views
 from labctl.diagnose.checks.result import CheckStatus
 
 MAX_LEADS = 2  # for each check
-# The other types compare a single fact, so their finding already is the cause.
-OPAQUE_TYPES = (CommandCheck, LoginCheck, Proof, TimeSourceCheck)
 
 
 def explain(
@@ -96,7 +93,7 @@ def find_leads(evidence: CheckEvidence) -> list[Lead]:
     leads += [lead for lead in values.leads(evidence) if lead.check not in mistyped]
     for failure in evidence.failures:
         observations = list(logs.leads(evidence, failure)) if evidence.work.edits else []
-        if isinstance(failure.check, OPAQUE_TYPES):
+        if not failure.check.finding_is_cause:
             observations += node_differences.leads(evidence, failure)
             if not observations and all(lead.check != failure.id for lead in leads):
                 observations += in_effect.not_restarted(evidence, failure)

@@ -9,15 +9,13 @@ from collections.abc import Iterator, Sequence
 from labctl.base.text import Text
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import words
-from labctl.course.files.check_types import CommandCheck, LoginCheck, PortCheck, Proof
+from labctl.course.files.check_types import Proof
 from labctl.diagnose.checks.result import in_node
 from labctl.pacemaker.logs.lines import LogLine, parse_line
 from labctl.pacemaker.logs.messages import is_pacemaker, unknown_error
 from labctl.pacemaker.logs.severity import ERROR, is_warning, weight
 
 MAX_QUOTED = 200
-# Only these checks make a service do something, which it can refuse.
-ACTING = (CommandCheck, LoginCheck, PortCheck, Proof)
 DAEMON_SUFFIX = re.compile(r"d(?:-\w+)?$|/.*|\d+$")  # sshd, sshd-session, postfix/smtp, tomcat10
 SHORTEST_NAME = 5
 
@@ -29,7 +27,7 @@ def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
         if failure.passed_on and node not in failure.nodes:
             continue
         lines = []
-        if isinstance(failure.check, ACTING):
+        if failure.check.uses_service:
             lines += [line for line in _errors(work.journal) if _is_involved(evidence, failure, line)]
         if isinstance(failure.check, Proof):  # it starts services, and many of them warn at every start
             lines = [line for line in lines if weight(line.message) >= ERROR]

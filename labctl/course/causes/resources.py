@@ -21,7 +21,7 @@ from labctl.course.checks import intact
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, expected_and_found
 from labctl.course.checks.observe import gather_facts
 from labctl.course.environment import ExerciseEnv
-from labctl.course.files.check_types import CommandCheck, EventsCheck, IntactCheck, Proof, SchedulerCheck
+from labctl.course.files.check_types import CommandCheck, IntactCheck, SchedulerCheck
 from labctl.diagnose import intent
 from labctl.diagnose.checks.failed_actions import failed_operations
 from labctl.diagnose.checks.obstacles import Diagnoses
@@ -36,8 +36,6 @@ from labctl.pacemaker.cib.settings import CONSTRAINT_TAGS
 from labctl.pacemaker.status import ClusterView
 
 MAX_CAUSES = 2
-# The other types do not depend on whether or where a resource runs.
-ABOUT_RESOURCES = (CommandCheck, EventsCheck, IntactCheck, Proof, SchedulerCheck)
 ADDRESS_OR_PATH = re.compile(r"\d+\.\d+\.\d+\.\d+$|/.")
 SHOW_CONSTRAINTS = ("pcs", "constraint", "config", "--full")
 
@@ -85,7 +83,7 @@ class CauseFinder:
         thorough: also ask the scheduler about a resource that runs, but on another node.
         """
         check = failure.check
-        if not isinstance(check, ABOUT_RESOURCES):
+        if not check.depends_on_resources:
             return []
         mentioned = vocabulary.check_words[check.id] | failure.found_words
         causes: list[ShownCause] = []

@@ -10,7 +10,7 @@ from itertools import pairwise
 from typing import Any
 
 from labctl.course.causes.words import tokens, words
-from labctl.course.files.check_types import Check, LoginCheck
+from labctl.course.files.check_types import Check
 from labctl.course.files.exercise import Exercise
 from labctl.course.files.variables import fill
 
@@ -79,8 +79,7 @@ class Vocabulary:
         found = {}
         for check in self.exercise.checks:
             found[check.id] = words(*map(self._fill, _strings(check.model_dump(exclude=FORMAL_KEYS))))
-            if isinstance(check, LoginCheck):
-                found[check.id].add("ssh")
+            found[check.id].update(check.topics)
         return found
 
     def point_words(self, check: Check) -> set[str]:

@@ -11,7 +11,8 @@ from labctl.base.errors import LabError
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course.checks import journal
-from labctl.course.checks.fact_checks import ExerciseFacts, silent, unanswered
+from labctl.course.checks.evaluator import by_query, cluster_nodes
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result, silent, unanswered
 from labctl.course.checks.journal import ExerciseEvent
 from labctl.course.checks.resource_names import primitives_of
 from labctl.course.environment import ExerciseEnv
@@ -22,10 +23,13 @@ SIMILAR = 2  # how many events of the missing kind a failure names
 Resolver = Callable[[str], frozenset[str]]  # from an exercise's name of a resource to the ids in the journal
 
 
-def problems(
-    env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck, members: Sequence[str]
-) -> list[str]:
-    """members: the nodes that can be asked for the CIB."""
+@by_query
+def events(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> list[PointResult]:
+    """Compare the events in the nodes' journals with the check's patterns."""
+    return [result(observed, check, None, _problems(env, observed, check))]
+
+
+def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> list[str]:
     programs = frozenset(event.program for event in (*check.happened, *check.never) if event.program)
     journals: dict[str, list[str]] = {}
 
@@ -42,21 +46,11 @@ def problems(
 
     unread = list(filter(None, in_parallel(read, observed.targets(check))))
     records = journal.records(journals, {name: _node_names(observed, name) for name in journals}, programs)
-    patterns = {
-        key: [_filled(env, pattern) for pattern in getattr(check, key)] for key in ("happened", "never")
-    }
-    found = list(differences(records, resolve=_resolver(env, observed, check, members), **patterns))
+    found = list(differences(records, check.happened, check.never, _resolver(env, observed, check)))
     if found and check.found is not None:
         found = [check.found.text]
     # The other journals can prove that something happened, but not that it did not.
     return [*unread, *found] if found or check.never else []
-
-
-def _filled(env: ExerciseEnv, pattern: EventPattern) -> EventPattern:
-    texts = {key: getattr(pattern, key) for key in ("resource", "running", "matches")}
-    return pattern.model_copy(
-        update={key: env.fill(text, shell=False) for key, text in texts.items() if text}
-    )
 
 
 def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
@@ -67,9 +61,9 @@ def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
     return {node.node_id or node.index: node.hostname for node in observed.lab.nodes} | configured
 
 
-def _resolver(
-    env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck, members: Sequence[str]
-) -> Resolver:
+def _resolver(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> Resolver:
+    """Return a function that looks up the check's resource names in the live CIB."""
+    members = cluster_nodes(observed, check)
     cib = ET.Element("cib")  # without a cluster, a name can only be an id
     if members and any(pattern.resource or pattern.running for pattern in (*check.happened, *check.never)):
         with contextlib.suppress(LabError):
@@ -132,8 +126,8 @@ def _missing(
     ]
     if not similar:
         return text
-    events = Joined(", ", dict.fromkeys(map(_sentence, similar[-SIMILAR:])))
-    return Text("{missing} (only: {events})", missing=text, events=events)
+    sentences = Joined(", ", dict.fromkeys(map(_sentence, similar[-SIMILAR:])))
+    return Text("{missing} (only: {events})", missing=text, events=sentences)
 
 
 def _noun(pattern: EventPattern) -> str:

@@ -13,7 +13,8 @@ from labctl.base.paths import lab_paths
 from labctl.base.text import Text
 from labctl.course import attempt_notes
 from labctl.course.attempt_notes import Guarantee
-from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.evaluator import by_query, no_cluster
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.checks.guarantees import Assessment, fencing, files, nodes, resources
 from labctl.course.checks.quiescence import await_stable
 from labctl.course.environment import ExerciseEnv
@@ -62,11 +63,17 @@ def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
     attempt_notes.update(lab_paths(env.lab.name), guarantees=tuple(sorted(held)))
 
 
-def problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> list[str]:
+@by_query
+def side_effects(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> list[PointResult]:
+    """Report the guarantees that held at the exercise's start, and no longer do."""
+    return [result(observed, check, None, _problems(env, observed, check), is_symptom=True)]
+
+
+def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> list[str]:
     before = attempt_notes.load(lab_paths(env.lab.name)).guarantees or ASSUMED
     members = [held.name for held in before if held.aspect == "online" and _counts(held, check)]
     if members and not views(observed.lab, observed.facts):
-        return [Text("no cluster is running on {names}", names=", ".join(members))]
+        return [no_cluster(members)]
     try:
         return losses(before, observed.guarantees.get(None, lambda: assess(env, observed)), check)
     except LabError as error:
@@ -74,7 +81,7 @@ def problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> l
 
 
 def has_stranded_resource(observed: ExerciseFacts) -> bool:
-    """Whether problems() has found a resource without another node to move to."""
+    """Whether side_effects() has found a resource without another node to move to."""
     assessed = observed.guarantees.get(None, dict)
     return any(problem for guarantee, problem in assessed.items() if guarantee.aspect == "movable")
 

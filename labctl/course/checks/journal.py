@@ -18,7 +18,6 @@ from labctl.base.errors import LabError
 from labctl.base.host_names import short
 from labctl.base.threads import in_parallel
 from labctl.course.environment import ExerciseEnv
-from labctl.course.files.check_types import EventsCheck
 from labctl.course.files.exercise import Exercise
 from labctl.pacemaker.commands import FILTERED, JOURNAL
 from labctl.pacemaker.log_events import (
@@ -94,7 +93,7 @@ def _exclude_since(env: ExerciseEnv, exercise: Exercise, began: str) -> None:
 
 
 def _needs_events(exercise: Exercise) -> bool:
-    return any(isinstance(check, EventsCheck) for check in exercise.checks)
+    return any(check.needs_events for check in exercise.checks)
 
 
 def _now(env: ExerciseEnv, exercise: Exercise) -> str:

@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.guarantees.nodes import SERVICES
 from labctl.course.environment import ExerciseEnv
-from labctl.course.files.check_types import UnitCheck
 from labctl.course.files.exercise import Exercise
+from labctl.course.files.roles import Role, texts_with_role
 from labctl.diagnose.gather import UNITS, gather
 from labctl.nodes.facts import Facts
 
@@ -32,7 +32,7 @@ def _judged_units(env: ExerciseEnv, exercise: Exercise) -> list[str]:
 
     systemd loads each inactive unit to report on it. Asking for all would double a probe's time.
     """
-    checked = {name for check in exercise.checks if isinstance(check, UnitCheck) for name in check.units}
+    checked = {name for check in exercise.checks for name in texts_with_role(check, Role.UNIT)}
     return [
         unit
         for name, unit in env.units.items()

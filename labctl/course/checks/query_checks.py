@@ -12,25 +12,20 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import LabError, TimedOut
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
-from labctl.course.checks import event_checks, intact
+from labctl.course.checks.evaluator import by_query, cluster_nodes, no_cluster
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result, silent, unanswered
 from labctl.course.checks.port_check import try_port
 from labctl.course.checks.problem import PROBLEM, reported
-from labctl.course.checks.scheduler_checks import problems
 from labctl.course.environment import ExerciseEnv
+from labctl.course.files.base_check import BaseCheck
 from labctl.course.files.check_types import (
     CibCheck,
     CommandCheck,
-    EventsCheck,
-    IntactCheck,
     LoginCheck,
     PasswordCheck,
     PortCheck,
-    QueryCheck,
     RestoredCheck,
-    SchedulerCheck,
 )
-from labctl.diagnose.checks.cluster import views
 from labctl.guest import scripts
 from labctl.nodes.probe_client import run_script
 from labctl.pacemaker.cib import xpaths
@@ -42,6 +37,7 @@ CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated mac
 LAST_COMPARISON = re.compile(r"(?P<rest>.+\])\[@(?P<attribute>[\w-]+)='(?P<value>[^']*)'\]", re.DOTALL)
 IDENTIFYING = ("id", "name", "uname")  # another value means another element, not a wrong one
 MAX_OUTPUT = 300
+MAX_SHOWN_COMMAND = 60
 PAGE_TITLE = re.compile(r"\s*<.*?<title>(?P<title>[^<]*)</title>", re.DOTALL | re.IGNORECASE)
 SSH = (
     "ssh", "-n", "-o", "BatchMode=yes", "-o", "PreferredAuthentications=publickey",
@@ -59,40 +55,60 @@ grep -ls 'PRIVATE KEY' ~/.ssh/* || true
 UNTRUSTED = re.compile(r"^\s*(\S+): Unable to authenticate", re.MULTILINE)
 
 
-def ask(env: ExerciseEnv, observed: ExerciseFacts, check: QueryCheck) -> list[PointResult]:
-    """Evaluate a check. A broken lab gives failed results, not an exception."""
-    if isinstance(check, CibCheck):
-        return [result(observed, check, None, _cib(env, observed, check))]
-    if isinstance(check, SchedulerCheck):
-        return [result(observed, check, None, _scheduler(env, observed, check), is_symptom=True)]
-    if isinstance(check, EventsCheck):
-        found = event_checks.problems(env, observed, check, _members(observed, check))
-        return [result(observed, check, None, found)]
-    if isinstance(check, IntactCheck):
-        return [result(observed, check, None, intact.problems(env, observed, check), is_symptom=True)]
-    if isinstance(check, RestoredCheck):
-        return [result(observed, check, None, _restored(env, observed, check))]
-    if isinstance(check, CommandCheck):
-        results = in_parallel(lambda name: _command(env, observed, check, name), observed.targets(check))
-        return [_any(observed, check, results)] if check.any else results
-    if isinstance(check, PasswordCheck):
-        return _each(observed, check, lambda name: _password(env, check, name))
-    if why := silent(observed, check.source):
-        return [result(observed, check, check.source, [why])]
-    if isinstance(check, LoginCheck):
-        return _each(observed, check, lambda name: _login(env, observed, check, name))
-    return _each(observed, check, lambda name: _port(env, observed, check, name))
+@by_query
+def command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck) -> list[PointResult]:
+    """Run the command on each node, and compare its exit code and output."""
+    results = in_parallel(lambda name: _command_result(env, observed, check, name), observed.targets(check))
+    return [_passed_anywhere(observed, check, results)] if check.any else results
 
 
-def _each(observed: ExerciseFacts, check: QueryCheck, test: Callable[[str], list[str]]) -> list[PointResult]:
+@by_query
+def password(env: ExerciseEnv, observed: ExerciseFacts, check: PasswordCheck) -> list[PointResult]:
+    """Compare the user's password on each node."""
+    return _for_each_node(observed, check, partial(_password_problems, env, check))
+
+
+@by_query
+def login(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck) -> list[PointResult]:
+    """Log in from the source to each node."""
+    if reason := silent(observed, check.source):
+        return [result(observed, check, check.source, [reason])]
+    return _for_each_node(observed, check, partial(_login_problems, env, observed, check))
+
+
+@by_query
+def port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck) -> list[PointResult]:
+    """Connect from the source to the port of each node."""
+    if reason := silent(observed, check.source):
+        return [result(observed, check, check.source, [reason])]
+    return _for_each_node(observed, check, partial(_port_problems, env, observed, check))
+
+
+@by_query
+def cib(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[PointResult]:
+    """Search the CIB with the XPath."""
+    return [result(observed, check, None, _cib_problems(env, observed, check))]
+
+
+@by_query
+def restored(env: ExerciseEnv, observed: ExerciseFacts, check: RestoredCheck) -> list[PointResult]:
+    """Look up the snapshot and the lab's last restore."""
+    return [result(observed, check, None, _restore_problems(env, observed, check))]
+
+
+def _for_each_node(
+    observed: ExerciseFacts, check: BaseCheck, find_problems: Callable[[str], list[str]]
+) -> list[PointResult]:
+    """Judge the check's nodes in parallel. A node that has not answered the probe fails without a query."""
+
     def result_of(node: str) -> PointResult:
-        why = silent(observed, node)
-        return result(observed, check, node, [why] if why else test(node))
+        reason = silent(observed, node)
+        return result(observed, check, node, [reason] if reason else find_problems(node))
 
     return in_parallel(result_of, observed.targets(check))
 
 
-def _any(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:
+def _passed_anywhere(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:
     """One result that fails only if the check has failed on every node."""
     if not all(outcome.failed for outcome in results):
         return result(observed, check, None, [])
@@ -101,7 +117,7 @@ def _any(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult
     return result(observed, check, None, list(findings), is_symptom=is_symptom)
 
 
-def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, node: str) -> PointResult:
+def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, node: str) -> PointResult:
     """A failure counts as a symptom, unless the command has named its own `problem`."""
 
     def failed(problem: str, *, is_symptom: bool = False) -> PointResult:
@@ -109,11 +125,10 @@ def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, nod
 
     if why := silent(observed, node):
         return failed(why)
-    command = env.fill(check.run)
-    short = command if "\n" not in command and len(command) <= 60 else ""
+    short = check.run if "\n" not in check.run and len(check.run) <= MAX_SHOWN_COMMAND else ""
     what = Text("`{run}`", run=short) if short else Text("the check's command")
-    right = _expected_output(env, check) if short else ""
-    script = PROBLEM + command if "problem " in command else command
+    right = _expected_output(check) if short else ""
+    script = PROBLEM + check.run if "problem " in check.run else check.run
     try:
         answer = env.node(node).run(["bash", "-c", script], timeout=check.timeout, check=False)
     except LabError as error:
@@ -134,29 +149,27 @@ def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, nod
     if check.rc is not None and answer.rc != check.rc:
         output = answer.stderr.strip() or answer.stdout
         return failed(_found(check, what, right, output, answer.rc), is_symptom=True)
-    if any(_differs(env, check, answer.stdout)):
+    if any(_output_differs(check, answer.stdout)):
         return failed(_found(check, what, right, answer.stdout, None), is_symptom=True)
     return result(observed, check, node, [])
 
 
-def _expected_output(env: ExerciseEnv, check: CommandCheck) -> str:
+def _expected_output(check: CommandCheck) -> str:
     """The expected output if it is a single line, else ""."""
-    right = env.fill(check.contains or check.equals or "", shell=False).strip()
+    right = (check.contains or check.equals or "").strip()
     return "" if "\n" in right else right
 
 
-def _differs(env: ExerciseEnv, check: CommandCheck, output: str) -> Iterator[bool]:
-    def filled(text: str) -> str:
-        return env.fill(text, shell=False)
-
+def _output_differs(check: CommandCheck, output: str) -> Iterator[bool]:
+    """Yield for each of the check's conditions on the output whether it is violated."""
     if check.equals is not None:
-        yield output.strip() != filled(check.equals).strip()
+        yield output.strip() != check.equals.strip()
     if check.contains is not None:
-        yield filled(check.contains) not in output
+        yield check.contains not in output
     if check.lacks is not None:
-        yield filled(check.lacks) in output
+        yield check.lacks in output
     if check.matches is not None:
-        yield re.search(filled(check.matches), output, re.DOTALL | re.MULTILINE) is None
+        yield re.search(check.matches, output, re.DOTALL | re.MULTILINE) is None
 
 
 def _found(check: CommandCheck, what: str, right: str, output: str, rc: int | None) -> str:
@@ -196,11 +209,11 @@ def _shortened(output: str) -> str:
     return f"…{text[-MAX_OUTPUT:]}"
 
 
-def _password(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:
-    user, password = (env.fill(text, shell=False) for text in (check.user, check.password))
+def _password_problems(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:
+    user = check.user
     argv = ["python3", "-IS", "-c", scripts.source("has_password.py"), user]
     try:
-        verdict = run_script(env.node(node), argv, ASK_SECONDS, password).strip()
+        verdict = run_script(env.node(node), argv, ASK_SECONDS, check.password).strip()
     except LabError as error:
         return [unanswered(node, error)]
     if verdict == "no-user":
@@ -208,7 +221,7 @@ def _password(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:
     return [] if verdict == "match" else [Text("{user} has a different password, or none", user=user)]
 
 
-def _login(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck, name: str) -> list[str]:
+def _login_problems(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck, name: str) -> list[str]:
     node = observed.lab.node(name)
     problems: list[str] = []
     for word in (node.name, node.hostname):
@@ -253,7 +266,7 @@ def _without_key(env: ExerciseEnv, check: LoginCheck, word: str) -> str:
     )
 
 
-def _port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str) -> list[str]:
+def _port_problems(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str) -> list[str]:
     address = str(observed.lab.node(name).address(observed.lab.cluster.links[0]))
     # A node's firewall does not block the node itself, so the source's ports are tested from another one.
     source = (
@@ -281,26 +294,11 @@ def _port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str
     ]
 
 
-def _members(observed: ExerciseFacts, check: QueryCheck) -> list[str]:
-    """The check's nodes on which a cluster is running."""
-    return [name for name in views(observed.lab, observed.facts) if name in observed.targets(check)]
-
-
-def _no_cluster(observed: ExerciseFacts, check: QueryCheck) -> list[str]:
-    return [Text("no cluster is running on {names}", names=", ".join(observed.targets(check)))]
-
-
-def _scheduler(env: ExerciseEnv, observed: ExerciseFacts, check: SchedulerCheck) -> list[str]:
-    running = _members(observed, check)
-    check = check.renamed(lambda name: env.fill(name, shell=False))
-    return problems(observed, check, env.node(running[0])) if running else _no_cluster(observed, check)
-
-
-def _cib(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str]:
-    running = _members(observed, check)
+def _cib_problems(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str]:
+    running = cluster_nodes(observed, check)
     if not running:
-        return _no_cluster(observed, check)
-    node, xpath = env.node(running[0]), env.fill(check.xpath, shell=False)
+        return [no_cluster(observed.targets(check))]
+    node, xpath = env.node(running[0]), check.xpath
     try:
         if check.effective:
             search = partial(xpaths.in_document, node, effective_cib(observed.cib(node)))
@@ -342,7 +340,7 @@ def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> lis
     ]
 
 
-def _restored(env: ExerciseEnv, observed: ExerciseFacts, check: RestoredCheck) -> list[str]:
+def _restore_problems(env: ExerciseEnv, observed: ExerciseFacts, check: RestoredCheck) -> list[str]:
     age = env.control.snapshots().get(check.snapshot)
     if age is None:
         return [Text("the lab has no snapshot {name}", name=check.snapshot)]

@@ -13,7 +13,7 @@ from labctl.base.wait import wait_until
 from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.observe import observe
 from labctl.course.environment import ExerciseEnv
-from labctl.course.files.check_types import Check, Proof, TimeSourceCheck
+from labctl.course.files.check_types import Check, Proof
 from labctl.course.files.exercise import Exercise
 from labctl.diagnose.checks.cluster import best_view, views
 from labctl.nodes.facts import TIMED_OUT, NodeFacts
@@ -178,7 +178,7 @@ def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[
             return Text("the cluster is still busy")
     if any(_joining(observed, fact) for name, fact in known.items() if name not in out):
         return Text("the cluster is still busy")
-    servers = [check.server for check in wrong if isinstance(check, TimeSourceCheck)]
+    servers = [check.time_server for check in wrong if check.time_server]
     addresses = {str(observed.lab.node(name).address(observed.lab.cluster.links[0])) for name in servers}
     for fact in known.values():
         daemon = fact.unit("chronyd", "chrony")

@@ -15,8 +15,10 @@ from labctl.base.errors import LabError
 from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
-from labctl.course.checks.fact_checks import ExerciseFacts
+from labctl.course.checks.evaluator import by_query, cluster_nodes, no_cluster
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.checks.resource_names import PRIMITIVES, resource_of
+from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import SchedulerCheck
 from labctl.diagnose.checks.node_names import ineffective_constraints
 from labctl.nodes.engine.base import NodeAccess
@@ -26,6 +28,16 @@ from labctl.pacemaker.scheduler.simulation import Simulation, live_cib, simulate
 from labctl.pacemaker.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
 
 PARALLEL_SIMULATIONS = 2  # they share one node's processors
+
+
+@by_query
+def scheduler(env: ExerciseEnv, observed: ExerciseFacts, check: SchedulerCheck) -> list[PointResult]:
+    """Simulate the check's conditions on one of its nodes."""
+    if members := cluster_nodes(observed, check):
+        found = problems(observed, check, env.node(members[0]))
+    else:
+        found = [no_cluster(observed.targets(check))]
+    return [result(observed, check, None, found, is_symptom=True)]
 
 
 def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -> list[str]:

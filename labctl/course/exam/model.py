@@ -10,8 +10,9 @@ from typing import Annotated, Final, Self, TypeVar
 from pydantic import BeforeValidator, Field, model_validator
 
 from labctl.base.text import Text
+from labctl.course.files.base_check import ON_ONE_LINE, CheckId, Nodes
 from labctl.course.files.bilingual import Bilingual, NonEmpty
-from labctl.course.files.check_types import ON_ONE_LINE, Check, CheckId, Nodes
+from labctl.course.files.check_types import Check
 from labctl.course.files.exercise import (
     ALL,
     EXERCISE_ID,

@@ -170,7 +170,7 @@ def _phases(paper: Exam) -> Iterator[Problem]:
     at_boot = {name for task in paper.tasks for name in task.at_boot}
     for number, check in enumerate(paper.as_exercise().checks):
         is_proof = isinstance(check, Proof)
-        needed = (*check.requires, *(check.checks if isinstance(check, Proof) else ()))
+        needed = check.prerequisites
         if is_proof and check.id in at_boot:
             yield ("checks", number), "reference", Text("an `again` check cannot be in `at_boot`")
         elif repaired.intersection(needed) or (check.id in repaired and (is_proof or check.id in at_boot)):

@@ -1,80 +1,61 @@
 """The check types of an exercise file (docs/reference/exercise-file.md).
 
-A fact check is evaluated on the probe's facts. A query check runs a read-only command. A proof disturbs the
-lab, e.g. by a reboot, and then repeats other checks.
+Each subclass of BaseCheck in this module is a type. A proof disturbs the lab, e.g. by a reboot, and then
+repeats other checks; all other types change nothing.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from operator import not_
-from typing import Annotated, Final, Literal, get_args
+from typing import TYPE_CHECKING, Annotated, Final, Literal, Union, get_args
 
-from pydantic import AfterValidator, BeforeValidator, Field, model_validator
+from pydantic import Field, model_validator
 
 from labctl.base.text import Text
+from labctl.course.files.base_check import (
+    AT_LEAST_ONE,
+    ON_ONE_LINE,
+    ONE_OR_LIST,
+    BaseCheck,
+    CheckId,
+    Count,
+    EarlierCheck,
+    LabNode,
+    Names,
+    Networks,
+    Node,
+    Nodes,
+    NonEmptyValue,
+    Pattern,
+    Seconds,
+    ShellCommand,
+    Units,
+    Value,
+    Values,
+    Verbatim,
+)
 from labctl.course.files.bilingual import Bilingual, NonEmpty
+from labctl.course.files.roles import Role
 from labctl.labfile.sections import Frozen
 from labctl.labfile.values import Port
 
-ID: Final = r"[a-z][a-z0-9]*(-[a-z0-9]+)*"
-CheckId = Annotated[str, Field(pattern=rf"^{ID}$", max_length=40, examples=["web-answers"])]
-Nodes = Annotated[tuple[str, ...], Field(min_length=1)]
-
-
-def _as_list(value: object) -> object:
-    """`on: node1` is short for `on: [node1]`."""
-    return [value] if isinstance(value, str) else value
-
-
-On = Annotated[Nodes, BeforeValidator(_as_list)]
-Names = Annotated[tuple[str, ...], BeforeValidator(_as_list)]
-# Pacemaker 2.1.5 sends a line break as a backslash and an n (crm_xml_escape), and then matches nothing.
-ON_ONE_LINE: Final = AfterValidator(lambda xpath: re.sub(r"[\t\r\n]", " ", xpath).strip())
-Seconds = Annotated[int, Field(strict=True, ge=1, le=600)]
-
-
-def _pattern(value: str) -> str:
-    try:
-        re.compile(value)
-    except re.error as error:
-        raise ValueError(Text("is not a regular expression: {reason}", reason=error)) from None
-    return value
-
-
-COMPILES: Final = AfterValidator(_pattern)
-Pattern = Annotated[str, COMPILES]
-
-
-class BaseCheck(Frozen):
-    """The keys of every check.
-
-    point: the expected state, as shown to the learner.
-    look: a command that shows more after a failure; {node} is the affected node.
-    task: the number of the task that it belongs to.
-    on: the nodes to check; by default all nodes of the exercise.
-    requires: checks that must pass first, or this one is skipped.
-    final: waiting cannot end a failure, so grading does not wait for the lab to become stable.
-    """
-
-    id: CheckId
-    point: Bilingual
-    look: NonEmpty
-    task: Annotated[int, Field(strict=True, ge=1)] | None = None
-    on: On | None = None
-    requires: tuple[CheckId, ...] = ()
-    final: bool = False
+SomeLabNodes = Annotated[tuple[LabNode, ...], AT_LEAST_ONE, ONE_OR_LIST]
+Score = int | Literal["INFINITY", "-INFINITY"]
 
 
 class HostnameCheck(BaseCheck):
     """The node's hostname is its fully qualified name."""
+
+    evaluator = "node_checks.hostname"
 
     type: Literal["hostname"]
 
 
 class ResolveCheck(BaseCheck):
     """The node resolves every node of the exercise by each of its names; reach: and can ping it."""
+
+    evaluator = "node_checks.name_resolution"
 
     type: Literal["resolve"]
     reach: bool = True
@@ -83,20 +64,24 @@ class ResolveCheck(BaseCheck):
 class AddressCheck(BaseCheck):
     """The node's interfaces in these networks have the lab's addresses."""
 
+    evaluator = "node_checks.addresses"
+
     type: Literal["address"]
-    networks: Nodes
+    networks: Networks
 
 
 class UnitCheck(BaseCheck):
     """systemd units by their logical names; enabled: whether they start at the next boot."""
 
+    evaluator = "node_checks.units"
+
     type: Literal["unit"]
-    units: Nodes
+    units: Units
     active: bool | None = None
     enabled: bool | None = None
 
     @model_validator(mode="after")
-    def _something(self) -> UnitCheck:
+    def _expects_a_state(self) -> UnitCheck:
         if self.active is None and self.enabled is None:
             raise ValueError(Text("requires the key `active`, `enabled` or both"))
         return self
@@ -105,12 +90,21 @@ class UnitCheck(BaseCheck):
 class TimeSourceCheck(BaseCheck):
     """chronyd is synchronised to this node."""
 
+    evaluator = "node_checks.time_source"
+    finding_is_cause = False
+
     type: Literal["time"]
-    server: str
+    server: Node
+
+    @property
+    def time_server(self) -> str:
+        return self.server
 
 
 class PcsHostsCheck(BaseCheck):
     """The node's pcs holds a token for each of these nodes. found: shown instead of the difference."""
+
+    evaluator = "node_checks.pcs_tokens"
 
     type: Literal["pcs_hosts"]
     hosts: Nodes
@@ -123,9 +117,11 @@ class ClusterCheck(BaseCheck):
     found: shown instead of the difference.
     """
 
+    evaluator = "cluster_checks.membership"
+
     type: Literal["cluster"]
     members: Nodes
-    name: str | None = None
+    name: Value | None = None
     found: Bilingual | None = None
 
 
@@ -135,8 +131,10 @@ class QuorumCheck(BaseCheck):
     members: the required size of that partition.
     """
 
+    evaluator = "cluster_checks.quorum"
+
     type: Literal["quorum"]
-    members: Annotated[int, Field(strict=True, ge=1)] | None = None
+    members: Count | None = None
 
 
 class FencingCheck(BaseCheck):
@@ -145,6 +143,8 @@ class FencingCheck(BaseCheck):
     allow_disabled: only the policy is checked, for a cluster that need not have fence devices.
     """
 
+    evaluator = "cluster_checks.fencing"
+
     type: Literal["fencing"]
     allow_disabled: bool = False
 
@@ -152,8 +152,10 @@ class FencingCheck(BaseCheck):
 class LinksCheck(BaseCheck):
     """corosync uses these networks, in this order, and no others."""
 
+    evaluator = "node_checks.corosync_links"
+
     type: Literal["links"]
-    networks: Nodes
+    networks: Networks
 
 
 class CibCheck(BaseCheck):
@@ -163,9 +165,11 @@ class CibCheck(BaseCheck):
     found: shown instead of the default failure message.
     """
 
+    evaluator = "query_checks.cib"
+
     type: Literal["cib"]
     effective: bool = Field(default=False, exclude_if=not_)
-    xpath: Annotated[NonEmpty, ON_ONE_LINE]
+    xpath: Annotated[NonEmptyValue, ON_ONE_LINE]
     count: Annotated[int, Field(strict=True, ge=0)] | None = None
     found: Bilingual | None = None
 
@@ -184,39 +188,29 @@ class SchedulerCheck(BaseCheck):
     found: shown instead of the default failure message.
     """
 
+    evaluator = "scheduler_checks.scheduler"
+    depends_on_resources = True
+
     type: Literal["scheduler"]
-    down: Names = ()
-    down_count: Annotated[int, Field(strict=True, ge=1)] | None = None
-    stopped: Names = ()
-    failed: str | None = None
-    moved: str | None = None
+    down: Annotated[tuple[LabNode, ...], ONE_OR_LIST] = ()
+    down_count: Count | None = None
+    stopped: Values = ()
+    failed: Value | None = None
+    moved: Value | None = None
     forget: Names = ()
-    where: Mapping[str, str] = Field(default_factory=dict)
-    may: Mapping[str, On] = Field(default_factory=dict)
-    never: Mapping[str, On] = Field(default_factory=dict)
-    prefers: Mapping[str, str] = Field(default_factory=dict)
-    watched: Names = ()
-    every: Mapping[str, Annotated[int, Field(strict=True, ge=1)]] = Field(default_factory=dict)
-    restarts: Names = ()
-    scores: Mapping[str, Mapping[str, int | Literal["INFINITY", "-INFINITY"]]] = Field(default_factory=dict)
-    steps: tuple[str, ...] = ()
+    where: Mapping[Value, Value] = Field(default_factory=dict)
+    may: Mapping[Value, SomeLabNodes] = Field(default_factory=dict)
+    never: Mapping[Value, SomeLabNodes] = Field(default_factory=dict)
+    prefers: Mapping[Value, LabNode] = Field(default_factory=dict)
+    watched: Values = ()
+    every: Mapping[Value, Count] = Field(default_factory=dict)
+    restarts: Values = ()
+    scores: Mapping[Value, Mapping[LabNode, Score]] = Field(default_factory=dict)
+    steps: tuple[Value, ...] = ()
     found: Bilingual | None = None
 
-    def renamed(self, rename: Callable[[str], str]) -> SchedulerCheck:
-        """The check with a function applied to the names of its resources."""
-        update: dict[str, object] = {
-            "where": {rename(name): rename(place) for name, place in self.where.items()},
-            "failed": self.failed and rename(self.failed),
-            "moved": self.moved and rename(self.moved),
-        }
-        for key in ("stopped", "watched", "restarts"):
-            update[key] = tuple(map(rename, getattr(self, key)))
-        for key in ("may", "never", "prefers", "scores", "every"):
-            update[key] = {rename(name): value for name, value in getattr(self, key).items()}
-        return self.model_copy(update=update)
-
     @model_validator(mode="after")
-    def _something(self) -> SchedulerCheck:
+    def _has_an_expectation(self) -> SchedulerCheck:
         wanted = (self.where, self.may, self.never, self.prefers, self.watched, self.scores, self.steps)
         if not any((*wanted, self.every, self.restarts)):
             keys = "where, may, never, prefers, watched, every, restarts, scores, steps"
@@ -235,12 +229,17 @@ class CommandCheck(BaseCheck):
     any: one node on which it passes is enough.
     """
 
+    evaluator = "query_checks.command"
+    finding_is_cause = False
+    uses_service = True
+    depends_on_resources = True
+
     type: Literal["command"]
-    run: NonEmpty
+    run: ShellCommand
     rc: Annotated[int, Field(strict=True, ge=0, le=255)] | None = 0
-    equals: str | None = None
-    contains: str | None = None
-    lacks: str | None = None
+    equals: Value | None = None
+    contains: Value | None = None
+    lacks: Value | None = None
     matches: Pattern | None = None
     found: Bilingual | None = None
     any: bool = False
@@ -259,10 +258,10 @@ class EventPattern(Frozen):
     """
 
     event: Literal[ResourceEvent, NodeEvent, "logged"]
-    resource: NonEmpty | None = None
-    node: Names = ()
-    running: NonEmpty | None = None
-    program: Annotated[str, Field(pattern=r"^[\w-]+$", examples=["systemd"])] | None = None
+    resource: NonEmptyValue | None = None
+    node: Annotated[tuple[Node, ...], ONE_OR_LIST] = ()
+    running: NonEmptyValue | None = None
+    program: Annotated[Verbatim, Field(pattern=r"^[\w-]+$", examples=["systemd"])] | None = None
     matches: Pattern | None = None
 
     @model_validator(mode="after")
@@ -284,13 +283,17 @@ class EventsCheck(BaseCheck):
     found: shown instead of the default failure message.
     """
 
+    evaluator = "event_checks.events"
+    needs_events = True
+    depends_on_resources = True
+
     type: Literal["events"]
     happened: tuple[EventPattern, ...] = ()
     never: tuple[EventPattern, ...] = ()
     found: Bilingual | None = None
 
     @model_validator(mode="after")
-    def _something(self) -> EventsCheck:
+    def _has_an_expectation(self) -> EventsCheck:
         if not self.happened and not self.never:
             raise ValueError(Text("requires at least one of these keys: {keys}", keys="happened, never"))
         return self
@@ -299,24 +302,34 @@ class EventsCheck(BaseCheck):
 class LoginCheck(BaseCheck):
     """Key-based login from `source` works to each node, by its short and its full name."""
 
+    evaluator = "query_checks.login"
+    finding_is_cause = False
+    uses_service = True
+    topics = ("ssh",)
+
     type: Literal["login"]
-    source: str
-    user: str = "root"
+    source: Node
+    user: Verbatim = "root"
 
 
 class PasswordCheck(BaseCheck):
     """A local user has this password, and it is not locked."""
 
+    evaluator = "query_checks.password"
+
     type: Literal["password"]
-    user: NonEmpty
-    password: NonEmpty
+    user: NonEmptyValue
+    password: NonEmptyValue
 
 
 class PortCheck(BaseCheck):
     """A port is reachable from another node, or is not. It needs no service."""
 
+    evaluator = "query_checks.port"
+    uses_service = True
+
     type: Literal["port"]
-    source: str
+    source: Node
     port: Port
     protocol: Literal["tcp", "udp"] = "tcp"
     open: bool = True
@@ -328,8 +341,10 @@ class RestoredCheck(BaseCheck):
     only_exists: it need not have been restored.
     """
 
+    evaluator = "query_checks.restored"
+
     type: Literal["restored"]
-    snapshot: str
+    snapshot: Verbatim
     only_exists: bool = False
 
 
@@ -341,16 +356,19 @@ class IntactCheck(BaseCheck):
     strict: what the learner has built or repaired must be protected and monitored, too.
     """
 
+    evaluator = "intact.side_effects"
+    depends_on_resources = True
+
     type: Literal["intact"]
     ignore: Names = ()
     only: Names = ()
     strict: bool = False
-    id: CheckId = "intact"
+    id: Annotated[CheckId, Role.VERBATIM] = "intact"
     point: Bilingual = Bilingual(
         en="What worked at the start still works, and nothing is left unprotected or unmonitored",
         ko="처음에 동작하던 것이 여전히 동작하고, 보호나 감시가 빠진 곳이 없습니다",
     )
-    look: NonEmpty = "labctl exec {node} -- pcs status --full"
+    look: Annotated[NonEmpty, Role.MESSAGE] = "labctl exec {node} -- pcs status --full"
 
 
 class ExerciseService(Frozen):
@@ -363,23 +381,17 @@ class ExerciseService(Frozen):
     remove: deletes the stored numbers.
     """
 
-    address: NonEmpty
-    parts: Names = ()
-    read: NonEmpty
-    write: NonEmpty | None = None
-    remove: NonEmpty | None = None
+    address: NonEmptyValue
+    parts: Values = ()
+    read: ShellCommand
+    write: ShellCommand | None = None
+    remove: ShellCommand | None = None
 
     @model_validator(mode="after")
     def _removes_what_it_writes(self) -> ExerciseService:
         if (self.write is None) != (self.remove is None):
             raise ValueError(Text("requires both `write` and `remove`, or neither"))
         return self
-
-    @property
-    def commands(self) -> dict[str, str]:
-        """By key."""
-        commands = {"read": self.read, "write": self.write, "remove": self.remove}
-        return {key: command for key, command in commands.items() if command}
 
 
 class Proof(BaseCheck):
@@ -394,20 +406,24 @@ class Proof(BaseCheck):
     found: shown if `run` fails, followed by its own message.
     """
 
+    finding_is_cause = False
+    uses_service = True
+    depends_on_resources = True
+
     type: Literal["again"]
-    checks: Annotated[tuple[CheckId, ...], Field(min_length=1)]
+    checks: Annotated[tuple[EarlierCheck, ...], AT_LEAST_ONE]
     reboot: bool = False
-    run: NonEmpty | None = None
-    moves: NonEmpty | None = None
+    run: ShellCommand | None = None
+    moves: NonEmptyValue | None = None
     service: ExerciseService | None = Field(default=None, exclude_if=not_)
     failover: Literal["fencing", "standby"] | None = Field(default=None, exclude_if=not_)
     together: bool = False
-    undo: NonEmpty | None = None
+    undo: ShellCommand | None = None
     found: Bilingual | None = None
     timeout: Seconds = 60
 
     @model_validator(mode="after")
-    def _one(self) -> Proof:
+    def _keys_fit_together(self) -> Proof:
         if sum(map(bool, [self.reboot, self.run, self.moves, self.service])) != 1:
             keys = "`reboot: true`, `run`, `script`, `moves`, `service`"
             raise ValueError(Text("requires exactly one of these keys: {keys}", keys=keys))
@@ -422,27 +438,23 @@ class Proof(BaseCheck):
         return self
 
 
-FactCheck = (
-    HostnameCheck
-    | ResolveCheck
-    | AddressCheck
-    | UnitCheck
-    | TimeSourceCheck
-    | PcsHostsCheck
-    | ClusterCheck
-    | QuorumCheck
-    | FencingCheck
-    | LinksCheck
-)
-QueryCheck = (
-    CibCheck
-    | SchedulerCheck
-    | CommandCheck
-    | EventsCheck
-    | IntactCheck
-    | LoginCheck
-    | PasswordCheck
-    | PortCheck
-    | RestoredCheck
-)
-Check = Annotated[FactCheck | QueryCheck | Proof, Field(discriminator="type")]
+def _declared_types() -> list[type[BaseCheck]]:
+    """Return the subclasses of BaseCheck that this module defines, in their order."""
+    classes = [value for value in globals().values() if isinstance(value, type)]
+    return [value for value in classes if issubclass(value, BaseCheck) and value is not BaseCheck]
+
+
+def _type_name(check_type: type[BaseCheck]) -> str:
+    """Return the value of the key `type` that selects this class."""
+    name: str = get_args(check_type.model_fields["type"].annotation)[0]
+    return name
+
+
+CHECK_TYPES: Final[Mapping[str, type[BaseCheck]]] = {
+    _type_name(check_type): check_type for check_type in _declared_types()
+}
+
+if TYPE_CHECKING:  # mypy cannot follow a computed union
+    Check = BaseCheck
+else:
+    Check = Annotated[Union[*CHECK_TYPES.values()], Field(discriminator="type")]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 
 from labctl.base.errors import did_you_mean
@@ -14,20 +14,11 @@ from labctl.course.files import cases
 from labctl.course.files import variables as variable
 from labctl.course.files.bilingual import Bilingual
 from labctl.course.files.check_types import (
-    AddressCheck,
-    Check,
-    CibCheck,
-    ClusterCheck,
-    CommandCheck,
-    EventPattern,
-    EventsCheck,
-    LinksCheck,
-    PasswordCheck,
     Proof,
-    UnitCheck,
 )
 from labctl.course.files.exercise import ALL, HOST, Exercise, ExerciseStep
 from labctl.course.files.experiment import MEASURED, Experiment
+from labctl.course.files.roles import WITH_VARIABLES, CheckString, Role, strings_of
 from labctl.labfile.sections import MAX_NODES
 
 SCENARIO_NODES = {"qdevice": "qdevice", "booth": "arbitrator"}  # each scenario's extra machine
@@ -62,19 +53,28 @@ def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] |
                 other=path.name,
             ),
         )
-    yield from _ids(exercise)
+    check_strings = list(_check_strings(exercise))
+    yield from _check_ids(exercise, check_strings)
+    yield from _references(exercise)
     yield from _broken_checks(exercise)
-    yield from _nodes(exercise)
+    yield from _unlisted_nodes(exercise, check_strings)
     for where, step in _all_steps(exercise):
         yield from host_step(where, step, HOST_COMMANDS)
     if variables is not None:
         known = frozenset(variables)
-        yield from _units(exercise, known)
-        yield from _of_the_lab(exercise, known)
-        for where, text in _filled(exercise):
+        yield from _unknown_in_lab(exercise, check_strings, known)
+        for where, text in _texts_with_variables(exercise, check_strings):
             yield from ((where, "variable", problem) for problem in variable.unknown_variables(text, known))
         if exercise.experiment:
             yield from _experiment(exercise.experiment, known)
+
+
+def _check_strings(exercise: Exercise) -> Iterator[CheckString]:
+    """Yield the strings of the checks and of an experiment's events, each with its role."""
+    for number, check in enumerate(exercise.checks):
+        yield from strings_of(check, ("checks", number))
+    for number, pattern in enumerate(exercise.experiment.events if exercise.experiment else ()):
+        yield from strings_of(pattern, ("experiment", "events", number))
 
 
 def _experiment(experiment: Experiment, variables: frozenset[str]) -> Iterator[Problem]:
@@ -108,32 +108,36 @@ def _broken_checks(exercise: Exercise) -> Iterator[Problem]:
             yield ("prepare", number, "volatile"), "value", Text("a step on the host cannot be repeated")
 
 
-def _ids(exercise: Exercise) -> Iterator[Problem]:
+def _check_ids(exercise: Exercise, check_strings: Sequence[CheckString]) -> Iterator[Problem]:
+    """Report duplicate ids of checks, and checks that require one that is not evaluated before them."""
     ids = [check.id for check in exercise.checks]
+    for number, check_id in enumerate(ids):
+        if check_id in ids[:number]:
+            yield ("checks", number, "id"), "duplicate", Text("the id {id} is used twice", id=check_id)
     proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}
+    for where, role, name in check_strings:
+        if role is not Role.CHECK:
+            continue
+        number, key = int(where[1]), where[2]
+        if name not in ids[:number]:
+            text = Text("no check named {name!r} is defined before this check{near}")
+            yield from _unknown(where, "reference", name, ids[:number], text)
+        elif name in proofs and not (key == "requires" and ids[number] in proofs):
+            text = Text(
+                "{name!r} is an `again` check, which runs last; it can only be named in `requires` of"
+                " another `again` check",
+                name=name,
+            )
+            yield where, "reference", text
+
+
+def _references(exercise: Exercise) -> Iterator[Problem]:
+    """Report references to tasks and checks that do not exist."""
+    ids = [check.id for check in exercise.checks]
     for number, check in enumerate(exercise.checks):
-        if check.id in ids[:number]:
-            yield ("checks", number, "id"), "duplicate", Text("the id {id} is used twice", id=check.id)
-        wanted = [("requires", name) for name in check.requires]
-        wanted += [("checks", name) for name in check.checks] if isinstance(check, Proof) else []
-        for key, name in wanted:
-            if name not in ids[:number]:
-                text = Text("no check named {name!r} is defined before this check{near}")
-                yield from _unknown(("checks", number, key), "reference", name, ids[:number], text)
-            elif name in proofs and (key == "checks" or check.id not in proofs):
-                text = Text(
-                    "{name!r} is an `again` check, which runs last; it can only be named in `requires` of"
-                    " another `again` check",
-                    name=name,
-                )
-                yield ("checks", number, key), "reference", text
         if check.task is not None and check.task > len(exercise.tasks):
             text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
             yield ("checks", number, "task"), "reference", text
-    yield from _references(exercise, ids)
-
-
-def _references(exercise: Exercise, ids: list[str]) -> Iterator[Problem]:
     no_check = Text("there is no check {name!r}{near}")
     for number, hint in enumerate(exercise.hints):
         for name in hint.checks:
@@ -150,38 +154,37 @@ def _references(exercise: Exercise, ids: list[str]) -> Iterator[Problem]:
         yield from _unknown(("near_miss", number, "fails"), "reference", miss.fails, ids, no_check)
 
 
-def _units(exercise: Exercise, variables: frozenset[str]) -> Iterator[Problem]:
-    known = [name.removeprefix("unit.") for name in variables if name.startswith("unit.")]
-    for number, check in enumerate(exercise.checks):
-        for name in check.units if isinstance(check, UnitCheck) else ():
-            text = Text("there is no systemd unit {name!r}{near}")
-            yield from _unknown(("checks", number, "units"), "unit", name, known, text)
-
-
-def _of_the_lab(exercise: Exercise, variables: frozenset[str]) -> Iterator[Problem]:
-    """Report nodes that no lab can have, and networks that the built-in lab lacks."""
+def _unknown_in_lab(
+    exercise: Exercise, check_strings: Sequence[CheckString], variables: frozenset[str]
+) -> Iterator[Problem]:
+    """Report nodes that no lab can have, and networks and systemd units that the variables do not name."""
     nodes = [f"node{number}" for number in range(1, MAX_NODES + 1)]  # the limit of `up --nodes`
     nodes += [name for need, name in SCENARIO_NODES.items() if need in exercise.needs]
     networks = [name.removeprefix("subnet.") for name in variables if name.startswith("subnet.")]
+    units = [name.removeprefix("unit.") for name in variables if name.startswith("unit.")]
+    no_node = Text("no lab has a node {name!r}{near}")
     for number, name in enumerate(exercise.nodes):
-        yield from _unknown(("nodes", number), "node", name, nodes, Text("no lab has a node {name!r}{near}"))
-    for number, check in enumerate(exercise.checks):
-        for name in check.networks if isinstance(check, AddressCheck | LinksCheck) else ():
-            text = Text("the lab has no network {name!r}{near}")
-            yield from _unknown(("checks", number, "networks"), "network", name, networks, text)
+        yield from _unknown(("nodes", number), "node", name, nodes, no_node)
+    for where, role, name in check_strings:
+        if role is Role.LAB_NODE and f"{name}.hostname" not in variables:
+            yield from _unknown(where, "node", name, nodes, no_node)
+        elif role is Role.NETWORK:
+            yield from _unknown(
+                where, "network", name, networks, Text("the lab has no network {name!r}{near}")
+            )
+        elif role is Role.UNIT:
+            yield from _unknown(where, "unit", name, units, Text("there is no systemd unit {name!r}{near}"))
 
 
-def _nodes(exercise: Exercise) -> Iterator[Problem]:
+def _unlisted_nodes(exercise: Exercise, check_strings: Sequence[CheckString]) -> Iterator[Problem]:
+    """Report names of nodes that are not in the exercise's key `nodes`."""
     for where, step in _all_steps(exercise):
         yield from step_nodes(where, step, exercise.nodes)
-    wrong: list[tuple[KeyPath, str]] = []
-    for number, check in enumerate(exercise.checks):
-        for key in ("on", "source", "server", "hosts", "members"):
-            value = getattr(check, key, None) or ()
-            names = (value,) if isinstance(value, str) else value
-            wrong += [(("checks", number, key), name) for name in names if name not in exercise.nodes]
-    for where, pattern in _event_patterns(exercise):
-        wrong += [((*where, "node"), name) for name in pattern.node if name not in exercise.nodes]
+    wrong = [
+        (where, name)
+        for where, role, name in check_strings
+        if role is Role.NODE and name not in exercise.nodes
+    ]
     if exercise.experiment:
         fault = exercise.experiment.fault
         affected = [*fault.nodes, *re.findall(r"[^\s,/]+", fault.between)]
@@ -203,15 +206,6 @@ def step_nodes(where: KeyPath, step: ExerciseStep, nodes: Collection[str]) -> It
 def _wrong_node(where: KeyPath, name: str, nodes: Collection[str]) -> Problem:
     near = did_you_mean(name, (*nodes, ALL))
     return where, "node", Text("{name!r} is not one of this exercise's nodes{near}", name=name, near=near)
-
-
-def _event_patterns(exercise: Exercise) -> Iterator[tuple[KeyPath, EventPattern]]:
-    for number, check in enumerate(exercise.checks):
-        for key in ("happened", "never") if isinstance(check, EventsCheck) else ():
-            for place, pattern in enumerate(getattr(check, key)):
-                yield ("checks", number, key, place), pattern
-    for place, pattern in enumerate(exercise.experiment.events if exercise.experiment else ()):
-        yield ("experiment", "events", place), pattern
 
 
 def host_step(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> Iterator[Problem]:
@@ -241,51 +235,31 @@ def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, ExerciseStep]]:
                 yield (key, number, "steps", place), step
 
 
-def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
+def _texts_with_variables(
+    exercise: Exercise, check_strings: Sequence[CheckString]
+) -> Iterator[tuple[KeyPath, str]]:
     """Every text in which variables are filled, with its key path."""
     for where, step in _all_steps(exercise):
         yield (*where, "run"), step.run
         for key, condition in step.conditions.items():
             yield (*where, key), condition
-    for number, check in enumerate(exercise.checks):
-        for keys, text in _filled_in_check(check):
-            yield ("checks", number, *keys), text
-    for where, pattern in _event_patterns(exercise):
-        for key in ("resource", "running", "matches"):
-            yield (*where, key), getattr(pattern, key) or ""
+    for where, role, text in check_strings:
+        if role in WITH_VARIABLES:
+            yield where, text
     for where, words in _texts(exercise):
         yield where, words.en
         if words.ko:
             yield where, words.ko
 
 
-def _filled_in_check(check: Check) -> Iterator[tuple[KeyPath, str]]:
-    for key in ("run", "undo", "xpath", "equals", "contains", "lacks", "matches", "name"):
-        text = getattr(check, key, None)
-        if isinstance(check, Proof | CibCheck | ClusterCheck | CommandCheck) and isinstance(text, str):
-            yield (key,), text
-    if isinstance(check, Proof) and check.service:
-        names = {"address": check.service.address, "parts": " ".join(check.service.parts)}
-        for key, text in (names | check.service.commands).items():
-            yield ("service", key), text
-    if isinstance(check, PasswordCheck):
-        yield ("user",), check.user
-        yield ("password",), check.password
-    yield ("look",), check.look
-
-
 def _texts(exercise: Exercise) -> Iterator[tuple[KeyPath, Bilingual]]:
-    """The bilingual texts in which variables are filled."""
+    """The bilingual texts outside the checks in which variables are filled."""
     yield ("aim",), exercise.aim
     for key in ("tasks", "hints"):
         for number, words in enumerate(getattr(exercise, key)):
             yield (key, number), words
     for number, note in enumerate(exercise.notes):
         yield ("notes", number, "text"), note.text
-    for number, check in enumerate(exercise.checks):
-        yield ("checks", number, "point"), check.point
-        if found := getattr(check, "found", None):
-            yield ("checks", number, "found"), found
     for number, choice in enumerate(exercise.experiment.choices if exercise.experiment else ()):
         yield ("experiment", "choices", number), choice
     if exercise.debrief is not None:

@@ -10,8 +10,9 @@ from typing import Annotated, Final, Literal, Self
 from pydantic import Field, PrivateAttr
 
 from labctl.base.vm_memory import MIN_VM_MIB
+from labctl.course.files.base_check import ID, CheckId, Nodes, On, Seconds
 from labctl.course.files.bilingual import Bilingual, NonEmpty
-from labctl.course.files.check_types import ID, Check, CheckId, IntactCheck, Nodes, On, Seconds
+from labctl.course.files.check_types import Check, IntactCheck
 from labctl.course.files.experiment import OBSERVED, Experiment
 from labctl.labfile.sections import Frozen
 from labctl.labfile.values import Size

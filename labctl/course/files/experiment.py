@@ -7,8 +7,9 @@ from typing import Annotated, Final, Literal, Self
 from pydantic import Field, model_validator
 
 from labctl.base.text import Text
+from labctl.course.files.base_check import Names, Seconds
 from labctl.course.files.bilingual import Bilingual, NonEmpty
-from labctl.course.files.check_types import CommandCheck, EventPattern, Names, Seconds
+from labctl.course.files.check_types import CommandCheck, EventPattern
 from labctl.course.files.variables import used
 from labctl.course.records.exam_record import StoredText
 from labctl.labfile.sections import Frozen

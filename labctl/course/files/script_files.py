@@ -7,7 +7,7 @@ has to be copied into a node.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
@@ -16,13 +16,13 @@ from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where
 from labctl.base.yamlfile.read import read_text
 from labctl.base.yamlfile.tree import Item, MappingEntry
+from labctl.course.files.check_types import CHECK_TYPES, ExerciseService
+from labctl.course.files.roles import command_keys
 
 KEY: Final = "script"
 SHELL, PYTHON = ".sh", ".py"
-COMMAND_KEYS: Final = ("run", "unless", "until", "undo")
-SERVICE_KEYS: Final = ("read", "write", "remove")
+STEP_COMMAND_KEYS: Final = ("run", "unless", "until")
 STEP_LISTS: Final = ("prepare", "solution", "cleanup", "steps", "recover", "failure")
-CHECKS_WITH_RUN: Final = ("command", "again")
 INCLUDE: Final = re.compile(r"^\{include:([^\s}]+)\}$", re.MULTILINE)
 # A command is one argument of `bash -c`, which Linux limits to 128 KiB (execve(2), MAX_ARG_STRLEN).
 MAX_BYTES: Final = 96 * 1024
@@ -48,7 +48,7 @@ class _Expander:
             return replace(item, value=tuple(children))
         if not isinstance(item.value, Mapping):
             return item
-        if _has_commands(item.value, path):
+        if _command_keys(item.value, path):
             return replace(item, value=self._commands(item.value, path))
         entries = {
             key: MappingEntry(old.where, self.walk(old.item, (*path, key))) for key, old in item.value.items()
@@ -57,7 +57,7 @@ class _Expander:
 
     def _commands(self, original: Mapping[str, MappingEntry], path: KeyPath) -> dict[str, MappingEntry]:
         entries = dict(original)
-        for key in COMMAND_KEYS:
+        for key in _command_keys(original, path):
             if key in entries:
                 entries[key] = self._with_includes(entries[key], (*path, key))
         if script := entries.pop(KEY, None):
@@ -120,13 +120,14 @@ class _Expander:
         self.mistakes.append(Mistake(entry.where, path, "script", text))
 
 
-def _has_commands(entries: Mapping[str, MappingEntry], path: KeyPath) -> bool:
-    """Whether the mapping at this path is a step, or a check that runs a command."""
+def _command_keys(entries: Mapping[str, MappingEntry], path: KeyPath) -> Sequence[str]:
+    """Return the keys for shell commands if the mapping at this path is a step or a check."""
     if len(path) < 2 or not isinstance(path[-1], int):
-        return False
-    if path[-2] == "checks":
-        return "type" in entries and entries["type"].item.value in CHECKS_WITH_RUN
-    return path[-2] in STEP_LISTS
+        return ()
+    if path[-2] == "checks" and "type" in entries:
+        name = entries["type"].item.value
+        return command_keys(CHECK_TYPES[name]) if isinstance(name, str) and name in CHECK_TYPES else ()
+    return STEP_COMMAND_KEYS if path[-2] in STEP_LISTS else ()
 
 
 def commands(item: Item, path: KeyPath = ()) -> list[tuple[KeyPath, Item]]:
@@ -135,10 +136,11 @@ def commands(item: Item, path: KeyPath = ()) -> list[tuple[KeyPath, Item]]:
         return [found for index, child in enumerate(item.value) for found in commands(child, (*path, index))]
     if not isinstance(item.value, Mapping):
         return []
-    if _has_commands(item.value, path):
-        found = [((*path, key), item.value[key].item) for key in COMMAND_KEYS if key in item.value]
+    if keys := _command_keys(item.value, path):
+        found = [((*path, key), item.value[key].item) for key in keys if key in item.value]
         service = item.value["service"].item.value if "service" in item.value else None
         if isinstance(service, Mapping):
-            found += [((*path, "service", key), service[key].item) for key in SERVICE_KEYS if key in service]
+            present = [key for key in command_keys(ExerciseService) if key in service]
+            found += [((*path, "service", key), service[key].item) for key in present]
         return found
     return [found for key, entry in item.value.items() for found in commands(entry.item, (*path, key))]

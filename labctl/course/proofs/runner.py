@@ -18,14 +18,15 @@ from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.course.causes.resources import CauseFinder
 from labctl.course.checks import journal
+from labctl.course.checks.evaluate import evaluate
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.checks.observe import gather_facts
 from labctl.course.checks.problem import reason
-from labctl.course.checks.query_checks import ask
 from labctl.course.checks.quiescence import recovered, waiting
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import Check, CommandCheck, ExerciseService, Proof
 from labctl.course.files.exercise import Exercise
+from labctl.course.files.roles import with_variables
 from labctl.course.proofs.move_check import move_through_nodes
 from labctl.course.proofs.proof_progress import reports_progress, run_script
 from labctl.course.proofs.service_proof import ServiceProof, TooFewWrites
@@ -71,6 +72,7 @@ class Prover:
         self._service: ServiceProof | None = None
 
     def prove(self, check: Proof) -> PointResult:
+        check = with_variables(check, self._env.variables)
         is_stable = True
         if not self._number:
             # A proof may cut the power right after the student's last edit.
@@ -165,7 +167,7 @@ class Prover:
         commands = [check for check in checks if isinstance(check, CommandCheck)]
         if len(commands) < len(checks):
             return False
-        answers = in_parallel(lambda check: ask(self._env, self._before, check), commands)
+        answers = in_parallel(lambda check: evaluate(self._env, self._before, check), commands)
         return not any(outcome.failed for results in answers for outcome in results)
 
 
@@ -182,23 +184,22 @@ def _prove(
     observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
     try:
         if check.moves is not None:
-            service = env.fill(check.moves, shell=False)
             problems = list(
-                move_through_nodes(env, nodes[0], service, lambda: _distinct_failures(again(wanted)), say)
+                move_through_nodes(env, nodes[0], check.moves, lambda: _distinct_failures(again(wanted)), say)
             )
         else:
             if failure := _disturb_all(env, check, nodes, say):
                 symptom = result(observed, check, None, [failure], is_symptom=True)
                 return CauseFinder.now(env).explain(symptom)
             say(Text("test: repeating the checks"))
-            after = _after(env, check)
+            after = _after(check)
             problems = [Joined(": ", [after, problem]) for problem in _distinct_failures(again(wanted))]
     finally:
         if check.undo:
             say(Text("restoring the lab after the tests"))
             for node in nodes:
                 with contextlib.suppress(LabError):
-                    env.node(node).run(["bash", "-c", env.fill(check.undo)], timeout=check.timeout)
+                    env.node(node).run(["bash", "-c", check.undo], timeout=check.timeout)
     return result(observed, check, None, list(dict.fromkeys(problems)))
 
 
@@ -229,7 +230,7 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
         except LabError as error:
             return Text("{node} did not come back from its reboot: {found}", node=node, found=error.message)
         return ""
-    command = env.fill(check.run or "")
+    command = check.run or ""
     short = _short(command)
     point = check.point.text
     say(
@@ -268,10 +269,10 @@ def _short(command: str) -> str:
     return command if is_short and not reports_progress(command) else ""
 
 
-def _after(env: ExerciseEnv, check: Proof) -> str:
+def _after(check: Proof) -> str:
     if check.reboot:
         return Text("after a reboot of {node}", node=", ".join(check.on or ()))
-    short = _short(env.fill(check.run or ""))
+    short = _short(check.run or "")
     return Text("after `{run}`", run=short) if short else Text("after the test")
 
 

@@ -98,7 +98,7 @@ class ProofClient:
             self._next += round(LIFE_SECONDS * 1000)  # at most one number per millisecond
             self.has_written = True
         life = f"{scaled(LIFE_SECONDS, factor):.0f}"
-        argv = ["sh", "-c", START, "sh", PROBLEM + self._env.fill(command), life, *arguments]
+        argv = ["sh", "-c", START, "sh", PROBLEM + command, life, *arguments]
         try:
             self._node.run(argv, timeout=COMMAND_SECONDS, stdin=scripts.source("client.py"))
             yield
@@ -123,5 +123,5 @@ class ProofClient:
         return ClientRecord(float(now), ledger.parse(lines))
 
     def _run(self, command: str, stdin: str | None = None) -> RunResult:
-        argv = ["bash", "-c", PROBLEM + self._env.fill(command)]
+        argv = ["bash", "-c", PROBLEM + command]
         return self._node.run(argv, timeout=COMMAND_SECONDS, check=False, stdin=stdin)

@@ -95,7 +95,7 @@ class ServiceProof:
         """Find the service, and the problems that need no failover."""
         self._say(Text("test: asking the scheduler whether the address follows the service"))
         node = self._env.node(self.client_node if self.client_node in self._members else self._members[0])
-        cib, address = live_cib(node), self._env.fill(self.service.address, shell=False)
+        cib, address = live_cib(node), self.service.address
         resource = resource_of(cib, address)
         if not resource:
             return [Text("the cluster has no resource {name}", name=address)]
@@ -103,8 +103,7 @@ class ServiceProof:
         self._home = tour.location()
         if not self._home:
             return [Text("{resource} is not running on any node", resource=resource)]
-        parts = [self._env.fill(name, shell=False) for name in self.service.parts]
-        if problems := list(untied(node, cib, resource, self._home, parts)):
+        if problems := list(untied(node, cib, resource, self._home, self.service.parts)):
             return problems
         self._old_failures = tour.failures()
         self._tour = tour

@@ -10,8 +10,8 @@ from labctl.api.course.marks import of_checks
 from labctl.base.paths import lab_paths
 from labctl.base.run import RunResult, run
 from labctl.course.causes.resources import CauseFinder
+from labctl.course.checks.evaluate import evaluate
 from labctl.course.checks.fact_checks import ExerciseFacts
-from labctl.course.checks.query_checks import ask
 from labctl.course.environment import ExerciseEnv
 from labctl.pacemaker.status import parse_crm_mon
 from tests.fakes import recorded
@@ -55,7 +55,7 @@ def graded(**keys):
     """The results of a command check on all nodes, and what its task shows."""
     env, exercise = environment(), made(checks=[check("page", "command", task=1, **keys)])
     finder, [page] = CauseFinder(env, observed()), exercise.checks
-    results = [finder.explain(result) for result in ask(env, observed(), page)]
+    results = [finder.explain(result) for result in evaluate(env, observed(), page)]
     [task] = of_checks(env, exercise, results).tasks
     return results, [finding for problem in task.problems for finding in problem.found]
 

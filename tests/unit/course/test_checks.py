@@ -15,9 +15,9 @@ from labctl.base.errors import ActionFailed
 from labctl.base.language import load
 from labctl.base.run import RunResult, run
 from labctl.base.text import translate
-from labctl.course.checks.fact_checks import MAX_PROBLEMS, ExerciseFacts, for_lab, judge
+from labctl.course.checks.evaluate import evaluate
+from labctl.course.checks.fact_checks import MAX_PROBLEMS, ExerciseFacts, for_lab
 from labctl.course.checks.fingerprint import differences, fingerprint
-from labctl.course.checks.query_checks import ask
 from labctl.course.checks.quiescence import away, not_ready, unsettled
 from labctl.course.environment import ExerciseEnv, with_lab
 from labctl.course.files.check_types import Check
@@ -48,6 +48,11 @@ def check(kind: str, **words: object) -> Any:
 
 def observed(facts: Mapping[str, NodeFacts | ProbeFailure] | None = None) -> ExerciseFacts:
     return ExerciseFacts(LAB, ALL, recorded.facts("healthy") if facts is None else facts, UNITS)
+
+
+def judge(facts, definition):
+    """Evaluate a check that needs only the facts: the engine has no nodes to ask."""
+    return evaluate(env(FakeEngine()), facts, definition)
 
 
 def failing(results: Sequence[CheckResult]) -> list[str]:
@@ -539,7 +544,7 @@ def test_a_commands_output_is_compared(
     engine: FakeEngine, words: dict[str, Any], out: str, rc: int, told: str
 ) -> None:
     engine.script(["bash"], answer(out, rc))
-    [result] = ask(env(engine), observed(), check("command", run="true x", on=["node1"], **words))
+    [result] = evaluate(env(engine), observed(), check("command", run="true x", on=["node1"], **words))
     assert (result.status is CheckStatus.PASSED) is (told == "")
     assert told in result.message
 
@@ -557,7 +562,7 @@ def test_a_commands_output_is_compared(
 def test_a_long_web_page_is_named_by_its_title(engine: FakeEngine, output, shown, omitted) -> None:
     engine.script(["bash"], answer(output, 0))
     command = check("command", run="curl x", on=["node1"], contains="Hello")
-    [result] = ask(env(engine), observed(), command)
+    [result] = evaluate(env(engine), observed(), command)
     assert shown in result.message
     assert omitted not in result.message
 
@@ -565,7 +570,7 @@ def test_a_long_web_page_is_named_by_its_title(engine: FakeEngine, output, shown
 @pytest.mark.parametrize("words", [{}, {"rc": None}, {"found": {"en": "in words", "ko": "한국어"}}])
 def test_a_command_cut_off_by_its_time_is_no_finding(engine: FakeEngine, words: dict[str, Any]) -> None:
     engine.script(["bash"], RunResult((), 124, "half", "", timed_out=True))
-    [told] = failing(ask(env(engine), observed(), check("command", run="true x", on=["node1"], **words)))
+    [told] = failing(evaluate(env(engine), observed(), check("command", run="true x", on=["node1"], **words)))
     assert "`true x` timed out after 10 s" in told
 
 
@@ -578,7 +583,7 @@ def test_a_port_that_was_not_tried_is_not_called_closed(engine: FakeEngine, knoc
     engine.script(["python3"], answer(), node="node1")
     engine.script(["python3"], knock, node="node4")
     words = {"source": "node4", "port": 2224, "on": ["node1"], "open": False}
-    [told] = failing(ask(env(engine), observed(), check("port", **words)))
+    [told] = failing(evaluate(env(engine), observed(), check("port", **words)))
     assert f"port 2224 could not be tested: {reason}" in told
 
 
@@ -590,14 +595,14 @@ def test_a_node_that_breaks_off_gives_words(engine: FakeEngine) -> None:
         check("port", source="node4", port=2224),
         check("cib", xpath="//x"),
     ):
-        told = failing(ask(env(engine), observed(), definition))
+        told = failing(evaluate(env(engine), observed(), definition))
         assert told
         assert all("podman service does not answer" in words for words in told)
 
 
 def test_a_login_is_tried_under_both_names(engine: FakeEngine) -> None:
     engine.script(["ssh"], answer(), node="node4")
-    assert not failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
+    assert not failing(evaluate(env(engine), observed(), check("login", source="node4", on=["node1"])))
     tried = [call.arguments[0] for call in engine.calls if call.method == "run"]
     assert [words[-2] for words in tried if isinstance(words, tuple)] == [
         "root@node1",
@@ -605,13 +610,13 @@ def test_a_login_is_tried_under_both_names(engine: FakeEngine) -> None:
     ]
     engine.script(["ssh"], answer(rc=255, err="root@node1: Permission denied (publickey)."), node="node4")
     engine.script(["bash"], answer(rc=1), node="node4")
-    [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
+    [told] = failing(evaluate(env(engine), observed(), check("login", source="node4", on=["node1"])))
     assert "key login from node4 to root@node1.example.com fails" in told
     engine.script(["bash"], answer(), node="node4")
-    [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
+    [told] = failing(evaluate(env(engine), observed(), check("login", source="node4", on=["node1"])))
     assert told == "Expected: The point. Found: root on node4 has no ssh key."
     engine.script(["bash"], answer("/root/.ssh/cluster_key\n"), node="node4")
-    [told] = failing(ask(env(engine), observed(), check("login", source="node4", on=["node1"])))
+    [told] = failing(evaluate(env(engine), observed(), check("login", source="node4", on=["node1"])))
     assert "cluster_key" in told
 
 
@@ -623,7 +628,7 @@ def test_a_port_is_open_or_not(engine: FakeEngine, said: str, wanted: bool, good
     engine.script(["python3"], answer(), node="node1")
     engine.script(["python3"], answer(f"40000 {said}\n"), node="node4")
     definition = check("port", source="node4", port=2224, open=wanted, on=["node1"])
-    [result] = ask(env(engine), observed(), definition)
+    [result] = evaluate(env(engine), observed(), definition)
     assert (result.status is CheckStatus.PASSED) is good
 
 
@@ -643,7 +648,7 @@ def test_the_cib_is_asked_by_xpath(
     engine: FakeEngine, xml: str, rc: int, words: dict[str, Any], told: str
 ) -> None:
     engine.script(["cibadmin"], answer(xml, rc))
-    [result] = ask(env(engine), observed(), check("cib", xpath="//a", **words))
+    [result] = evaluate(env(engine), observed(), check("cib", xpath="//a", **words))
     assert told in result.message
     assert (result.status is CheckStatus.PASSED) is (told == "")
 
@@ -665,7 +670,7 @@ def test_an_incomplete_service_is_refused(keys: dict[str, Any]) -> None:
 
 def test_an_xpath_of_several_lines_is_sent_as_one(engine: FakeEngine) -> None:
     engine.script(["cibadmin"], answer("<a/>"))
-    ask(env(engine), observed(), check("cib", xpath="//a[@id='x y'\n\tor @b]\n"))
+    evaluate(env(engine), observed(), check("cib", xpath="//a[@id='x y'\n\tor @b]\n"))
     [call] = [call for call in engine.calls if call.method == "run"]
     assert call.arguments[0][-1] == "//a[@id='x y'  or @b]"
 
@@ -673,16 +678,16 @@ def test_an_xpath_of_several_lines_is_sent_as_one(engine: FakeEngine) -> None:
 def test_a_lab_that_was_brought_back(engine: FakeEngine) -> None:
     here = env(engine)
     definition = check("restored", snapshot="before")
-    [told] = failing(ask(here, observed(), definition))
+    [told] = failing(evaluate(here, observed(), definition))
     assert "has no snapshot before" in told
     assert isinstance(here.control, FakeLabControl)
     here.control.ages["before"] = 60.0
     for back in (("", 0.0), ("before", 70.0), ("another", 10.0)):
         here.control.back = back
-        [told] = failing(ask(here, observed(), definition))
+        [told] = failing(evaluate(here, observed(), definition))
         assert "has not been restored from snapshot before" in told
     here.control.back = ("before", 50.0)
-    assert failing(ask(here, observed(), definition)) == []
+    assert failing(evaluate(here, observed(), definition)) == []
 
 
 # -- the lab's fingerprint ----------------------------------------------------------------------------
@@ -723,7 +728,9 @@ def test_a_failed_cib_check_names_the_actual_value() -> None:
 
     engine = FakeEngine(on=ALL)
     engine.script(["cibadmin"], cibadmin)
-    [result] = ask(env(engine), observed(), check("cib", xpath="//nvpair[@name='ip'][@value='192.0.2.1']"))
+    [result] = evaluate(
+        env(engine), observed(), check("cib", xpath="//nvpair[@name='ip'][@value='192.0.2.1']")
+    )
     assert "192.0.2.7" in result.found[0]
 
 
@@ -733,7 +740,7 @@ def test_a_command_reports_its_own_problem() -> None:
     definition = check(
         "command", on="node1", run='problem "it is $((6 * 7))" "42입니다"', rc=None, found=TEXT
     )
-    [result] = ask(env(engine), observed(), definition)
+    [result] = evaluate(env(engine), observed(), definition)
     assert result.found == ("it is 42",)
     assert translate(result.found[0], load("ko")) == "42입니다"
 
@@ -743,5 +750,5 @@ def test_one_node_is_enough_for_any(rc: int, failed: bool) -> None:
     engine = FakeEngine(on=ALL)
     engine.script(["bash"], answer("", 1))
     engine.script(["bash"], answer("", rc), node="node3")
-    [result] = ask(env(engine), observed(), check("command", run="true", any=True))
+    [result] = evaluate(env(engine), observed(), check("command", run="true", any=True))
     assert (result.failed, result.node) == (failed, None)

@@ -9,7 +9,7 @@ from pydantic import ValidationError
 
 from labctl.api.common.result import Check
 from labctl.base.run import RunResult
-from labctl.course.checks.query_checks import ask
+from labctl.course.checks.evaluate import evaluate
 from labctl.course.environment import ExerciseEnv
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import ProbeFailure
@@ -36,7 +36,9 @@ def graded(lines=LINES, facts=None, **keys):
     for node in ALL:
         of_node = sorted(line for line in lines if line.split()[1].startswith(node))
         engine.script(["bash"], RunResult((), 0, "\n".join(of_node), ""), node=node)
-    [result] = ask(ExerciseEnv(LAB, FakeLabControl(engine), {}, {}), observed(facts), check("events", **keys))
+    [result] = evaluate(
+        ExerciseEnv(LAB, FakeLabControl(engine), {}, {}), observed(facts), check("events", **keys)
+    )
     return result
 
 

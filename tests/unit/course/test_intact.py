@@ -10,8 +10,10 @@ from ci.corpus.grader_corpus import plan
 from labctl.course import catalog
 from labctl.course.attempt_notes import Guarantee
 from labctl.course.checks import intact
-from labctl.course.checks.fact_checks import ExerciseFacts, judge
+from labctl.course.checks.evaluate import evaluate
+from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.guarantees import fencing, nodes, resources
+from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import IntactCheck, UnitCheck
 from labctl.diagnose.checks.roster import rosters
 from labctl.diagnose.gather import request
@@ -21,6 +23,8 @@ from labctl.nodes.facts import parse_node
 from labctl.pacemaker.cib.building import option_set
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from tests.fakes import recorded
+from tests.fakes.course import FakeLabControl
+from tests.fakes.engine import FakeEngine
 
 PRIMITIVES = "<primitive id='fs'/><primitive id='vip'/><primitive id='web'/>"
 CHAIN = """<rsc_order id='o1' first='fs' then='vip'/><rsc_order id='o2' first='vip' then='web'/>
@@ -152,7 +156,8 @@ def test_a_pcsd_that_waits_for_its_timer_in_a_rebooted_vm_fails_no_check(state, 
     problem = dict(nodes.of_machines(observed))[Guarantee("pcsd", "node1")]
     assert bool(problem) is not works
     check = UnitCheck(type="unit", id="pcsd", point={"en": "runs"}, look="pcs", units=["pcsd"], active=True)
-    assert [point.status for point in judge(observed, check)] == ["passed" if works else "failed"]
+    env = ExerciseEnv(lab, FakeLabControl(FakeEngine()), {}, {})
+    assert [point.status for point in evaluate(env, observed, check)] == ["passed" if works else "failed"]
 
 
 def test_the_corpus_changes_every_container_exercise():

@@ -53,7 +53,11 @@ document.addEventListener("keydown", (event) => {
 
 @dataclass
 class BookPage:
-    """name: its path in the book.  sheets: the HTML for the placeholders in `markdown`."""
+    """One page of the book.
+
+    name: its path in the book.
+    sheets: the HTML for the placeholders in `markdown`.
+    """
 
     name: str
     title: str
@@ -66,12 +70,16 @@ class BookPage:
         return f"SHEET{len(self.sheets) - 1}"
 
     def filled(self, rendered: str) -> str:
-        """The HTML of `markdown`, with the sheets in their places, and with code that a click copies."""
+        """Finish the page: replace its placeholders by their HTML, and let a click copy inline code.
+
+        rendered: the HTML that the Markdown parser has made of `markdown`.
+        """
         whole = PLACEHOLDER.sub(lambda found: self.sheets[int(found[1])], rendered)
         return LITERAL.sub(_copyable, whole)
 
 
 def _copyable(found: re.Match[str]) -> str:
+    """Turn inline code that LITERAL has matched into a copy button. Blocks and links stay as they are."""
     if not found["text"]:
         return found[0]
     text = html.escape(" ".join(html.unescape(found["text"]).splitlines()))
@@ -79,17 +87,21 @@ def _copyable(found: re.Match[str]) -> str:
 
 
 class Book:
-    """chapters: each one's overview, then its exercises.  diagrams: SVG documents by their paths."""
+    """All pages of the book, in the context's language.
+
+    chapters: for each chapter, its overview and then the pages of its exercises.
+    diagrams: SVG documents by their paths.
+    """
 
     def __init__(self, contents: BookContents, context: Context) -> None:
         self._contents, self._translate = contents, context.translate
         self._parts = SheetHtml(context, heading_tag="h3")
         self._sheets = {
-            name: _first(sheets)
+            name: _first_sheet(sheets)
             for chapter in contents.chapters
             for name, sheets in chapter.exercises.items()
         }
-        self._path = [name for exercises in contents.stages.values() for name in exercises]
+        self._beginners_path = [name for exercises in contents.stages.values() for name in exercises]
         guides = [guide(chapter.id, context.language) for chapter in contents.chapters if chapter.has_guide]
         self._guides = {page.page: DividedGuide.of(page.markdown) for page in guides}
         self.diagrams = {path: svg for page in guides for path, svg in page.diagrams.items()}
@@ -120,7 +132,9 @@ class Book:
                 " distribution matters, choose the tab of the one that `./lab status` names."
             ),
         ]
-        days = [f"- [{self._translate(_title(day))}]({day.id}/{INDEX})" for day in self._contents.chapters]
+        days = [
+            f"- [{self._translate(_chapter_title(day))}]({day.id}/{INDEX})" for day in self._contents.chapters
+        ]
         blocks = [f"# {title}", *map(self._translate, paragraphs), "\n".join(days)]
         blocks.append(self._heading(Text("Beginners' path")))
         advice = Text("If you are new to clusters, read these pages in order, as `./lab exercise path` does.")
@@ -130,7 +144,7 @@ class Book:
         return BookPage(INDEX, title, "\n\n".join(blocks))
 
     def _overview(self, chapter: Chapter) -> BookPage:
-        title = self._translate(_title(chapter))
+        title = self._translate(_chapter_title(chapter))
         divided = self._guides.get(chapter.id, DividedGuide(f"# {title}", []))
         blocks = [
             self._from_guide(divided.introduction),
@@ -141,7 +155,8 @@ class Book:
         return BookPage(f"{chapter.id}/{INDEX}", title, "\n\n".join(blocks))
 
     def _exercise(self, chapter: Chapter, sheets: Mapping[str, Sheet]) -> BookPage:
-        sheet, parts = _first(sheets), self._parts
+        """Build the page of an exercise. sheets: the exercise as it reads in each family of nodes."""
+        sheet, parts = _first_sheet(sheets), self._parts
         page = BookPage(f"{sheet.id}.md", self._translate(sheet.title))
         start = Text("To start it: `{command}`", command=f"./lab exercise {sheet.id}")
         blocks = [
@@ -163,22 +178,28 @@ class Book:
         return page
 
     def _theory(self, chapter: Chapter, exercise: str) -> Iterator[str]:
+        """Yield the Markdown of the section "Background": the parts of the guides that name this exercise."""
         yield self._heading(Text("Background"))
         for divided in self._guides.values():
             for part in divided.about(exercise):
-                yield self._from_guide(f"#{part}" if part.startswith("## ") else part, exercise)
+                demoted = f"#{part}" if part.startswith("## ") else part  # it stands below "Background"
+                yield self._from_guide(demoted, exercise)
         if chapter.has_guide:
-            overview = f"[{self._translate(_title(chapter))}]({INDEX})"
+            overview = f"[{self._translate(_chapter_title(chapter))}]({INDEX})"
             yield self._translate(Text("The day's overview has more background: {link}", link=overview))
 
     def _next_on_path(self, exercise: str) -> Iterator[str]:
-        """The theme's links at the foot of the page follow the days, whose order is another."""
-        if exercise in self._path[:-1]:
-            link = self._link_to(self._path[self._path.index(exercise) + 1], root="../")
+        """Yield a link to the next exercise of the beginners' path, if there is one.
+
+        The theme's own "next" link follows the order of the days, which differs from that of the path.
+        """
+        if exercise in self._beginners_path[:-1]:
+            link = self._link_to(self._beginners_path[self._beginners_path.index(exercise) + 1], root="../")
             yield "---"
             yield self._translate(Text("Next on the beginners' path: {link}", link=link))
 
     def _answers(self, sheet: Sheet) -> str:
+        """Return the HTML of the hints and the solution, each in a collapsed block."""
         if sheet.answers is None:
             return ""
         parts = self._parts
@@ -191,12 +212,15 @@ class Book:
         return "\n".join(folded)
 
     def _from_guide(self, markdown: str, exercise: str = "") -> str:
-        """For a page in a chapter's directory. exercise: that page's own, which gets no link."""
+        """Adapt a guide's Markdown to a page in a chapter's directory, and link the exercises that it names.
+
+        exercise: the one that the page is about, which gets no link.
+        """
         linked = with_links(markdown, self._sheets.keys() - {exercise}, lambda name: f"../{name}.md")
         return linked.replace("](diagrams/", "](../diagrams/")
 
     def _table(self, exercises: Iterable[str], *, root: str) -> str:
-        """root: the path from the page to the book's directory."""
+        """Return a Markdown table of these exercises. root: the path from the page to the book's root."""
         titles = map(self._translate, (Text("Exercise"), "ID", Text("Minutes")))
         rows = [" | ".join(titles), "--- | --- | ---:"]
         for name in exercises:
@@ -214,18 +238,18 @@ class Book:
         return html.escape(self._translate(words), quote=False)
 
 
-def _first(sheets: Mapping[str, Sheet]) -> Sheet:
+def _first_sheet(sheets: Mapping[str, Sheet]) -> Sheet:
     return next(iter(sheets.values()))
 
 
-def _title(chapter: Chapter) -> str:
+def _chapter_title(chapter: Chapter) -> str:
     if number := re.fullmatch(r"day(\d+)", chapter.id):
         return Text("Day {number}: {title}", number=number[1], title=chapter.title)
     return Text("First lessons: {title}", title=chapter.title)
 
 
 def _by_family(page: BookPage, sheets: Mapping[str, Sheet], render: Callable[[Sheet], str]) -> Iterator[str]:
-    """A part of an exercise, with a tab for each family unless it reads the same for all."""
+    """Yield the Markdown for a part of an exercise, with a tab per family unless all read the same."""
     bodies = {family: render(sheet) for family, sheet in sheets.items()}
     if len(set(bodies.values())) == 1:
         yield page.placeholder(next(iter(bodies.values())))
@@ -237,7 +261,7 @@ def _by_family(page: BookPage, sheets: Mapping[str, Sheet], render: Callable[[Sh
 
 
 def _link(target: str) -> str:
-    """target: an address, or a command that prints help."""
+    """Return the HTML for a reference to a manual. target: a URL, or a command that prints help."""
     escaped = html.escape(target)
     return (
         f'<a href="{escaped}">{escaped}</a>' if target.startswith("https://") else f"<code>{escaped}</code>"
@@ -245,5 +269,8 @@ def _link(target: str) -> str:
 
 
 def _folded(style: str, summary: str, content: str) -> str:
-    """A search result would give the content away. style: a type of the theme's admonitions."""
+    """Return a collapsed block. The site's search skips it, because a result would reveal the content.
+
+    style: a type of the theme's admonitions.
+    """
     return f'<details class="{style}" data-search-exclude><summary>{summary}</summary>{content}</details>'

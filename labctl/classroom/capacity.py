@@ -1,4 +1,7 @@
-"""Whether more labs fit. The allowances leave a margin for the course (docs/how-to/class.md, "Capacity")."""
+"""Checks whether the hosts have enough memory and disk space for more labs.
+
+The allowances leave a margin for the course (docs/how-to/class.md, "Capacity").
+"""
 
 from __future__ import annotations
 
@@ -16,23 +19,24 @@ HOST_MEMORY, HOST_DISK = 1 * GIB, 3 * GIB  # the gateway or Incus, and the image
 
 
 def nodes(record: ClassRecord) -> int:
-    """Raises BadFile, UsageError."""
+    """Return the number of nodes in each of the class's labs. Raises BadFile, UsageError."""
     return len(describe(Lab(), record.lab).nodes)
 
 
 def require_memory(count: int, per_lab: float, free: Sequence[int]) -> None:
-    """free: the bytes on each host. Raises HostLacks."""
+    """Raise HostLacks unless `count` more labs fit into memory. free: the free bytes of each host."""
     _require(Text("memory"), count, per_lab, HOST_MEMORY, free)
 
 
 def require_disk(count: int, per_lab: float, free: Sequence[int]) -> None:
-    """free: the bytes on each host. Raises HostLacks."""
+    """Raise HostLacks unless `count` more labs fit on the disks. free: the free bytes of each host."""
     _require(Text("disk space"), count, per_lab, HOST_DISK, free)
 
 
 def _require(resource: Text, count: int, per_lab: float, reserve: float, free: Sequence[int]) -> None:
     # Incus gives each member the same number of instances, whatever its size, so the smallest one decides.
-    most = len(free) * max(0, int((min(free, default=0) - reserve) // per_lab))
+    labs_per_host = max(0, int((min(free, default=0) - reserve) // per_lab))
+    most = len(free) * labs_per_host
     if count > most:
         raise HostLacks(
             Text(

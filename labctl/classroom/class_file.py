@@ -27,14 +27,17 @@ class ClassFile(Model):
 
 @dataclass(frozen=True)
 class Description:
-    """settings: values for the fields of a ClassRecord, with absolute paths."""
+    """A class as a roster or a class file describes it.
+
+    settings: values for the fields of a ClassRecord, with absolute paths.
+    """
 
     name: str | None
     entries: list[roster.RosterEntry]
     settings: dict[str, object]
 
     def merged_into(self, record: ClassRecord) -> ClassRecord:
-        """The class with these settings. A section changes only the keys that the file has."""
+        """Return the record with these settings. Keys that the file omits keep their stored values."""
         changes = dict(self.settings)
         for name, section in self.settings.items():
             stored = getattr(record, name)
@@ -45,21 +48,21 @@ class Description:
 
 
 def read(path: Path) -> Description:
-    """Raises BadFile."""
+    """Read a class file (.yaml or .yml) and its roster, or else a roster alone. Raises BadFile."""
     if path.suffix.lower() not in (".yaml", ".yml"):
         return Description(None, roster.read(path), {})
     file, directory = load(path, ClassFile), path.absolute().parent
     settings = {
         "language": file.language,
         "courses": file.courses and tuple(directory / course for course in file.courses),
-        "lab": file.lab and _anchored(file.lab, directory),
-        "gateway": file.gateway and _anchored(file.gateway, directory),
+        "lab": file.lab and _with_absolute_paths(file.lab, directory),
+        "gateway": file.gateway and _with_absolute_paths(file.gateway, directory),
         "incus": file.incus,
     }
     given: dict[str, object] = {key: value for key, value in settings.items() if value is not None}
     return Description(file.name, roster.read(directory / file.roster), given)
 
 
-def _anchored(section: BaseModel, directory: Path) -> BaseModel:
+def _with_absolute_paths(section: BaseModel, directory: Path) -> BaseModel:
     paths = {key: directory / value for key, value in section if isinstance(value, Path)}
     return section.model_copy(update=paths)

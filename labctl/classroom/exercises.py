@@ -14,12 +14,16 @@ from labctl.classroom.tasks import ClassLabSpec
 
 
 def fits(record: ClassRecord) -> list[teaching.ExerciseFit]:
-    """Which exercises the labs can run. Raises BadFile, UsageError."""
+    """Return every exercise with what the class's labs lack to run it. Raises BadFile, UsageError."""
     return teaching.unmet_needs(describe(Lab(), ClassLabSpec.of(record).settings), record.courses)
 
 
 def outline(record: ClassRecord, name: str) -> teaching.ExerciseOutline | None:
-    """None if the exercise or the class's lab file cannot be read; the grades do not depend on them."""
+    """Return an exercise's title and what its checks expect, for the teacher's table.
+
+    Returns None if the exercise or the class's lab file cannot be read, because the grades can be shown
+    without them.
+    """
     try:
         return _outline(name, ClassLabSpec.of(record).settings, record.courses)
     except LabError:

@@ -40,7 +40,11 @@ log = logging.getLogger(__name__)
 
 @dataclass(eq=False)
 class StudentSocket:
-    """An open WebSocket. revoked: set when its token is no longer valid."""
+    """An open WebSocket to a student's page, from the student or the teacher.
+
+    is_events: it carries the page's events, and not a terminal.
+    revoked: set when its token is no longer valid.
+    """
 
     page: str
     token: str
@@ -70,7 +74,11 @@ class Gateway:
 
     @contextlib.asynccontextmanager
     async def running(self, _: Starlette) -> AsyncIterator[None]:
-        background = [asyncio.create_task(self._follow()), asyncio.create_task(self._maintain())]
+        """Run the background tasks for the application's lifespan, and close all pages at its end."""
+        background = [
+            asyncio.create_task(self._reload_periodically()),
+            asyncio.create_task(self._maintain_periodically()),
+        ]
         yield
         self._context.cancel.cancel()
         for task in background:
@@ -78,7 +86,7 @@ class Gateway:
         pages = [page.close() for page in self._pages.values()]
         await asyncio.gather(self._teacher.close(), *pages, *self._closing)
 
-    async def _maintain(self) -> None:
+    async def _maintain_periodically(self) -> None:
         def once() -> None:
             with self._context.active():
                 self._place.maintain()
@@ -90,17 +98,16 @@ class Gateway:
             except LabError as error:
                 log.error("%s", error)
 
-    async def _follow(self) -> None:
-        """Ends the connections of a revoked link even if no request arrives."""
+    async def _reload_periodically(self) -> None:
+        """Follow the class's file, so that a revoked link loses its connections even without a request."""
         while True:
-            students = len(self._record.students)
-            anyio.to_thread.current_default_thread_limiter().total_tokens = (
-                40 + THREADS_PER_STUDENT * students
-            )
+            # The pool of worker threads grows with the class. anyio's default size is 40.
+            threads = 40 + THREADS_PER_STUDENT * len(self._record.students)
+            anyio.to_thread.current_default_thread_limiter().total_tokens = threads
             await asyncio.sleep(RELOAD_SECONDS)
-            self._reload()
+            self._reload_if_changed()
 
-    def _reload(self) -> None:
+    def _reload_if_changed(self) -> None:
         try:
             if self._revision != self._store.revision():
                 self._load()
@@ -110,30 +117,34 @@ class Gateway:
             self._read_error = str(error)
 
     def _load(self) -> None:
+        """Read the class, close the pages that are out of date, and revoke connections with old tokens."""
         revision = self._store.revision()  # first, so that a change in between is read again
         self._record = self._store.load()
         self._revision, self._read_error = revision, ""  # last, so that a failed read is repeated
         before, self._students = self._students, {student.id: student for student in self._record.enrolled}
         for page in list(self._pages):
-            if page not in self._students or _number(self._students[page]) != _number(before[page]):
+            student = self._students.get(page)
+            if student is None or _instance_number(student) != _instance_number(before[page]):
                 self._closing.add(task := asyncio.create_task(self._pages.pop(page).close()))
                 task.add_done_callback(self._closing.discard)
         for page, connections in self._connections.items():
             for connection in connections:
-                if connection.token not in self._tokens(page):
+                if connection.token not in self._valid_tokens(page):
                     connection.revoked.set()
 
-    def _tokens(self, page: str) -> tuple[str, ...]:
+    def _valid_tokens(self, page: str) -> tuple[str, ...]:
+        """Return the tokens that open a page. page: a student's id, or TEACHER."""
         if student := self._students.get(page):
             return student.token, self._record.token
         return (self._record.token,) if page == TEACHER else ()
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        self._reload()
+        self._reload_if_changed()
         page = scope["path_params"]["page"]
         given = _token_of(scope).encode()
         token = next(
-            (token for token in self._tokens(page) if secrets.compare_digest(token.encode(), given)), None
+            (token for token in self._valid_tokens(page) if secrets.compare_digest(token.encode(), given)),
+            None,
         )
         if token is None:
             error = NotPermitted(
@@ -160,6 +171,7 @@ class Gateway:
     async def _serve_socket(
         self, app: ASGIApp, scope: Scope, receive: Receive, connection: StudentSocket
     ) -> None:
+        """Pass a WebSocket on to a student's page, which sees a disconnect once the token is revoked."""
         revoked = asyncio.ensure_future(connection.revoked.wait())
 
         async def receive_until_revoked() -> Message:
@@ -195,18 +207,18 @@ class Gateway:
             await _tell(connection, message)
 
     async def _announce_visitors(self, changed: StudentSocket) -> None:
-        """Tell the student's tabs whether the teacher has any connection to their lab."""
+        """Tell the student's tabs whether the teacher has any connection to their lab.
+
+        changed: the connection that has just opened or closed.
+        """
         connections = self._connections[changed.page]
         count = int(any(connection.token == self._record.token for connection in connections))
         message = {"type": "visitors", "count": count}
         is_student = changed.page in self._students and changed.token == self._students[changed.page].token
+        # A student's own connection does not change the count, so their other tabs know it already.
         for candidate in [changed] if is_student else list(connections):
-            if (
-                candidate in connections
-                and candidate.accepted
-                and candidate.is_events
-                and candidate.token != self._record.token
-            ):
+            is_open = candidate in connections and candidate.accepted
+            if is_open and candidate.is_events and candidate.token != self._record.token:
                 await _tell(candidate, message)
 
 
@@ -215,11 +227,12 @@ async def _tell(socket: StudentSocket, message: object) -> None:
         await socket.send({"type": "websocket.send", "text": json.dumps(message)})
 
 
-def _number(student: Student) -> int | None:
+def _instance_number(student: Student) -> int | None:
     return student.instance.number if student.instance else None
 
 
 def _token_of(scope: Scope) -> str:
+    """Return a request's token, or "". Browsers cannot set a WebSocket's headers, so it is a subprotocol."""
     if scope["type"] == "websocket":
         offered = [protocol for protocol in scope["subprotocols"] if protocol.startswith("token.")]
         return offered[0].removeprefix("token.") if offered else ""
@@ -227,7 +240,7 @@ def _token_of(scope: Scope) -> str:
 
 
 def create_gateway(store: Store, context: Context, vendor: Path) -> Starlette:
-    """vendor: the directory of the page's libraries."""
+    """Create the gateway's web application. vendor: the directory of the page's JavaScript libraries."""
     gateway = Gateway(store, context)
     return Starlette(
         routes=[

@@ -28,7 +28,7 @@ Survey = tuple[Mapping[str, PlacedLab], ErrorMessage | None]
 
 @operation
 def survey(_context: Context, store: Store, place: ClassBackend) -> Survey:
-    """The state of each lab, or the reason why it is unknown."""
+    """Return the state of each student's lab, or else the error that keeps the states from being known."""
     try:
         return place.observe(store.load()), None
     except (HostLacks, ActionFailed) as error:
@@ -37,7 +37,10 @@ def survey(_context: Context, store: Store, place: ClassBackend) -> Survey:
 
 @operation
 def status(context: Context, name: str, labs: Survey | None = None) -> ClassStatus:
-    """Reads one small file per student. labs: a recent result of survey()."""
+    """Return the teacher's table of the class. This reads one small file per student.
+
+    labs: a recent result of survey(); by default, the labs are surveyed now.
+    """
     store = Store(name)
     record, gateway = store.load(), process.find(store)
     if gateway and not gateway.runs_from_copy:
@@ -50,7 +53,7 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
         time=time.time(),
         gateway=gateway.settings.url if gateway else None,
         students=[
-            _status(store, record, student, observed.get(student.id, PlacedLab("unknown")), context)
+            _student_status(store, record, student, observed.get(student.id, PlacedLab("unknown")), context)
             for student in record.enrolled
         ],
         problem=problem,
@@ -58,12 +61,14 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
     )
 
 
-def _status(
+def _student_status(
     store: Store, record: ClassRecord, student: Student, observed: PlacedLab, context: Context
 ) -> StudentStatus:
+    """Return one student's row of the teacher's table."""
     lab = record.lab_of(student)
     export = progress.record(context, lab)
     name, exam = progress.current_exercise(export) or "", for_teacher(export.exams)
+    # The row shows either the exam or the exercise, whichever was started later.
     if exam and name and epoch(export.exercises[name].started) > epoch(exam.started):
         exam = None
     elif exam:
@@ -93,12 +98,13 @@ def _status(
         solved=bool(attempt and attempt.helped),
         all_hints=progress.hints_used(export, name) if attempt else 0,
         ever_solved=bool(attempt) and progress.has_used_solution(export, name),
-        done=_done(export),
+        done=_count_passed(export),
         exam=exam,
     )
 
 
 def _progress(attempt: Record, activity: Activity | None) -> Progress:
+    """Return how far a student is in an exercise. activity: its last grading, if there was one."""
     if not attempt.is_unfinished:
         return "passed"
     if activity is None:
@@ -113,21 +119,28 @@ def _progress(attempt: Record, activity: Activity | None) -> Progress:
 
 @operation
 def report(context: Context, name: str) -> ClassGrades:
-    """Includes the students whose labs were removed."""
+    """Return the grades of all students, including those whose labs were removed."""
     record = Store(name).load()
     students = [
-        _grades(student, progress.record(context, record.lab_of(student))) for student in record.students
+        _student_grades(student, progress.record(context, record.lab_of(student)))
+        for student in record.students
     ]
     started = {exercise for student in students for exercise in student.exercises}
     days = course_timetable(context=context).days
-    known = [entry.id for day in days for entry in (*day.core, *day.optional) if entry.id in started]
-    return ClassGrades(name=name, exercises=[*known, *sorted(started.difference(known))], students=students)
+    in_course_order = [
+        entry.id for day in days for entry in (*day.core, *day.optional) if entry.id in started
+    ]
+    return ClassGrades(
+        name=name,
+        exercises=[*in_course_order, *sorted(started.difference(in_course_order))],
+        students=students,
+    )
 
 
-def _grades(student: Student, export: Export) -> Grades:
+def _student_grades(student: Student, export: Export) -> Grades:
     return Grades(
         **student.model_dump(include={"id", "name", "number"}),
-        done=_done(export),
+        done=_count_passed(export),
         hints=sum(progress.hints_used(export, name) for name in export.exercises),
         solved=[name for name in export.exercises if progress.has_used_solution(export, name)],
         exercises=export.exercises,
@@ -136,7 +149,7 @@ def _grades(student: Student, export: Export) -> Grades:
 
 
 def as_csv(grades: ClassGrades, context: Context) -> bytes:
-    """A row per student and a column per exercise, in the context's language."""
+    """Return the grades as CSV in the context's language: a row per student, a column per exercise."""
 
     def cell(record: Record | None) -> str:
         if record is None:
@@ -164,7 +177,10 @@ def as_csv(grades: ClassGrades, context: Context) -> bytes:
 
 
 def _exam_columns(exams: Sequence[Sitting | None], context: Context) -> list[list[str | int]]:
-    """The headings, and a row for each student. There are no columns if nobody has taken an exam."""
+    """Return the CSV cells for the exam: a row of headings, and then a row for each student.
+
+    The rows are empty if no student has taken an exam.
+    """
     objectives = list(dict.fromkeys(name for exam in exams if exam for name in exam.objectives))
     titles = (Text("exam"), Text("seed"), Text("result"), Text("points"), Text("total"), Text("minutes late"))
     headings: list[str | int] = [*map(context.translate, titles), *objectives] if any(exams) else []
@@ -182,5 +198,5 @@ def _exam_columns(exams: Sequence[Sitting | None], context: Context) -> list[lis
     return [headings, *map(row, exams)]
 
 
-def _done(export: Export) -> int:
+def _count_passed(export: Export) -> int:
     return sum(bool(entry.passed) for entry in export.exercises.values())

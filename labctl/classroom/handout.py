@@ -13,7 +13,7 @@ from labctl.base.text import Text
 
 
 def render(handout: Handout, context: Context) -> str:
-    """A complete document with an exercise per page. It has no scripts and loads nothing."""
+    """Return an HTML document with one exercise per printed page. It has no scripts and loads nothing."""
     parts = SheetHtml(context, heading_tag="h2")
     body = "\n".join(line for sheet in handout.sheets for line in _article(parts, sheet, handout.family))
     return html_page.document(Text("Exercises"), body, context)
@@ -34,7 +34,10 @@ def _article(parts: SheetHtml, sheet: Sheet, family: str) -> Iterator[str]:
 
 
 class SheetHtml:
-    """The parts of an exercise in the context's language. heading_tag: for the titles of its sections."""
+    """Renders the parts of an exercise as HTML, in the context's language.
+
+    heading_tag: the tag for the titles of sections, such as h2.
+    """
 
     def __init__(self, context: Context, *, heading_tag: str) -> None:
         self._context, self._heading_tag = context, heading_tag
@@ -43,6 +46,7 @@ class SheetHtml:
         return html_page.inline(words, self._context)
 
     def facts(self, sheet: Sheet, family: str = "") -> str:
+        """Render the line with the exercise's id, duration, nodes, family and requirements."""
         minutes = Text("{count:.0f} min", count=sheet.minutes) if sheet.minutes else ""
         needs = Text("Needs: {what}", what=sheet.needs) if sheet.needs else ""
         facts = filter(None, (sheet.id, minutes, ", ".join(sheet.nodes), family, needs))
@@ -55,7 +59,7 @@ class SheetHtml:
         return Text("Your prediction") if sheet.choices else Text("Tasks")
 
     def tasks(self, sheet: Sheet) -> str:
-        """The tasks, or a lesson's question with its choices, followed by the notes."""
+        """Render the tasks, or a lesson's question with its choices, followed by the notes."""
         question = self._paragraphs(*sheet.tasks) if sheet.choices else ""
         notes = self.titled_list(Text("Notes"), "ul", map(self.text, sheet.notes))
         return question + _list("ol", map(self.text, sheet.choices or sheet.tasks)) + notes
@@ -86,7 +90,7 @@ class SheetHtml:
         return title + self._paragraphs(*paragraphs)
 
     def titled_list(self, heading: str, tag: str, items: Iterable[str]) -> str:
-        """Empty if there are no items. items: HTML."""
+        """Render a list below a heading, or nothing if it has no items. tag: ol or ul. items: HTML."""
         listed = _list(tag, items)
         return self.section(heading) + listed if listed else ""
 
@@ -94,6 +98,7 @@ class SheetHtml:
         return "".join(f"<p>{self.text(paragraph)}</p>" for paragraph in paragraphs)
 
     def _demonstrated(self, step: DemonstratedStep) -> str:
+        """Render a step of a worked example, with its output and the remark on what to look at."""
         output = f'<pre class="output"><samp>{html.escape(step.output)}</samp></pre>' if step.output else ""
         look = f'<p class="look">{self.text(step.look)}</p>' if step.look else ""
         return self._step(step) + output + look

@@ -34,6 +34,7 @@ Action = StartExerciseTask | SubmitExamTask | Inject | Heal | Reset
 
 
 def place_of(store: Store, record: ClassRecord) -> ClassBackend:
+    """Return the backend that runs the class's labs: Incus or this host."""
     return OnIncus(store, record, record.incus) if record.incus else ThisHost(store)
 
 
@@ -47,7 +48,11 @@ def act(
     dry_run: bool = False,
     on_outcome: Callable[[StudentOutcome], object] = lambda _: None,
 ) -> Outcomes:
-    """students: ids, numbers or names; by default all. Raises UsageError for an unknown exercise."""
+    """Carry out one of the teacher's actions in these students' labs.
+
+    students: ids, numbers or names; by default all.
+    Raises UsageError for an unknown exercise.
+    """
     store = Store(name)
     record = store.load()
     chosen, place = record.select(students), place_of(store, record)
@@ -70,16 +75,19 @@ def _collect_exams(
     students: Sequence[Student],
     on_outcome: Callable[[StudentOutcome], object],
 ) -> list[StudentOutcome]:
-    """All hand in at once, so that waiting for a grading makes no one late, and gives no one more time."""
+    """End the exam in all these labs at the same moment, and then grade them a few at a time.
+
+    That way, waiting for a grading makes no student late, and gives none more time.
+    """
     hand_in = HandInExamTask(at=time.time())
     current().stage(Text("collecting the exams"))
     collected = place.for_each(
         record, students, "submit", lambda student: place.run(record, student, hand_in), at_once=True
     )
-    missed = {result.id for result in collected if result.error}
+    failed_to_hand_in = {result.id for result in collected if result.error}
 
     def grade(student: Student) -> None:
-        if student.id in missed:
+        if student.id in failed_to_hand_in:
             place.run(record, student, hand_in)
         place.run(record, student, SubmitExamTask())
 

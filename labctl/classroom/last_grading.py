@@ -19,7 +19,7 @@ log = logging.getLogger(__name__)
 
 
 def grade_open_exercise(lab: Lab, courses: Sequence[Path], *, lock_timeout: float) -> LastGrading | None:
-    """Grade the active exercise. None if there is none, or if it has its pass.
+    """Grade the active exercise. Returns None if there is none, if it is passed, or during an exam.
 
     A lab that is off is started only if its work was ready to check.
     A lab that cannot be graded raises no error, because it must still be possible to reset or remove it.
@@ -49,7 +49,10 @@ def grade_open_exercise(lab: Lab, courses: Sequence[Path], *, lock_timeout: floa
 
 
 def _passes(course: Course) -> bool:
-    """The proofs take minutes and disturb the lab, so they run only if all quick checks pass."""
+    """Grade the active exercise, and return whether it is passed.
+
+    The proofs take minutes and disturb the lab, so they run only if all quick checks pass.
+    """
     grade = course.check(proofs=False).required()
     if not grade.done and not grade.failed:
         grade = course.check().required()

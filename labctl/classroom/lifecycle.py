@@ -32,8 +32,9 @@ def up(
 ) -> ClassStarted:
     """Enrol the roster's students, and start the gateway and every lab that is not running.
 
-    file: by default the class continues with its students and settings.
-    gateway: values that replace those of the class's GatewaySettings.  remotes: of Incus.
+    file: a roster or a class file; by default the class continues with its students and settings.
+    gateway: values that replace those of the class's GatewaySettings.
+    remotes: the Incus remotes on which the labs are to run.
     Running labs are left as they are.
     """
     description = class_file.read(file) if file else None
@@ -41,7 +42,7 @@ def up(
     if description is None:
         _require_students(store.load(command="up"))
 
-    def described(record: ClassRecord) -> ClassRecord:
+    def with_changes(record: ClassRecord) -> ClassRecord:
         if description:
             record = description.merged_into(record).with_roster(description.entries)[0]
         incus = IncusSettings.with_remotes(record.incus, remotes)
@@ -51,10 +52,12 @@ def up(
 
     with contextlib.nullcontext() if dry_run else _exclusively(store):
         before = store.find() or ClassRecord(name=store.name)
-        for student in before.with_roster(description.entries)[1] if description else ():
-            context.warn(_not_on_roster(before, student))
-        record = described(before)
-        _check(before, record)
+        if description:
+            _, not_on_roster = before.with_roster(description.entries)
+            for student in not_on_roster:
+                context.warn(_not_on_roster(before, student))
+        record = with_changes(before)
+        _require_valid_change(before, record)
         fits = exercises.fits(record)
         if not dry_run:
             packages.install_missing(["incus" if record.incus else "up"])
@@ -64,7 +67,8 @@ def up(
         warn_of_new_links(context, before, record)
         done: dict[str, StudentOutcome] = {}
         if not dry_run:
-            record = store.change(lambda now: described(now).model_copy(update={"key": before.key}))
+            # A new class keeps the random key with which its labs were looked up above.
+            record = store.change(lambda now: with_changes(now).model_copy(update={"key": before.key}))
             process.start(store, record, context.say)
             done = {started.id: started for started in place.start(pending)}
     students = [
@@ -105,13 +109,17 @@ def warn_of_new_links(context: Context, before: ClassRecord, record: ClassRecord
 
 
 def _with_step(result: StudentOutcome, found: PlacedLab | None) -> StudentOutcome:
+    """Add to a student's outcome whether `up` starts their lab or recovers it from a lost host.
+
+    found: the lab's state before `up`; None if it was running.
+    """
     if found and found.state == "lost":
         return result.model_copy(update={"step": "recover", "copied": found.copied})
     return result.model_copy(update={"step": "start"}) if found else result
 
 
-def _check(before: ClassRecord, record: ClassRecord) -> None:
-    """Raises the errors of a class's settings that would otherwise appear only later."""
+def _require_valid_change(before: ClassRecord, record: ClassRecord) -> None:
+    """Raise an error if the new settings would move existing labs, or are not valid for the gateway."""
 
     def place(of: ClassRecord) -> tuple[str, bool] | None:
         return (of.incus.project, of.incus.trusted) if of.incus else None
@@ -134,11 +142,13 @@ def _check(before: ClassRecord, record: ClassRecord) -> None:
 def down(
     _context: Context, name: str, students: Sequence[str] = (), *, keep: bool = False, dry_run: bool = False
 ) -> Outcomes:
-    """Remove the labs and revoke the links; by default everyone's, and the gateway stops. Grades are kept.
+    """Remove these students' labs, and revoke their links. Their grades are kept.
 
+    students: by default all, and then the gateway stops, too.
     keep: only power the labs off, and keep the links.
     """
     store = Store(name)
+    # An unknown class is reported before the lock creates its directory.
     store.load()
     with _exclusively(store):
         record = store.load()
@@ -158,9 +168,9 @@ def down(
 
 @operation
 def stop_gateway(_context: Context, name: str) -> None:
-    """The labs keep running."""
+    """Stop the class's gateway. The labs keep running."""
     store = Store(name)
-    store.load()
+    store.load()  # raises an error for an unknown class
     process.stop(store)
 
 
@@ -174,7 +184,10 @@ def links(
     renew_teacher: bool = False,
     dry_run: bool = False,
 ) -> StudentLinks:
-    """The links. renew: replace these students' links; pages that were opened with the old ones close."""
+    """Return the teacher's link and those of these students; by default of all.
+
+    renew: first replace these students' links. Pages that were opened with the old ones close.
+    """
     store = Store(name)
     record = store.load()
     ids = [student.id for student in record.select(students) if student.token]
@@ -213,6 +226,7 @@ def _not_on_roster(record: ClassRecord, student: Student) -> Text:
 
 @contextlib.contextmanager
 def _exclusively(store: Store) -> Iterator[None]:
+    """Keep any other `class up` or `class down` out during the block. Raises Busy if one is running."""
     with contextlib.ExitStack() as stack:
         try:
             stack.enter_context(store.locked("lifecycle", 0))

@@ -25,7 +25,7 @@ from labctl.classroom.tasks import ClassLabSpec, Remove, Start, Task
 
 
 def student_lab(name: str, spec: ClassLabSpec) -> Lab:
-    """Exercises in this lab count for its student, whoever starts them."""
+    """Return a student's lab. Exercises in it count for that student, whoever starts them."""
     return Lab(name, replace(current(), student=name, language=spec.language, on_event=None))
 
 
@@ -41,6 +41,7 @@ class LocalPage:
         self._app = create_app(lab, self._token, hosts=hosts, courses=spec.courses)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        # The gateway has checked the link's token. The page's application knows only its own.
         headers = [(name, value) for name, value in scope["headers"] if name != b"authorization"]
         headers.append((b"authorization", f"Bearer {self._token}".encode()))
         await self._app({**scope, "headers": headers}, receive, send)
@@ -60,12 +61,15 @@ class ThisHost(ClassBackend):
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
         if overcommit:
             return
-        nodes, found = capacity.nodes(record), [lab.state for lab in pending.values()]
-        free, starting = self.free_resources(), len(found) - found.count("starting")
-        capacity.require_memory(starting, nodes * capacity.NODE_MEMORY, [free.memory])
-        capacity.require_disk(found.count("absent"), nodes * capacity.NODE_DISK, [free.disk])
+        nodes, free = capacity.nodes(record), self.free_resources()
+        # A lab that is starting has its memory already, and one that exists has its disk space.
+        need_memory = sum(lab.state != "starting" for lab in pending.values())
+        need_disk = sum(lab.state == "absent" for lab in pending.values())
+        capacity.require_memory(need_memory, nodes * capacity.NODE_MEMORY, [free.memory])
+        capacity.require_disk(need_disk, nodes * capacity.NODE_DISK, [free.disk])
 
     def free_resources(self) -> FreeResources:
+        # Before the first lab, the state directory may not exist.
         directory = next(path for path in (state_root(), *state_root().parents) if path.is_dir())
         memory, disk = psutil.virtual_memory().available, shutil.disk_usage(directory).free
         low: list[Resource] = []
@@ -76,7 +80,7 @@ class ThisHost(ClassBackend):
         return FreeResources(memory=memory, disk=disk, low=low)
 
     def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
-        """The first lab starts alone: it builds the image and decides the family for all."""
+        """Start the pending labs. The first starts alone: it builds the image and decides the family."""
         record, on_event = self.store.load(), current().on_event
         rest = [student for student in record.enrolled if student.id in pending]
         fatal: list[HostLacks | BadFile | UsageError] = []
@@ -85,8 +89,10 @@ class ThisHost(ClassBackend):
             now = self.store.load()
             spec = ClassLabSpec.of(now)
             lab = student_lab(now.lab_of(student), spec)
+            if not now.family:  # only the first lab shows its progress
+                lab = lab.with_context(on_event=on_event)
             try:
-                family = Start().run(lab if now.family else lab.with_context(on_event=on_event), spec)
+                family = Start().run(lab, spec)
             except (HostLacks, BadFile, UsageError) as error:
                 fatal.append(error)
                 raise
@@ -119,6 +125,7 @@ class ThisHost(ClassBackend):
 
 
 def _state(student: Student, running: bool | None) -> LabState:
+    """Return the state of a student's lab. running: None if the lab does not exist."""
     if running:
         return "running" if student.ready else "starting"
     return "absent" if running is None else "stopped"

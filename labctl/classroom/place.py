@@ -24,7 +24,11 @@ CPUS_PER_START = 2  # a starting lab keeps two busy; more at once would only run
 
 @dataclass(frozen=True)
 class PlacedLab:
-    """host: the Incus member.  copied: the time of the state in the latest usable copy."""
+    """The observed state of a student's lab.
+
+    host: the Incus member on which it runs.
+    copied: when its latest usable copy was made, in seconds since the epoch.
+    """
 
     state: LabState
     host: str | None = None
@@ -40,17 +44,20 @@ class Page(Protocol):
 
 
 class ClassBackend(ABC):
-    """Its methods need an active context. They take the record, because it changes while a gateway runs."""
+    """Runs the labs of a class, on this host or on Incus.
+
+    Its methods need an active context. They take the record, because it changes while a gateway runs.
+    """
 
     def __init__(self, store: Store) -> None:
         self.store = store
 
     @abstractmethod
     def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
-        """By the id of each enrolled student."""
+        """Return the state of each enrolled student's lab, by the student's id."""
 
     def pending(self, record: ClassRecord) -> dict[str, PlacedLab]:
-        """The students whose labs have to be started."""
+        """Return the labs that have to be started, by their students' ids."""
         return {key: lab for key, lab in self.observe(record).items() if lab.state != "running"}
 
     @abstractmethod
@@ -63,7 +70,7 @@ class ClassBackend(ABC):
 
     @abstractmethod
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
-        """The task's result."""
+        """Run a task in a student's lab, and return its result."""
 
     @abstractmethod
     def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[StudentOutcome]:
@@ -71,18 +78,18 @@ class ClassBackend(ABC):
 
     @abstractmethod
     def page(self, record: ClassRecord, student: Student, hosts: Sequence[str]) -> Page:
-        """hosts: the gateway's names."""
+        """Create the API of a student's page. hosts: the host names under which the gateway is reached."""
 
     @abstractmethod
     def workers(self) -> int:
         """How many labs may be started or changed at once."""
 
     def free_resources(self) -> FreeResources | None:
-        """None if the labs do not share a host's memory and disk."""
+        """Return the memory and disk space left for all labs, or None if they do not share a host's."""
         return None
 
     def maintain(self) -> None:  # noqa: B027 - optional
-        """The gateway calls it periodically."""
+        """Do the backend's periodic work, if it has any. The gateway calls this while it runs."""
 
     def for_each(
         self,
@@ -97,15 +104,18 @@ class ClassBackend(ABC):
         """Do the work for several students at a time, and report each result. A failure stops no other.
 
         work: may return the result of a task that has graded the student's open exercise.
+        at_once: work for all students at the same time, regardless of workers().
         """
         context = current()
 
         def work_for(student: Student) -> StudentOutcome:
-            returned = _attempt(work, student)
+            returned = _result_or_error(work, student)
             error = returned if isinstance(returned, LabError) else None
             state = error.message if error else Text("done")
             context.say(Text("{id} {name}: {state}", id=student.id, name=student.name, state=state))
-            result = outcome(record, student, step, error).model_copy(update={"graded": _graded(returned)})
+            result = outcome(record, student, step, error).model_copy(
+                update={"graded": _as_grading(returned)}
+            )
             on_outcome(result)
             return result
 
@@ -122,15 +132,16 @@ def outcome(
     )
 
 
-def _graded(returned: object) -> LastGrading | None:
+def _as_grading(returned: object) -> LastGrading | None:
+    """Return a task's result as a LastGrading, or None if it is something else."""
     try:
         return LastGrading.model_validate(returned)
     except ValidationError:
         return None
 
 
-def _attempt(work: Callable[[Student], object], student: Student) -> object:
-    """The work's result, or its LabError."""
+def _result_or_error(work: Callable[[Student], object], student: Student) -> object:
+    """Do the work for a student, and return its result or its LabError. Only Cancelled is passed on."""
     try:
         return work(student)
     except Cancelled:

@@ -26,7 +26,10 @@ START_SECONDS, STOP_SECONDS = 120.0, 30.0
 
 
 class Running(Model):
-    """The content of the gateway's lock file. created: earlier releases identify the process by it."""
+    """The content of the gateway's lock file, which describes the running gateway.
+
+    created: the start time of its process. Only earlier releases read it, to identify the process.
+    """
 
     pid: int
     created: float
@@ -37,7 +40,7 @@ class Running(Model):
 
 
 def require_valid(settings: GatewaySettings) -> None:
-    """Raises UsageError, BadFile."""
+    """Check that a gateway can start safely with these settings. Raises UsageError, BadFile."""
     if settings.listen and not (settings.certificate and settings.key):
         raise UsageError(
             Text("The gateway needs TLS to listen on {address}.", address=settings.listen),
@@ -46,14 +49,16 @@ def require_valid(settings: GatewaySettings) -> None:
             code="class.tls_required",
         )
     try:
-        everywhere = ipaddress.ip_address(settings.listen or LOOPBACK).is_unspecified
+        listens_everywhere = ipaddress.ip_address(settings.listen or LOOPBACK).is_unspecified
     except ValueError:
         raise UsageError(
             Text("{address!r} is not an IP address.", address=settings.listen),
             fix=Text("give the address with --listen, and the name for the links with --host"),
             code="class.invalid_address",
         ) from None
-    if (everywhere and not settings.host) or not re.fullmatch(r"[A-Za-z0-9.:-]*", settings.host or ""):
+    if (listens_everywhere and not settings.host) or not re.fullmatch(
+        r"[A-Za-z0-9.:-]*", settings.host or ""
+    ):
         raise UsageError(
             Text("The links need the name or address under which students reach this host."),
             fix=Text("add --host NAME"),
@@ -72,7 +77,7 @@ def require_valid(settings: GatewaySettings) -> None:
 
 
 def listen(settings: GatewaySettings) -> socket.socket:
-    """Raises HostLacks."""
+    """Open the gateway's listening socket. Raises HostLacks."""
     address = settings.listen or LOOPBACK
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     try:
@@ -97,7 +102,7 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
     """Make this process the class's gateway; yields its socket. Raises Busy, HostLacks."""
     with contextlib.ExitStack() as stack:
         try:
-            file = stack.enter_context(store.locked("gateway", 0))
+            lock_file = stack.enter_context(store.locked("gateway", 0))
         except TimedOut:
             raise Busy(
                 Text("The gateway of class {name} is already running.", name=store.name),
@@ -105,32 +110,33 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
                 code="class.gateway_running",
             ) from None
         listener = stack.enter_context(listen(record.gateway))
-        me = Running(
+        this_gateway = Running(
             pid=os.getpid(),
-            created=_created(os.getpid()),
+            created=_started_after_boot(os.getpid()),
             settings=record.gateway,
             incus=record.incus,
             version=version_line(),
             runs_from_copy=True,
         )
-        os.ftruncate(file, 0)
-        os.write(file, me.model_dump_json().encode())
-        stack.callback(os.ftruncate, file, 0)
+        os.ftruncate(lock_file, 0)
+        os.write(lock_file, this_gateway.model_dump_json().encode())
+        stack.callback(os.ftruncate, lock_file, 0)
         yield listener
 
 
 def find(store: Store) -> Running | None:
-    """The gateway, if it accepts connections."""
+    """Return the class's gateway if it is running and accepts connections."""
     path = store.directory / "gateway.lock"
     with contextlib.suppress(FileNotFoundError, ValueError):  # the file is empty without a gateway
         found = Running.model_validate_json(path.read_bytes())
+        # A gateway that was killed leaves its entry behind.
         if files.is_open_in(path, found.pid):
             return found
     return None
 
 
 def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
-    """Start the gateway unless this version and commit run with these settings.
+    """Start the gateway in the background, or restart it if its version or settings are out of date.
 
     Raises HostLacks, ActionFailed, TimedOut.
     """
@@ -141,7 +147,7 @@ def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
         return
     stop(store)
     listen(record.gateway).close()  # reports a busy port here instead of in the log
-    libraries(say)
+    libraries(say)  # likewise for a failed download of the page's libraries
     say(Text("starting the gateway"))
     log = store.directory / "gateway.log"
     argv = run.python_module("labctl", "class", "serve", "--class", store.name)
@@ -172,12 +178,27 @@ def stop(store: Store) -> None:
         return
     with contextlib.suppress(psutil.NoSuchProcess):
         gateway = psutil.Process(running.pid)
-        for end in (gateway.terminate, gateway.kill):
-            end()
-            with contextlib.suppress(TimedOut), store.locked("gateway", STOP_SECONDS):
-                return
+        gateway.terminate()
+        if not _await_exit(store):
+            gateway.kill()
+            _await_exit(store)
 
 
-def _created(pid: int) -> float:
-    """Seconds between the host's boot and the process's start, which setting the clock does not change."""
+def _await_exit(store: Store) -> bool:
+    """Wait up to STOP_SECONDS for the gateway to exit, and return whether it has.
+
+    The gateway holds its lock as long as it serves (see claimed()), so getting the lock shows that it ended.
+    """
+    try:
+        with store.locked("gateway", STOP_SECONDS):
+            return True
+    except TimedOut:
+        return False
+
+
+def _started_after_boot(pid: int) -> float:
+    """Return the seconds from the host's boot to a process's start.
+
+    Setting the clock does not change them.
+    """
     return round(psutil.Process(pid).create_time() - psutil.boot_time(), 1)

@@ -83,7 +83,10 @@ class IncusSettings(Model):
 
     @classmethod
     def with_remotes(cls, settings: IncusSettings | None, remotes: Sequence[str]) -> IncusSettings | None:
-        """The settings with the remotes of --incus, which may end with a colon. Raises UsageError."""
+        """Return the settings with the remotes that --incus names, if any. Raises UsageError.
+
+        A remote may end with a colon, as in Incus's own commands.
+        """
         names = tuple(remote.removesuffix(":") for remote in remotes)
         for name in names:
             if not re.fullmatch(INCUS_NAME, name):
@@ -98,7 +101,10 @@ class IncusSettings(Model):
 
 
 class Copy(Model):
-    """An instance on another member. time: of the state in its snapshot, in seconds since the epoch."""
+    """A stopped copy of a student's instance, on another member of the Incus cluster.
+
+    time: when its snapshot was taken, in seconds since the epoch.
+    """
 
     number: int
     snapshot: str
@@ -106,9 +112,11 @@ class Copy(Model):
 
 
 class StudentInstance(Model):
-    """A student's instance. number: ends its name.
+    """A student's Incus instance.
 
-    as_of: the time of the state from which it was made, 0 for the image; None once its lab has started.
+    number: the last part of its name.
+    as_of: the time of the copy from which it was made, or 0 if it was made from the image. It is None once
+    its lab has started.
     """
 
     number: int
@@ -117,7 +125,12 @@ class StudentInstance(Model):
 
 
 class Student(Model):
-    """id: unique in the class.  ready: their lab has been started completely.  token: "" after `down`."""
+    """A student of a class.
+
+    id: unique in the class.
+    token: the secret in their link; empty after `class down`.
+    ready: their lab has been started completely.
+    """
 
     id: str = Field(pattern=r"^[0-9]{2,3}$")
     name: str
@@ -128,7 +141,12 @@ class Student(Model):
 
 
 class ClassRecord(Model):
-    """key: makes the names of its labs differ from those of all other labs.  family: that of its labs."""
+    """The content of class.json.
+
+    key: a random part of its labs' names, which makes them differ from those of all other labs.
+    token: the secret in the teacher's link.
+    family: the family of its labs' nodes, once the first lab has started.
+    """
 
     format: Literal[1, 2] = FORMAT
     name: str
@@ -159,12 +177,16 @@ class ClassRecord(Model):
         return list(dict.fromkeys(map(self._find, words))) if words else self.enrolled
 
     def _find(self, word: str) -> Student:
+        """Return the student with this id, or else with this name or number. Raises UsageError."""
         wanted = clean(word).casefold()
-        found = [student for student in self.students if student.id == wanted.zfill(2)] or [
-            student
-            for student in self.students
-            if wanted and (wanted == student.name.casefold() or _key(wanted) == _key(student.number))
-        ]
+        found = [student for student in self.students if student.id == wanted.zfill(2)]
+        if wanted and not found:
+            found = [
+                student
+                for student in self.students
+                if wanted == student.name.casefold()
+                or _comparable_number(wanted) == _comparable_number(student.number)
+            ]
         if not found:
             names = [student.name for student in self.students]
             fix = f"labctl class status{class_flag(self.name)}"
@@ -178,6 +200,10 @@ class ClassRecord(Model):
         return found[0]
 
     def with_students(self, ids: Sequence[str], change: Callable[[], dict[str, object]]) -> ClassRecord:
+        """Return the class with new values for these students.
+
+        change: returns the values. It is called for each student, so that each can get another token.
+        """
         students = [
             student.model_copy(update=change()) if student.id in ids else student for student in self.students
         ]
@@ -187,29 +213,31 @@ class ClassRecord(Model):
         return self.with_students([student_id], lambda: values)
 
     def with_roster(self, entries: Sequence[RosterEntry]) -> tuple[ClassRecord, list[Student]]:
-        """The class with everyone on the roster enrolled, and the enrolled students who are not on it.
+        """Enrol everyone on a roster. Returns the new class, and its enrolled students who are not on it.
 
         Students are recognized by their number, else by their name; namesakes by their order.
         """
         unmatched = {student.id: student for student in self.students}
-        by_number = {_key(student.number): student for student in reversed(self.students) if student.number}
-        known = [by_number.get(_key(entry.number)) for entry in entries]
-        for student in filter(None, known):
+        by_number = {
+            _comparable_number(student.number): student
+            for student in reversed(self.students)
+            if student.number
+        }
+        found_by_number = [by_number.get(_comparable_number(entry.number)) for entry in entries]
+        for student in filter(None, found_by_number):
             del unmatched[student.id]
         by_name: dict[str, list[Student]] = {}
         for student in unmatched.values():
             by_name.setdefault(student.name.casefold(), []).append(student)
         students = {student.id: student for student in self.students}
-        for entry, numbered in zip(entries, known, strict=True):
-            namesakes = by_name.get(entry.name.casefold(), [])
-            found = numbered or next(
-                (
-                    namesake
-                    for namesake in namesakes
-                    if namesake.id in unmatched and not (namesake.number and entry.number)
-                ),
-                None,
+        for entry, numbered in zip(entries, found_by_number, strict=True):
+            # If both have a number, the numbers differ, so they are two people of the same name.
+            namesakes = (
+                namesake
+                for namesake in by_name.get(entry.name.casefold(), [])
+                if namesake.id in unmatched and not (namesake.number and entry.number)
             )
+            found = numbered or next(namesakes, None)
             if found is None and len(students) >= MAX_STUDENTS:
                 raise UsageError(
                     Text("A class has at most {most} students.", most=MAX_STUDENTS), code="class.too_large"
@@ -222,8 +250,8 @@ class ClassRecord(Model):
         return self.model_copy(update={"students": tuple(students.values())}), absent
 
 
-def _key(number: str) -> str:
-    """For comparing student numbers. A class of labctl 0.1.0 may have stored one as 2701.0."""
+def _comparable_number(number: str) -> str:
+    """Normalize a student number for comparisons. A class of labctl 0.1.0 may have stored 2701 as 2701.0."""
     return plain_number(number).casefold()
 
 
@@ -242,7 +270,7 @@ class Store:
         self.file = self.directory / "class.json"
 
     def find(self) -> ClassRecord | None:
-        """Raises BadFile."""
+        """Read the class, or return None if it does not exist. Raises BadFile."""
         try:
             return ClassRecord.model_validate_json(self.file.read_bytes())
         except FileNotFoundError:
@@ -255,9 +283,9 @@ class Store:
             ) from None
 
     def load(self, command: str = "status") -> ClassRecord:
-        """command: the one to suggest for another class, if this one does not exist.
+        """Read the class, which must exist. Raises UsageError, BadFile.
 
-        Raises UsageError, BadFile.
+        command: the `class` subcommand that the error suggests for another class.
         """
         if (record := self.find()) is None:
             names = sorted(path.parent.name for path in self.directory.parent.glob("*/class.json"))
@@ -266,23 +294,27 @@ class Store:
         return record
 
     def revision(self) -> tuple[int, int]:
-        """Differs after every change, because a write replaces the file. Raises OSError."""
+        """Return a value that differs after every change, because a write replaces the file.
+
+        Raises OSError.
+        """
         status = self.file.stat()
         return status.st_ino, status.st_mtime_ns
 
     def note_opened(self, student: Student) -> None:
-        """Raises OSError."""
-        self._opened(student).parent.mkdir(exist_ok=True)
-        self._opened(student).touch()
+        """Record that the student has just opened their link. Raises OSError."""
+        self._opened_marker(student).parent.mkdir(exist_ok=True)
+        self._opened_marker(student).touch()
 
     def opened(self, student: Student) -> float | None:
         """When the student's current link was last opened."""
         try:
-            return self._opened(student).stat().st_mtime
+            return self._opened_marker(student).stat().st_mtime
         except FileNotFoundError:
             return None
 
-    def _opened(self, student: Student) -> Path:
+    def _opened_marker(self, student: Student) -> Path:
+        """Return the file whose modification time says when a link was opened. A new link has a new file."""
         return self.directory / "opened" / hashlib.sha256(student.token.encode()).hexdigest()[:16]
 
     def change(self, how: Callable[[ClassRecord], ClassRecord]) -> ClassRecord:
@@ -293,7 +325,7 @@ class Store:
             return record
 
     def locked(self, purpose: str, timeout: float) -> AbstractContextManager[int]:
-        """Raises TimedOut."""
+        """Return a context manager that holds the class's lock for this purpose. It raises TimedOut."""
         self.directory.mkdir(mode=0o700, parents=True, exist_ok=True)
         what = Text("access to class {name}", name=self.name)
         return files.locked(self.directory / f"{purpose}.lock", what, timeout=timeout)

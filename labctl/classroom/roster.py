@@ -14,7 +14,7 @@ from labctl.classroom.spreadsheet import MAX_ROWS, Table, readings
 MAX_STUDENTS = 999
 MAX_NAME = 100
 MAX_TITLE_ROWS = 30
-# Headings in order of preference, as _heading() normalizes them.
+# Headings in order of preference, as _normalized_heading() returns them.
 NAME = (
     "name",
     "fullname",
@@ -53,15 +53,15 @@ class _Columns:
 
 
 def read(path: Path) -> list[RosterEntry]:
-    """The students in the order of their rows. Raises BadFile."""
-    headed = next(filter(None, map(_find_headings, readings(path))), None)
-    if headed is None:
+    """Read a roster, and return its students in the order of their rows. Raises BadFile."""
+    found = next(filter(None, map(_find_headings, readings(path))), None)
+    if found is None:
         raise BadFile(
             Text("The roster {path} has no column of names.", path=path),
             fix=Text("write `name` or `이름` above the students' names"),
             code="roster.no_name_column",
         )
-    table, top, columns = headed
+    table, heading_row, columns = found
     if len(table) > MAX_ROWS:
         raise BadFile(
             Text("The roster {path} has more than {most} rows.", path=path, most=MAX_ROWS),
@@ -70,9 +70,9 @@ def read(path: Path) -> list[RosterEntry]:
         )
     entries: list[RosterEntry] = []
     rows_by_number: dict[str, int] = {}
-    for row_number, row in enumerate(table[top + 1 :], top + 2):
+    for row_number, row in enumerate(table[heading_row + 1 :], heading_row + 2):
         entry = _entry(row, columns)
-        if row == table[top] or entry == RosterEntry(""):  # headings repeat on each printed page
+        if row == table[heading_row] or entry == RosterEntry(""):  # headings repeat on each printed page
             continue
         if not entry.number and DECORATION.fullmatch(entry.name):
             continue
@@ -83,9 +83,9 @@ def read(path: Path) -> list[RosterEntry]:
         if not entry.name.strip("? "):
             reason = Text("the name consists of question marks; save the original as CSV UTF-8 or .xlsx")
             raise _bad_row(path, row_number, reason)
-        first = rows_by_number.setdefault(entry.number.casefold(), row_number)
-        if entry.number and first != row_number:
-            reason = Text("{number} is also the student of row {row}", number=entry.number, row=first)
+        first_row = rows_by_number.setdefault(entry.number.casefold(), row_number)
+        if entry.number and first_row != row_number:
+            reason = Text("{number} is also the student of row {row}", number=entry.number, row=first_row)
             raise _bad_row(path, row_number, reason)
         entries.append(entry)
     if not 0 < len(entries) <= MAX_STUDENTS:
@@ -108,26 +108,36 @@ def plain_number(number: str) -> str:
 
 
 def _find_headings(table: Table) -> tuple[Table, int, _Columns] | None:
-    """The row of headings. A title such as "Student" may stand above it, so a weak heading counts last."""
+    """Return the table, the index of its row of headings, and its columns; None if it has no such row.
+
+    A title such as "Student" may stand above the headings, so the words of PERSON are tried last.
+    """
     for names in (NAME, PERSON):
         for index, row in enumerate(table[:MAX_TITLE_ROWS]):
-            if columns := _columns([_heading(cell) for cell in row], names):
+            if columns := _columns([_normalized_heading(cell) for cell in row], names):
                 if len(row) == 1:
-                    table = _one_column(table, index)
+                    table = _rejoin_cells(table, index)
                 return table, index, columns
     return None
 
 
-def _one_column(table: Table, top: int) -> Table:
-    """In a file of one column, a comma belongs to the name, as in Doe, Jane."""
+def _rejoin_cells(table: Table, top: int) -> Table:
+    """Join the cells of each row below the headings: in a list of names, "Doe, Jane" is one name."""
     return [*table[: top + 1], *([", ".join(filter(None, row))] for row in table[top + 1 :])]
 
 
 def _columns(headings: Sequence[str], names: Collection[str]) -> _Columns | None:
+    """Find the columns with a student's name and number, or return None if there is none for the name.
+
+    names: the headings that count as the column of names.
+    """
+
     def find(known: Collection[str]) -> int | None:
         return next((headings.index(word) for word in known if word in headings), None)
 
     name, first, last, number = find(names), find(FIRST), find(LAST), find(NUMBER)
+    # Beside a column for the other part, "이름" or "name" is only a part of the name.
+    # A Korean name is written without a space, and with the family name (성) first.
     if name is not None and headings[name] == "이름" and "성" in headings:
         return _Columns((headings.index("성"), name), "", number)
     if name is not None and last is not None and headings[name] == "name":
@@ -139,8 +149,8 @@ def _columns(headings: Sequence[str], names: Collection[str]) -> _Columns | None
     return None if first is None or last is None else _Columns((first, last), " ", number)
 
 
-def _heading(cell: str) -> str:
-    """Without case, spaces, punctuation and a remark in parentheses: "성 명 (Name)" is 성명."""
+def _normalized_heading(cell: str) -> str:
+    """Remove case, spaces, punctuation and remarks in parentheses: "성 명 (Name)" becomes 성명."""
     return re.sub(r"\(.*\)|[ _.*:-]", "", cell).casefold()
 
 

@@ -32,7 +32,7 @@ Table = list[list[str]]
 
 
 def readings(path: Path) -> Iterator[Table]:
-    """The tables that a file may contain: one per sheet, or one per possible delimiter.
+    """Yield the tables that a file may contain: one per sheet, or one per possible delimiter.
 
     A table of more than MAX_ROWS rows is incomplete. Raises BadFile.
     """
@@ -80,6 +80,7 @@ def unreadable(path: Path, reason: str) -> BadFile:
 
 
 def _as_text(cell: str) -> str:
+    """Put an apostrophe before anything in a cell that a spreadsheet would take for a formula."""
     # Excel with a semicolon as list separator would start a new cell after one.
     parts = cell.split(";")
     return ";".join(f"'{p}" if FORMULA.match(unicodedata.normalize("NFKC", p)) else p for p in parts)
@@ -102,7 +103,10 @@ def _content(path: Path) -> bytes:
 
 
 def _decode(path: Path, data: bytes) -> str:
-    """Unicode if possible; else what Excel calls CSV on a Korean or Western Windows."""
+    """Decode a file as Unicode, or else as Excel writes CSV on a Korean or Western Windows.
+
+    Raises BadFile.
+    """
     text = None
     for encoding in _encodings(data):
         with contextlib.suppress(UnicodeDecodeError):
@@ -116,6 +120,7 @@ def _decode(path: Path, data: bytes) -> str:
 
 
 def _encodings(data: bytes) -> tuple[str, ...]:
+    """Return the encodings to try for a file, in order."""
     if data.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
         return ("utf-32",)
     if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
@@ -128,11 +133,15 @@ def _encodings(data: bytes) -> tuple[str, ...]:
 
 
 def _is_korean(text: str) -> bool:
-    """Western text such as "Größe" may decode as CP949, too, but then has no word of Hangul alone."""
+    """Whether the text has a word of Hangul alone.
+
+    Western text such as "Größe" may decode as CP949, too, but then has no such word.
+    """
     return re.search(r"(?<![A-Za-z가-힣])[가-힣]{2,}(?![A-Za-z])", text) is not None
 
 
 def _sheets(path: Path, data: bytes) -> Iterator[Table]:
+    """Yield the visible sheets of an .xlsx file, the active one first. Raises BadFile."""
     import openpyxl  # uses defusedxml, which refuses entities
 
     try:
@@ -159,7 +168,7 @@ def _sheets(path: Path, data: bytes) -> Iterator[Table]:
 
 
 def _table(rows: Iterator[Sequence[object]]) -> Table:
-    """The first MAX_ROWS rows, and one more if any later row has content."""
+    """Read up to MAX_ROWS rows. One more is added if a later row has content, to show that it is too long."""
     first = list(itertools.islice(rows, MAX_ROWS))
     beyond = (row for row in rows if any(str(value).strip() for value in row if value))
     return [[_cell(value) for value in row] for row in (*first, *itertools.islice(beyond, 1))]
@@ -172,7 +181,7 @@ def _cell(value: object) -> str:
 
 
 def clean(cell: str) -> str:
-    """One line without control or invisible characters, with Hangul composed (macOS decomposes it)."""
+    """Return the text as one line without invisible characters, with Hangul composed (macOS splits it)."""
     words = unicodedata.normalize("NFC", cell).split()
     visible = ("".join(c for c in word if unicodedata.category(c)[0] != "C") for word in words)
     return " ".join(filter(None, visible))

@@ -39,7 +39,7 @@ class ClassLabSpec(Model):
         return spec.with_family(record.family)
 
     def with_family(self, family: str | None) -> ClassLabSpec:
-        """With the family of the class's first lab, unless the settings name one."""
+        """Return the spec with the family of the class's first lab, unless the settings name a family."""
         if (self.settings.family or "auto").lower() != "auto":
             return self
         return self.model_copy(update={"settings": self.settings.model_copy(update={"family": family})})
@@ -53,19 +53,23 @@ class Start(Model):
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
         set_defaults(lab, spec.settings)  # for every `up` that creates this lab, whoever runs it
         family = up(lab, lock_timeout=LOCK_SECONDS).summary.family
+        # If the student creates the lab again, it gets the same family.
         set_defaults(lab, spec.with_family(family).settings)
         return family
 
 
 class ReplacingTask(Model):
-    """discard: do not save the work that it replaces. Otherwise, a lack of space for that is an error."""
+    """A task that replaces the student's work in the lab.
+
+    discard: do not save that work first. Otherwise, a lack of space for saving it is an error.
+    """
 
     # Sent only if it is set, because an instance may run an older version.
     discard: bool = Field(default=False, exclude_if=not_)
 
 
 class StartExerciseTask(ReplacingTask):
-    """A student who is working on it continues, unless `restart` is set.
+    """Start an exercise. A student who is working on it continues, unless `restart` is set.
 
     resume: a student who has saved work on it returns to that.
     """
@@ -77,7 +81,8 @@ class StartExerciseTask(ReplacingTask):
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
         course = lab.course(spec.courses)
-        graded = None if not self.restart and continues(course, self.name) else _grade_last(lab, spec)
+        keeps_working = not self.restart and continues(course, self.name)
+        graded = None if keeps_working else _grade_last(lab, spec)
         course.start(
             self.name,
             reset=self.restart,
@@ -89,7 +94,10 @@ class StartExerciseTask(ReplacingTask):
 
 
 class StartExamTask(ReplacingTask):
-    """It carries the exam, so an instance needs no file. A student who has had it is left alone."""
+    """Start an exam, unless the student has had it already and `again` is not set.
+
+    The task contains the exam, so that an instance needs no file.
+    """
 
     task: Literal["exam"] = "exam"
     exam: Exam
@@ -131,7 +139,7 @@ class SubmitExamTask(Model):
 
 
 class Reset(ReplacingTask):
-    """Back to the start of the open exam or the active exercise, or else to the state of a new lab."""
+    """Return to the start of the open exam or the active exercise, or else to the state of a new lab."""
 
     task: Literal["reset"] = "reset"
     recreate: bool = False
@@ -153,7 +161,7 @@ class Reset(ReplacingTask):
 
 
 class Inject(Model):
-    """options: those of Lab.inject_fault()."""
+    """Inject a fault. options: the keyword arguments of Lab.inject_fault()."""
 
     task: Literal["fault"] = "fault"
     kind: str
@@ -173,7 +181,7 @@ class Heal(Model):
 
 
 class ListFaults(Model):
-    """The result is the nodes, and the kinds of fault that the teacher's page can offer."""
+    """List the lab's nodes, and the kinds of fault that the teacher's page can offer."""
 
     task: Literal["list_faults"] = "list_faults"
     language: Code
@@ -220,7 +228,7 @@ Task = Annotated[
 
 
 def _grade_last(lab: Lab, spec: ClassLabSpec) -> JsonValue:
-    """The result of a task that ends the student's exercise: a LastGrading's document, or None."""
+    """Grade the exercise that a task is about to end. Returns the LastGrading as JSON, or None."""
     graded = grade_open_exercise(lab, spec.courses, lock_timeout=LOCK_SECONDS)
     return graded.document() if graded else None
 

@@ -83,7 +83,7 @@ class Job(Result):
 
 
 class Teacher:
-    """Runs one action at a time, which does not depend on the tab that started it."""
+    """Serves the teacher's page. It runs one action at a time, which continues if its tab is closed."""
 
     def __init__(self, store: Store, place: ClassBackend, context: Context) -> None:
         self._store, self._place, self._context = store, place, context
@@ -118,6 +118,8 @@ class Teacher:
         return json_response({**dict(status), **more}, language_of(request))
 
     async def _choices(self, request: Request) -> Response:
+        """Answer with what the teacher can choose from: the exercises, the faults and the nodes."""
+
         def read() -> dict[str, object]:
             record = self._store.load()
             days = course_timetable(courses=record.courses, context=self._context).days
@@ -134,7 +136,7 @@ class Teacher:
         return json_response(await call(read), language_of(request))
 
     def _faults(self, language: Code) -> dict[str, JsonValue]:
-        """What the first lab that answers offers."""
+        """Return the faults and the nodes of the first running lab that answers. All labs have the same."""
         record, observed = self._store.load(), grades.survey(self._context, self._store, self._place)[0]
         for student in record.enrolled:
             if student.id in observed and observed[student.id].state == "running":
@@ -164,6 +166,7 @@ class Teacher:
         return Response(content, headers={"Cache-Control": "no-store"}, media_type="text/csv")
 
     async def _act(self, request: Request) -> Response:
+        """Start the requested action in the background, and answer at once. /status shows its progress."""
         action, record = parsed(ACTION, await body_of(request)), self._store.load()
         students = record.select(action.students)
         if self._task and not self._task.done():
@@ -172,7 +175,7 @@ class Teacher:
         loop = asyncio.get_running_loop()
 
         def note(outcome: StudentOutcome) -> None:
-            loop.call_soon_threadsafe(self._note, outcome)
+            loop.call_soon_threadsafe(self._record_outcome, outcome)
 
         def work() -> None:
             labs.act(
@@ -192,7 +195,7 @@ class Teacher:
         self._task = asyncio.create_task(run())
         return json_response(self._job, language_of(request), 202)
 
-    def _note(self, outcome: StudentOutcome) -> None:
+    def _record_outcome(self, outcome: StudentOutcome) -> None:
         if job := self._job:
             waiting = [student_id for student_id in job.waiting if student_id != outcome.id]
             self._job = job.model_copy(update={"waiting": waiting, "outcomes": [*job.outcomes, outcome]})

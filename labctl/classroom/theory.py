@@ -17,7 +17,11 @@ CODE_OR_ID: Final = re.compile(
 
 @dataclass(frozen=True)
 class DividedGuide:
-    """All parts are Markdown. introduction: with the title.  sections: each with its heading."""
+    """A guide's Markdown, divided at its second-level headings.
+
+    introduction: the title and the text before the first section.
+    sections: each begins with its heading.
+    """
 
     introduction: str
     sections: list[str]
@@ -28,13 +32,13 @@ class DividedGuide:
         return cls(introduction, sections)
 
     def about(self, exercise: str) -> list[str]:
-        """The sections that name an exercise. Of a list that goes through the exercises, only its item."""
+        """Return the sections that name an exercise. If only list items name it, only those are returned."""
         parts = []
         for section in self.sections:
-            if exercise in _named(LIST_ITEM.sub("", section)):
+            if exercise in _exercise_ids(LIST_ITEM.sub("", section)):
                 parts.append(section)
             else:
-                parts += [item for item in LIST_ITEM.findall(section) if exercise in _named(item)]
+                parts += [item for item in LIST_ITEM.findall(section) if exercise in _exercise_ids(item)]
         return parts
 
     def without(self, exercises: Collection[str]) -> list[str]:
@@ -43,7 +47,7 @@ class DividedGuide:
         return [section for section in self.sections if section not in taken]
 
 
-def _named(markdown: str) -> set[str]:
+def _exercise_ids(markdown: str) -> set[str]:
     return {found["id"] for found in CODE_OR_ID.finditer(markdown) if found["id"]}
 
 

@@ -15,7 +15,10 @@ from labctl.classroom.record import Store
 
 @operation
 def unfinished_work(context: Context, name: str, students: Sequence[str] = ()) -> list[str]:
-    """A sentence for the exam and for each exercise, with the names of its students. Raises UsageError."""
+    """Return sentences that name the students who have an ungraded exam or an unfinished exercise.
+
+    Raises UsageError.
+    """
     chosen = {student.id for student in Store(name).load().select(students)}
     in_exam: list[str] = []
     by_exercise: dict[str, list[str]] = defaultdict(list)
@@ -37,5 +40,8 @@ def unfinished_work(context: Context, name: str, students: Sequence[str] = ()) -
 
 
 def _is_unfinished(context: Context, lab: str, exercise: str) -> bool:
-    """As for `down`, an earlier attempt's pass does not count, although the teacher's table may show it."""
+    """Whether the student's current attempt at an exercise has no pass yet.
+
+    As for `down`, an earlier attempt's pass does not count, although the teacher's table may show it.
+    """
     return records.record(context, lab).exercises[exercise].is_unfinished

@@ -37,10 +37,11 @@ class InstanceAgent:
         self._revision = ""
 
     async def handle(self, kind: FrameKind, number: int, payload: bytes) -> None:
+        """Handle the gateway's setup, or a stream's first frame. A stream is served in the background."""
         serve = {
-            FrameKind.REQUEST: self._request,
-            FrameKind.SOCKET: self._socket,
-            FrameKind.TASK: self._task,
+            FrameKind.REQUEST: self._serve_request,
+            FrameKind.SOCKET: self._serve_socket,
+            FrameKind.TASK: self._serve_task,
         }.get(kind)
         if kind is FrameKind.SETUP:
             try:
@@ -57,35 +58,37 @@ class InstanceAgent:
                 with stream:
                     await serve(stream, payload)
 
-            self._start(serve_and_close())
+            self._in_background(serve_and_close())
 
     async def close(self) -> None:
         self._context.cancel.cancel()
-        if "_page" in vars(self):
+        if "_page" in vars(self):  # the cached property has created it
             await self._page.close()
         await asyncio.gather(*self._running, return_exceptions=True)
 
-    def _start(self, work: Coroutine[Any, Any, None]) -> None:
+    def _in_background(self, work: Coroutine[Any, Any, None]) -> None:
         self._running.add(task := asyncio.create_task(work))
         task.add_done_callback(self._running.discard)
 
     def _set_up(self, setup: Setup) -> None:
+        """Install the teacher's material and the student's record, and start sending the record's changes."""
         self._name = setup.lab
         self._spec = material.unpack(setup.spec, setup.material, state_root() / "class")
         students.merge(self._context, self._name, setup.record, is_source=False)
         # The gateway stores a record before it reads on, so a grade is safe before the student sees it.
         self._channel.before_text = self._send_record
         self._send_record()
-        self._start(self._follow_record())
+        self._in_background(self._send_record_periodically())
 
     def _send_record(self) -> None:
+        """Send the student's record of grades to the gateway, if it has changed."""
         if self._context.cancel.cancelled:
             return
         if (revision := students.revision(self._context, self._name)) != self._revision:
             self._revision = revision
             self._channel.write(FrameKind.RECORD, 0, students.dump(self._context, self._name))
 
-    async def _follow_record(self) -> None:
+    async def _send_record_periodically(self) -> None:
         while not self._channel.closed:
             self._send_record()
             await asyncio.sleep(RECORD_SECONDS)
@@ -94,7 +97,8 @@ class InstanceAgent:
     def _page(self) -> LocalPage:
         return LocalPage(self._name, self._spec, [HOST])
 
-    async def _task(self, stream: Stream, payload: bytes) -> None:
+    async def _serve_task(self, stream: Stream, payload: bytes) -> None:
+        """Run one of the teacher's tasks, and send its progress and its result over the stream."""
         loop = asyncio.get_running_loop()
 
         def report(content: TaskReport) -> Coroutine[Any, Any, None]:
@@ -116,7 +120,8 @@ class InstanceAgent:
         except LabError as error:
             await report(TaskReport(failure=TaskFailure.of(error)))
 
-    async def _request(self, stream: Stream, payload: bytes) -> None:
+    async def _serve_request(self, stream: Stream, payload: bytes) -> None:
+        """Pass an HTTP request to the student's page, and send its response over the stream."""
         request, sent = PageRequest.model_validate_json(payload), list[Message]()
 
         async def receive() -> Message:
@@ -126,17 +131,19 @@ class InstanceAgent:
             sent.append(message)
 
         await self._page(_scope("http", request), receive, send)
+        # In ASGI, the first message has the status, and the others have the body.
         body = b"".join(message["body"] for message in sent[1:]).decode()
         await stream.send(
             FrameKind.TEXT, Response(status=sent[0]["status"], body=body).model_dump_json().encode()
         )
 
-    async def _socket(self, stream: Stream, payload: bytes) -> None:
-        first = [{"type": "websocket.connect"}]
+    async def _serve_socket(self, stream: Stream, payload: bytes) -> None:
+        """Connect a stream to a WebSocket of the student's page."""
+        handshake = [{"type": "websocket.connect"}]
 
         async def receive() -> Message:
-            if first:
-                return first.pop()
+            if handshake:
+                return handshake.pop()
             kind, content = await stream.receive()
             if kind is FrameKind.CLOSE:
                 return {"type": "websocket.disconnect", "code": NORMAL}
@@ -163,6 +170,7 @@ def _scope(kind: str, request: PageRequest) -> Scope:
 
 
 async def main() -> None:
+    """Serve the gateway over standard input and output, until it closes them."""
     loop, reader = asyncio.get_running_loop(), asyncio.StreamReader()
     source, sink = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
     os.dup2(2, 1)  # nothing else may write to the channel

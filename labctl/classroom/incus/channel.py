@@ -47,7 +47,7 @@ Handler = Callable[[FrameKind, int, bytes], Awaitable[None]]
 
 
 class Stream:
-    """As a context manager, it is closed after the block."""
+    """One request, WebSocket or task on the channel. As a context manager, it is closed after the block."""
 
     def __init__(self, channel: Multiplexer, number: int) -> None:
         self._channel, self._number = channel, number
@@ -65,7 +65,7 @@ class Stream:
         self._channel.forget(self._number)
 
     async def send(self, kind: FrameKind, payload: bytes) -> None:
-        """Waits while the other end is behind. Does nothing once the stream is closed."""
+        """Send a message, once the other end has consumed enough. Does nothing if the stream is closed."""
         while self._unacknowledged > WINDOW and self.close_code is None:
             self._has_credit.clear()
             await self._has_credit.wait()
@@ -74,7 +74,10 @@ class Stream:
             self._channel.write(kind, self._number, payload)
 
     async def receive(self) -> tuple[FrameKind, bytes]:
-        """After the last message, it returns CLOSE."""
+        """Wait for the next message, and return its kind and payload.
+
+        After the last one, the kind is CLOSE.
+        """
         if self.close_code is not None and self._queue.empty():
             return FrameKind.CLOSE, b""
         kind, payload = await self._queue.get()
@@ -83,6 +86,7 @@ class Stream:
             self.queued -= cost
             self._channel.queued -= cost
             self._consumed += cost
+            # The acknowledgement lets the other end send more.
             if self._consumed > WINDOW // 4:
                 self._channel.write(FrameKind.ACKNOWLEDGE, self._number, NUMBER.pack(self._consumed))
                 self._consumed = 0
@@ -94,6 +98,7 @@ class Stream:
             self.deliver(FrameKind.CLOSE, NUMBER.pack(code))
 
     def deliver(self, kind: FrameKind, payload: bytes) -> None:
+        """Take in a frame for this stream: apply an acknowledgement or a close, or queue a message."""
         if self.close_code is not None:
             return
         if kind is FrameKind.ACKNOWLEDGE:
@@ -110,7 +115,10 @@ class Stream:
 
 
 class Multiplexer:
-    """Only the gateway's end opens streams. before_text: called before a TEXT frame is written."""
+    """One end of the channel. Only the gateway's end opens streams.
+
+    before_text: called before a TEXT frame is written.
+    """
 
     def __init__(self, reader: asyncio.StreamReader, transport: asyncio.WriteTransport) -> None:
         self._reader, self._transport = reader, transport
@@ -135,6 +143,7 @@ class Multiplexer:
         self.queued -= self._streams.pop(number).queued
 
     def write(self, kind: FrameKind, stream: int, payload: bytes) -> None:
+        """Write a frame. If the other end has left too much unread, the channel is closed instead."""
         if kind is FrameKind.TEXT:
             self.before_text()
         if self._transport.get_write_buffer_size() > MAX_QUEUED:
@@ -145,8 +154,9 @@ class Multiplexer:
     async def serve(self, handle: Handler, first_seconds: float = SILENCE_SECONDS) -> None:
         """Read until the other end closes, is silent or breaks the protocol; then close all streams.
 
-        handle: gets the frames of no open stream. Later frames wait until it has returned. Its exceptions are
-        passed on.
+        handle: gets the channel's own frames, and those that open a stream. Later frames wait until it has
+        returned. Its exceptions are passed on.
+        first_seconds: how long the other end may take to send its first frame.
         """
         pinging, seconds = asyncio.create_task(self._ping()), first_seconds
         try:
@@ -164,10 +174,10 @@ class Multiplexer:
             if self.queued > MAX_QUEUED:
                 raise ValueError("the other end ignores the window")
             async with asyncio.timeout(seconds):
-                number, stream, length = HEADER.unpack(await self._reader.readexactly(HEADER.size))
+                kind_number, stream, length = HEADER.unpack(await self._reader.readexactly(HEADER.size))
                 if length > MAX_FRAME:
                     raise ValueError(f"a frame has {length} bytes")
-                kind, payload = FrameKind(number), await self._reader.readexactly(length)
+                kind, payload = FrameKind(kind_number), await self._reader.readexactly(length)
             if kind > FrameKind.TASK and stream in self._streams:
                 self._streams[stream].deliver(kind, payload)
         except (EOFError, ConnectionError):

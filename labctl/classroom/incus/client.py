@@ -42,7 +42,11 @@ State = Literal["running", "stopped", "silent"]
 
 @dataclass(frozen=True)
 class Found:
-    """An instance. Of one on an offline member, Incus lists only the name and the member."""
+    """An instance as Incus lists it.
+
+    state: "silent" if its member does not answer. Incus then lists only its name and its member.
+    owner: the class that has created it, if any.
+    """
 
     name: str
     member: str
@@ -51,7 +55,10 @@ class Found:
 
 
 class Incus:
-    """Thread-safe. Its methods raise HostLacks, ActionFailed and TimedOut."""
+    """The client for a class's Incus project. It is thread-safe.
+
+    Its methods raise HostLacks, ActionFailed and TimedOut.
+    """
 
     def __init__(self, settings: IncusSettings) -> None:
         self.settings = settings
@@ -97,7 +104,11 @@ class Incus:
         return json.loads(answer or "{}")  # the client prints nothing for an empty object
 
     def change(self, method: str, path: str, **data: object) -> None:
-        """Unlike a command, it waits for no event, which is lost if the member has only just returned."""
+        """Send a request that changes something, and wait for its operation to end.
+
+        The client's other commands wait for an event instead, which is lost if the member has only just
+        returned.
+        """
         self._query(
             ["--wait", "--request", method, "--data", json.dumps(data), self._url(path)], CHANGE_SECONDS
         )
@@ -116,7 +127,10 @@ class Incus:
             return {STANDALONE: "Online"}
 
         def plausible() -> dict[str, str] | None:
-            """The leader records the heartbeats, so after its death every member seems to be offline."""
+            """Return the members' states, or None while even the member that answers is listed as offline.
+
+            The leader records the heartbeats, so after its death every member seems to be offline.
+            """
             found = {
                 member["server_name"]: member["status"] for member in self.get("cluster/members", recursion=1)
             }
@@ -128,11 +142,14 @@ class Incus:
         )
 
     def offline_seconds(self) -> float:
-        """After this silence, a member counts as offline. The leader asks each one at least once in it."""
+        """Return how long a member may be silent before it counts as offline.
+
+        The leader sends each member at least one heartbeat in that time.
+        """
         return float(self.connect()["config"].get("cluster.offline_threshold", DEFAULT_OFFLINE_SECONDS))
 
     def instances(self, prefix: str) -> dict[str, Found]:
-        """Those whose names begin with the prefix."""
+        """Return the instances whose names begin with the prefix, by name."""
         names = [name for name in map(_last_part, self.get("instances")) if name.startswith(prefix)]
         if len(names) <= FEW:  # a full list for each student would take quadratic time
             with contextlib.suppress(ActionFailed):  # only the list includes those on a silent member
@@ -167,9 +184,12 @@ class Incus:
 
 
 def _found(listed: dict[str, Any]) -> Found:
-    config = listed["config"]
-    state: State = "silent" if config is None else "running" if listed["status"] == "Running" else "stopped"
-    return Found(listed["name"], listed["location"] or STANDALONE, state, (config or {}).get(OWNER_KEY))
+    """Convert an instance from Incus's JSON. It has no `config` if its member does not answer."""
+    name, member, config = listed["name"], listed["location"] or STANDALONE, listed["config"]
+    if config is None:
+        return Found(name, member, "silent", owner=None)
+    state: State = "running" if listed["status"] == "Running" else "stopped"
+    return Found(name, member, state, config.get(OWNER_KEY))
 
 
 def _last_part(url: str) -> str:
@@ -179,6 +199,11 @@ def _last_part(url: str) -> str:
 def _output(
     argv: Sequence[str | Path], env: Mapping[str, str], timeout: float, stdin: str | Path | None = None
 ) -> str:
+    """Run Incus's client, and return its output. Raises HostLacks, ActionFailed, TimedOut.
+
+    The command is repeated while the cluster cannot yet forward it to a member that has just returned, unless
+    the timeout asks for a quick answer.
+    """
     deadline = Deadline.fixed(RECONNECT_SECONDS if timeout > QUICK_SECONDS else 0)
     while True:
         result = run.run(argv, timeout=timeout, check=False, stdin=stdin, env=env)

@@ -33,7 +33,12 @@ BOOT_SECONDS, EXIT_SECONDS, TASK_SECONDS = 300.0, 1.0, 3600.0
 
 @dataclass(frozen=True)
 class AgentEndpoint:
-    """argv, env: start the agent.  lab: also names the student's record.  fix: if the agent fails."""
+    """What is needed to connect to the agent in one instance.
+
+    argv, env: the command that starts the agent.
+    lab: the name of the student's lab, and of their record.
+    fix: the advice for the teacher if the agent fails.
+    """
 
     instance: str
     argv: Sequence[str | Path]
@@ -44,7 +49,7 @@ class AgentEndpoint:
 
 
 class AgentConnection:
-    """open() it, and close() it in any case."""
+    """A connection to the agent in one instance. Call close() even if open() has failed."""
 
     channel: Multiplexer
 
@@ -60,8 +65,8 @@ class AgentConnection:
         return self._has_answered.is_set() and not self.channel.closed
 
     async def open(self) -> None:
-        """Returns when both ends have the student's record. Raises LabError."""
-        setup = await call(self._setup)
+        """Start the agent, and wait until both ends have the student's record. Raises LabError."""
+        setup = await call(self._setup_payload)
         ours, theirs = socket.socketpair()
         with theirs:
             process = converse(self._target.argv, theirs.fileno(), env=self._target.env)
@@ -79,12 +84,15 @@ class AgentConnection:
             await asyncio.shield(self._serving)
 
     async def lost(self) -> LabError:
-        """The error for a stream that ended without a valid answer. It closes the connection."""
+        """Close the connection, and return the error for a stream that ended without a valid answer."""
         await self.close()
         return self._reason or self._unreachable("")
 
     async def run(self, task: Task, say: ProgressCallback) -> JsonValue:
-        """Raises the task's error as an ActionFailed with the same code."""
+        """Run a task in the instance, and return its result. say: gets its progress messages.
+
+        The task's error is raised as an ActionFailed with the same code.
+        """
         with self.channel.open(FrameKind.TASK, task.model_dump_json().encode()) as stream:
             with contextlib.suppress(ValidationError):  # also for the empty payload of CLOSE
                 while (report := TaskReport.model_validate_json((await stream.receive())[1])).progress:
@@ -94,7 +102,7 @@ class AgentConnection:
                 return report.result
             raise await self.lost()
 
-    def _setup(self) -> bytes:
+    def _setup_payload(self) -> bytes:
         spec, archive = material.pack(self._target.spec)
         record = students.dump(self._context, self._target.lab)
         return (
@@ -102,6 +110,7 @@ class AgentConnection:
         )
 
     async def _serve(self, process: Process) -> None:
+        """Read the agent's frames until the channel closes. Then end its process, and note the reason."""
         try:
             await self.channel.serve(self._handle, BOOT_SECONDS)
         except LabError as error:
@@ -112,6 +121,7 @@ class AgentConnection:
             self._has_answered.set()
 
     async def _handle(self, kind: FrameKind, _: int, payload: bytes) -> None:
+        """Store the student's record when the agent sends it. A SETUP frame says why the agent has failed."""
         if kind is FrameKind.SETUP:
             raise self._unreachable(payload.decode(errors="replace"))
         if kind is FrameKind.RECORD:

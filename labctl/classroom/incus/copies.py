@@ -20,7 +20,7 @@ SNAPSHOT = "labctl-"
 
 
 def usable(instance: StudentInstance, found: Mapping[int, Found]) -> Copy | None:
-    """The instance's copy, if its member answers."""
+    """Return the instance's latest copy, if it still exists and its member answers."""
     copy = instance.latest_copy
     return copy if copy and copy.number in found and found[copy.number].state != "silent" else None
 
@@ -32,7 +32,12 @@ def refresh(
     found: Mapping[int, Found],
     members: Mapping[str, str],
 ) -> Copy:
-    """Raises HostLacks if no other member is online."""
+    """Copy a student's instance to another member, or update the copy that is there.
+
+    found: the student's instances by their numbers.
+    members: the status of each member of the cluster.
+    Raises HostLacks if no other member is online.
+    """
     incus, source, previous = instances.incus, found[instance.number], usable(instance, found)
     others = sorted(name for name, status in members.items() if status == "Online" and name != source.member)
     if previous and found[previous.number].member in others:
@@ -55,13 +60,14 @@ def refresh(
 
 
 def restore(instances: Instances, student: Student, copy: Copy) -> None:
+    """Return a copy to its snapshot, which is the last state that has arrived completely."""
     name = instances.name(student, copy.number)
     _keep_only(instances, name, copy.snapshot)  # ZFS restores only the newest snapshot
     instances.incus("snapshot", "restore", name, copy.snapshot)
 
 
 def _keep_only(instances: Instances, name: str, kept: str | None) -> None:
-    """Snapshots that the teacher has made are kept, too."""
+    """Delete labctl's snapshots of an instance, except `kept`. Those that the teacher has made stay."""
     for snapshot in instances.incus.snapshots(name):
         if snapshot.startswith(SNAPSHOT) and snapshot != kept:
             instances.incus("snapshot", "delete", name, snapshot)

@@ -31,7 +31,7 @@ TRIM = "sync; fstrim --all || :"
 
 @dataclass(frozen=True)
 class Image:
-    """source: source.digest() of the labctl in it."""
+    """A class's image in Incus. source: the source.digest() of the labctl in it."""
 
     fingerprint: str
     family: str
@@ -62,20 +62,23 @@ def remove(instances: Instances) -> None:
         instances.incus("image", "delete", image.fingerprint)
 
 
-def _builder(instances: Instances) -> str:
+def _builder_name(instances: Instances) -> str:
     return f"{instances.prefix}image"
 
 
 def _remove_builder(instances: Instances) -> None:
-    name = _builder(instances)
+    name = _builder_name(instances)
     instances.incus.wait_until_idle(name)
     if found := instances.find(name).get(name):
         instances.remove(found)
 
 
 def _build(instances: Instances, record: ClassRecord) -> None:
-    """After a failure the instance stays for inspection, until the next `class up` or `class down`."""
-    incus, name, context, spec = instances.incus, _builder(instances), current(), ClassLabSpec.of(record)
+    """Install labctl in a new instance, try a lab in it, and publish the instance as the class's image.
+
+    After a failure the instance stays for inspection, until the next `class up` or `class down`.
+    """
+    incus, name, context, spec = instances.incus, _builder_name(instances), current(), ClassLabSpec.of(record)
     context.stage(Text("building the class's image"))
     context.say(Text("starting an instance of {image}", image=instances.settings.base))
     instances.create(record, name, instances.settings.base)
@@ -102,7 +105,10 @@ def _build(instances: Instances, record: ClassRecord) -> None:
 
 
 def _copy_node_image(instances: Instances, name: str, family: str, archive: Path) -> None:
-    """If this host has no node image, or one that the instance cannot use, the instance builds its own."""
+    """Load this host's node image into the instance, which saves it the build.
+
+    If this host has no node image, or one that the instance cannot use, the instance builds its own.
+    """
     context = current()
     try:
         images.save(context, archive, family)

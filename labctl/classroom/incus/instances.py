@@ -30,7 +30,7 @@ LOOP_CONTROL = {"type": "unix-char", "path": "/dev/loop-control"}
 
 
 class Instances:
-    """An instance belongs to the class only if both its name and its OWNER_KEY say so."""
+    """The Incus instances of one class. One belongs to it only if its name and its OWNER_KEY both say so."""
 
     def __init__(self, incus: Incus, record: ClassRecord) -> None:
         self.incus, self.settings = incus, incus.settings
@@ -44,7 +44,10 @@ class Instances:
         return f"{self.prefix_of(student)}{number}"
 
     def find(self, prefix: str = "") -> dict[str, Found]:
-        """The class's instances, and those on an offline member that have such a name."""
+        """Return the class's instances, by name. prefix: selects some of them.
+
+        The owner of an instance on an offline member is unknown, so its name alone decides.
+        """
         found = self.incus.instances(prefix or self.prefix)
         return {
             name: instance
@@ -53,19 +56,27 @@ class Instances:
         }
 
     def of(self, student: Student, found: Mapping[str, Found]) -> dict[int, Found]:
+        """Select a student's instances from `found`, and return them by their numbers."""
         pattern = re.compile(rf"{re.escape(self.prefix_of(student))}([1-9][0-9]*)")
         return {
             int(match[1]): instance for name, instance in found.items() if (match := pattern.fullmatch(name))
         }
 
     def next_number(self, student: Student) -> int:
-        """Never that of an existing instance, whoever owns it, or of a recorded one."""
+        """Return the number for a student's next instance.
+
+        It is above those in the class's record, and those of all existing instances, whoever owns them.
+        """
         used = [*self.of(student, self.incus.instances(self.prefix_of(student)))]
         if instance := student.instance:
             used += [instance.number, instance.latest_copy.number if instance.latest_copy else 0]
         return max(used, default=0) + 1
 
     def memory_gib(self, record: ClassRecord) -> int:
+        """Return an instance's memory limit.
+
+        The default is 1 GiB plus half a GiB per node, and at least 3 GiB.
+        """
         return self.settings.memory_gib or max(3, math.ceil(1 + capacity.nodes(record) / 2))
 
     def pool(self) -> str:
@@ -98,7 +109,7 @@ class Instances:
         return options
 
     def create(self, record: ClassRecord, name: str, image: str) -> None:
-        """Incus chooses the member."""
+        """Create a stopped instance, on a member that Incus chooses. Only a trusted class gets containers."""
         config = {
             OWNER_KEY: self.owner,
             "boot.autostart": "false",  # a host that returns must not start a lab that has moved
@@ -119,7 +130,10 @@ class Instances:
         )
 
     def start(self, name: str) -> None:
-        """Start it unless it runs. Returns when `incus exec` works, which in a VM needs Incus's agent."""
+        """Start an instance unless it runs, and wait until `incus exec` works.
+
+        A VM needs its agent for it.
+        """
         path = f"instances/{name}/state"
         if self.incus.get(path)["status"] != "Running":
             self.incus.change("PUT", path, action="start")
@@ -128,7 +142,10 @@ class Instances:
             wait_until(what, lambda: self._runs_commands(name), timeout=Deadline.fixed(BOOT_SECONDS), every=1)
 
     def _runs_commands(self, name: str) -> bool:
-        """The state's process count does not tell: it stays unknown with security.agent.metrics=false."""
+        """Whether `incus exec` works in the instance.
+
+        The process count in its state does not tell: that stays unknown with security.agent.metrics=false.
+        """
         argv, env = self.incus.command("exec", name, "--", "true")
         try:
             return run.run(argv, timeout=ANSWER_SECONDS, check=False, env=env).ok
@@ -142,7 +159,8 @@ class Instances:
             self._power_off(name)
 
     def remove(self, found: Found) -> None:
-        """Raises ActionFailed if its member is offline."""
+        """Power an instance off and delete it. Raises ActionFailed if its member is offline."""
+        # find() returns an instance without this owner only if its member is offline.
         if found.owner != self.owner:
             raise ActionFailed(
                 Text(
@@ -165,5 +183,6 @@ class Instances:
             self.incus.change("PUT", path, action="stop", force=True)
 
     def target(self, name: str, lab: str, spec: ClassLabSpec, fix: str = "") -> AgentEndpoint:
+        """Return the endpoint for connecting to labctl's agent in the instance `name`."""
         argv, env = self.incus.command("exec", "--force-noninteractive", name, "--", "sh", "-c", AGENT)
         return AgentEndpoint(name, argv, env, lab, spec, fix)

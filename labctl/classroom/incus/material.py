@@ -17,17 +17,19 @@ MAX_BYTES = 8 * 1024 * 1024
 
 
 def pack(spec: ClassLabSpec) -> tuple[ClassLabSpec, bytes]:
-    """The spec with relative paths, and an archive of those files. Hidden files are left out.
+    """Put the class's exercises and lab file into a tar archive, without hidden files.
 
-    Raises BadFile, OSError.
+    Returns the spec with paths relative to the archive, and the archive. Raises BadFile, OSError.
     """
     courses = {Path(f"course{number}", path.name): path for number, path in enumerate(spec.courses)}
     lab_file = spec.settings.file and Path("lab", spec.settings.file.name)
-    tops = {**courses, **({lab_file: spec.settings.file} if lab_file and spec.settings.file else {})}
+    sources = dict(courses)
+    if lab_file and spec.settings.file:
+        sources[lab_file] = spec.settings.file
     buffer = io.BytesIO()
 
     def checked(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
-        if Path(entry.name) not in tops and Path(entry.name).name.startswith("."):
+        if Path(entry.name) not in sources and Path(entry.name).name.startswith("."):
             return None
         if buffer.tell() + entry.size > MAX_BYTES:
             raise BadFile(
@@ -38,7 +40,7 @@ def pack(spec: ClassLabSpec) -> tuple[ClassLabSpec, bytes]:
         return entry if entry.isfile() or entry.isdir() else None
 
     with tarfile.open(fileobj=buffer, mode="w", dereference=True) as archive:
-        for name, path in tops.items():
+        for name, path in sources.items():
             try:
                 archive.add(path, str(name), filter=checked)
             except FileNotFoundError as error:
@@ -49,7 +51,11 @@ def pack(spec: ClassLabSpec) -> tuple[ClassLabSpec, bytes]:
 
 
 def unpack(spec: ClassLabSpec, archive: bytes, directory: Path) -> ClassLabSpec:
-    """The spec with paths below a link to the newest files, so that a running agent sees later changes."""
+    """Extract an archive of pack() below `directory`, and return the spec with the paths of its files.
+
+    The paths lead through a link to the newest files, so that an agent that is already running sees later
+    changes.
+    """
     directory.mkdir(parents=True, exist_ok=True)
     version, link = directory / hashlib.sha256(archive).hexdigest()[:16], directory / "current"
     with tempfile.TemporaryDirectory(dir=directory) as scratch:
@@ -60,6 +66,7 @@ def unpack(spec: ClassLabSpec, archive: bytes, directory: Path) -> ClassLabSpec:
                 opened.extractall(files := Path(scratch, "files"))  # noqa: S202
             files.mkdir(exist_ok=True)
             shutil.move(files, version)
+        # Renaming replaces the link atomically.
         Path(scratch, "link").symlink_to(version.name)
         Path(scratch, "link").replace(link)
     settings = spec.settings.model_copy(update={"file": spec.settings.file and link / spec.settings.file})

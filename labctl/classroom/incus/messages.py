@@ -18,7 +18,11 @@ class Payload(Model):
 
 
 class Setup(Payload):
-    """spec: its paths are relative to `material`, a tar archive.  record: the student's, from outside."""
+    """The gateway's first message to an agent.
+
+    spec: its paths are relative to `material`, a tar archive.
+    record: the student's grades, as the gateway has stored them.
+    """
 
     lab: str
     spec: ClassLabSpec
@@ -41,7 +45,7 @@ class Response(Payload):
 
 
 class Translated(Payload):
-    """A Text cannot be sent, so its translations are."""
+    """A message in each language. A Text cannot be sent, so its translations are."""
 
     en: str
     ko: str
@@ -52,7 +56,7 @@ class Translated(Payload):
 
     @property
     def text(self) -> str:
-        """Without control characters, because it is shown in the teacher's terminal."""
+        """The message without control characters, because it is shown in the teacher's terminal."""
         en, ko = (
             "\n".join(map(printable, wording[:MAX_TEXT].splitlines())) for wording in (self.en, self.ko)
         )
@@ -60,7 +64,10 @@ class Translated(Payload):
 
 
 class TaskFailure(Payload):
-    """Without the fix, which would be a command for the instance, from a sender whom nobody trusts."""
+    """The error of a task in an instance.
+
+    It has no fix: that would be a command for the instance, and the student may have forged it.
+    """
 
     code: str
     message: Translated
@@ -78,7 +85,7 @@ class TaskFailure(Payload):
 
 
 class TaskReport(Payload):
-    """A task's progress, or else its end."""
+    """A message from a running task: its progress, or at its end, its failure or its result."""
 
     progress: Translated | None = None
     failure: TaskFailure | None = None

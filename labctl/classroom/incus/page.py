@@ -33,7 +33,10 @@ log = logging.getLogger(__name__)
 
 
 class InstancePage:
-    """One connection serves all tabs, and stays open so that their shells do. target: may raise LabError."""
+    """The page of a lab in an instance. One connection serves all tabs, and keeps their shells open.
+
+    target: returns the agent's endpoint, or raises LabError.
+    """
 
     def __init__(self, target: Callable[[], AgentEndpoint], context: Context) -> None:
         self._target, self._context = target, context
@@ -71,6 +74,7 @@ class InstancePage:
             await self._connection.close()
 
     async def _connected(self) -> AgentConnection | None:
+        """Return the open connection, after connecting if a new attempt is due; None if there is none."""
         if not self._is_connected() and not self._closed:
             if self._connecting is None or (self._connecting.done() and self._retry_at.expired):
                 self._connecting = asyncio.create_task(self._connect())
@@ -93,6 +97,7 @@ class InstancePage:
 
 
 async def _answer(stream: Stream, scope: Scope, receive: Receive, send: Send) -> None:
+    """Send the agent's response to the browser as JSON, or 503 if it is not a valid one."""
     try:
         answer = Response.model_validate_json((await stream.receive())[1])
     except ValidationError:
@@ -104,6 +109,8 @@ async def _answer(stream: Stream, scope: Scope, receive: Receive, send: Send) ->
 
 
 async def _relay(stream: Stream, scope: Scope, receive: Receive, send: Send) -> None:
+    """Accept the browser's WebSocket, and relay messages between it and the stream until either closes."""
+
     async def to_instance() -> None:
         while (message := await receive())["type"] == "websocket.receive":
             await forward(stream, message)

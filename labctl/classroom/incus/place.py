@@ -50,7 +50,10 @@ class OnIncus(ClassBackend):
         }
 
     def pending(self, record: ClassRecord) -> dict[str, PlacedLab]:
-        """Replacing a lab loses work, so it must stay lost for a whole round of heartbeats."""
+        """Return the labs that have to be started, once their states are stable.
+
+        Replacing a lab loses work, so one counts as lost only if it stays so for a whole round of heartbeats.
+        """
         last = super().pending(record)
         if not any(lab.state in ("lost", "unknown") for lab in last.values()):
             return last
@@ -87,7 +90,10 @@ class OnIncus(ClassBackend):
             resources.require_capacity(self._instances, record, self._online(), starting=starting, new=new)
 
     def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
-        """All instances are created first: Incus places them by counting, and would count the copies."""
+        """Give each pending student an instance, and then start their labs.
+
+        All instances are created before any copy: Incus places them by counting, and would count the copies.
+        """
         record = self.store.load()
         if any(map(_needs_image, pending.values())):
             family = self._image.family
@@ -95,21 +101,21 @@ class OnIncus(ClassBackend):
         students = [student for student in record.enrolled if student.id in pending]
         current().stage(Text("preparing the instances"))
         prepared = self.for_each(
-            record, students, "start", lambda student: self._provide(student, pending[student.id])
+            record, students, "start", lambda student: self._provide_instance(student, pending[student.id])
         )
         failed = [outcome for outcome in prepared if outcome.error]
         current().stage(Text("starting the labs"))
         provided = [student for student, result in zip(students, prepared, strict=True) if not result.error]
-        done = self.for_each(record, provided, "start", self._start)
+        done = self.for_each(record, provided, "start", self._start_lab)
         self._tidy(copy=False)
         return [*failed, *done]
 
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
         if isinstance(task, Reset) and task.recreate and student.token:  # the instance itself may be broken
-            with self._locked(student) as (now, found):
-                graded = self._grade_and_remove_lab(self._record(now, ready=False), found)
-            self._provide(student, PlacedLab("absent"))
-            self._start(student)
+            with self._locked(student) as (stored, found):
+                graded = self._grade_and_remove_lab(self._update_student(stored, ready=False), found)
+            self._provide_instance(student, PlacedLab("absent"))
+            self._start_lab(student)
             return graded
         return run_task(self._target(record, student), task)
 
@@ -143,12 +149,12 @@ class OnIncus(ClassBackend):
 
     def copy(self, student: Student) -> None:
         """Refresh the copy of the student's instance."""
-        with self._locked(student) as (now, found):
-            if not (now.instance and now.ready and _answers(found, now.instance.number)):
-                raise self._not_running(now)
-            self._remove_leftovers(now, found)  # such as half of a first copy
-            copy = copies.refresh(self._instances, now, now.instance, found, self._incus.members())
-            self._record(now, instance=now.instance.model_copy(update={"latest_copy": copy}))
+        with self._locked(student) as (stored, found):
+            if not (stored.instance and stored.ready and _answers(found, stored.instance.number)):
+                raise self._not_running(stored)
+            self._remove_leftovers(stored, found)  # such as half of a first copy
+            copy = copies.refresh(self._instances, stored, stored.instance, found, self._incus.members())
+            self._update_student(stored, instance=stored.instance.model_copy(update={"latest_copy": copy}))
 
     @functools.cached_property
     def _image(self) -> image.Image:
@@ -160,7 +166,10 @@ class OnIncus(ClassBackend):
 
     @contextlib.contextmanager
     def _locked(self, student: Student) -> Iterator[tuple[Student, dict[int, Found]]]:
-        """The student's current entry and instances, which nothing else changes during the block."""
+        """Lock a student's instances during the block.
+
+        Yields the stored student, and the instances by number.
+        """
         with self.store.locked(f"student-{student.id}", LOCK_SECONDS):
             prefix = self._instances.prefix_of(student)
             self._incus.wait_until_idle(prefix)
@@ -169,55 +178,64 @@ class OnIncus(ClassBackend):
                 self._instances.of(student, self._instances.find(prefix)),
             )
 
-    def _record(self, student: Student, **values: object) -> Student:
+    def _update_student(self, student: Student, **values: object) -> Student:
+        """Store new values for a student in the class's record, and return the updated student."""
         return self.store.change(lambda now: now.with_student(student.id, **values)).student(student.id)
 
-    def _provide(self, student: Student, observed: PlacedLab) -> None:
+    def _provide_instance(self, student: Student, observed: PlacedLab) -> None:
         """Give the student an instance: a new one, the copy of their lost one, or the one they have."""
-        with self._locked(student) as (now, found):
-            instance = now.instance
+        with self._locked(student) as (stored, found):
+            instance = stored.instance
             if instance is None or _needs_image(observed):
-                instance = StudentInstance(number=self._instances.next_number(now))
-                name = self._instances.name(now, instance.number)
+                instance = StudentInstance(number=self._instances.next_number(stored))
+                name = self._instances.name(stored, instance.number)
                 with self._creating:
                     self._instances.create(self.store.load(), name, self._image.fingerprint)
             elif observed.state == "lost" and (copy := instance.latest_copy):
-                copies.restore(self._instances, now, copy)
+                copies.restore(self._instances, stored, copy)
                 instance = StudentInstance(number=copy.number, as_of=copy.time)
-            self._remove_leftovers(self._record(now, instance=instance, ready=False), found)
+            self._remove_leftovers(self._update_student(stored, instance=instance, ready=False), found)
 
-    def _start(self, student: Student) -> None:
-        with self._locked(student) as (now, _):
-            if now.instance is None:
-                raise self._not_running(now)
+    def _start_lab(self, student: Student) -> None:
+        """Start a student's instance and its lab, and begin their exercise again if the instance lacks it."""
+        with self._locked(student) as (stored, _):
+            if stored.instance is None:
+                raise self._not_running(stored)
             record = self.store.load()
-            target = self._target(record, now)
+            target = self._target(record, stored)
             self._instances.start(target.instance)
             run_task(target, Start())
-            if exercise := _missed_exercise(target.lab, now.instance):
+            if exercise := _missed_exercise(target.lab, stored.instance):
                 try:
                     run_task(target, StartExerciseTask(name=exercise, restart=True))
                 except ActionFailed as error:  # e.g. it needs a second lab; the student can choose another
                     current().warn(
-                        Text("{id} {name}: {state}", id=now.id, name=now.name, state=error.message)
+                        Text("{id} {name}: {state}", id=stored.id, name=stored.name, state=error.message)
                     )
-            self._record(now, instance=now.instance.model_copy(update={"as_of": None}), ready=True)
+            self._update_student(
+                stored, instance=stored.instance.model_copy(update={"as_of": None}), ready=True
+            )
 
     def _stop(self, student: Student) -> None:
-        with self._locked(student) as (now, found):
-            instance = found.get(now.instance.number) if now.instance else None
+        """Shut down the student's lab, and then their instance, if it is running."""
+        with self._locked(student) as (stored, found):
+            instance = found.get(stored.instance.number) if stored.instance else None
             if instance and instance.state == "running":
                 try:
-                    run_task(self._target(self.store.load(), now), Remove(keep=True))
+                    run_task(self._target(self.store.load(), stored), Remove(keep=True))
                 except ActionFailed as error:
                     log.warning("the lab in %s loses power without a shutdown: %s", instance.name, error)
                 self._instances.stop(instance.name)
 
     def _remove(self, student: Student) -> JsonValue:
-        """The result is that of the task, which grades the student's open exercise."""
-        with self._locked(student) as (now, found):
-            graded = self._grade_and_remove_lab(now, found)
-            self._remove_leftovers(self._record(now, instance=None), found)
+        """Remove all of a student's instances.
+
+        Returns the grading of their open exercise, if there was one.
+        """
+        with self._locked(student) as (stored, found):
+            graded = self._grade_and_remove_lab(stored, found)
+            self._remove_leftovers(self._update_student(stored, instance=None), found)
+            # An instance on an offline member cannot be removed. The attempt raises the error that says so.
             for instance in found.values():
                 if instance.state == "silent":
                     self._instances.remove(instance)
@@ -243,15 +261,16 @@ class OnIncus(ClassBackend):
         online, found = self._online(), self._instances.find()
         period = self._incus.settings.copy_minutes * 60
 
-        def one(student: Student) -> None:
-            instance = self._instances.of(student, found)
-            seen = _observation(student, instance, {})
-            last = max(seen.copied or 0, self._failed_copies.get(student.id, 0))
+        def tidy_student(student: Student) -> None:
+            instances = self._instances.of(student, found)
+            observed = _observation(student, instances, {})
+            last_attempt = max(observed.copied or 0, self._failed_copies.get(student.id, 0))
             try:
-                if _leftovers(student, instance):
-                    with self._locked(student) as (now, current_ones):
-                        self._remove_leftovers(now, current_ones)
-                if copy and len(online) > 1 and seen.state == "running" and time.time() > last + period:
+                if _leftovers(student, instances):
+                    with self._locked(student) as (stored, current_instances):
+                        self._remove_leftovers(stored, current_instances)
+                is_due = observed.state == "running" and time.time() > last_attempt + period
+                if copy and len(online) > 1 and is_due:
                     self.copy(student)
             except Cancelled:
                 raise
@@ -260,7 +279,7 @@ class OnIncus(ClassBackend):
                 log.error("student %s: %s", student.id, error)
 
         with ThreadPool(len(online)) as pool:
-            list(pool.map(one, self.store.load().students))
+            list(pool.map(tidy_student, self.store.load().students))
 
     def _online(self) -> list[str]:
         return [name for name, status in self._incus.members().items() if status == "Online"]
@@ -284,10 +303,12 @@ class OnIncus(ClassBackend):
 
 
 def _answers(found: Mapping[int, Found], number: int) -> bool:
+    """Whether the instance with this number exists, and its member answers."""
     return number in found and found[number].state != "silent"
 
 
 def _leftovers(student: Student, found: Mapping[int, Found]) -> list[Found]:
+    """Return a student's reachable instances that are neither their current one nor its copy."""
     instance = student.instance
     used = (instance.number, instance.latest_copy and instance.latest_copy.number) if instance else ()
     return [
@@ -296,6 +317,7 @@ def _leftovers(student: Student, found: Mapping[int, Found]) -> list[Found]:
 
 
 def _observation(student: Student, found: Mapping[int, Found], members: Mapping[str, str]) -> PlacedLab:
+    """Derive the state of a student's lab from their instances (by number) and the members' states."""
     if student.instance is None:
         return PlacedLab("absent")
     instance, copy = found.get(student.instance.number), copies.usable(student.instance, found)
@@ -311,6 +333,7 @@ def _observation(student: Student, found: Mapping[int, Found], members: Mapping[
 
 
 def _needs_image(observed: PlacedLab) -> bool:
+    """Whether the student needs a new instance from the image, having neither an instance nor a copy."""
     return observed.state in ("absent", "lost") and observed.copied is None
 
 

@@ -31,12 +31,16 @@ def require_machines(instances: Instances) -> None:
 def require_capacity(
     instances: Instances, record: ClassRecord, members: Sequence[str], *, starting: int, new: int
 ) -> None:
-    """members: those that are online. Raises HostLacks."""
+    """Raise HostLacks unless the online `members` have enough memory and disk space.
+
+    starting: how many instances are to be started.
+    new: how many of them have to be created.
+    """
     incus, pool, nodes = instances.incus, instances.pool(), capacity.nodes(record)
     try:
         memory = [incus.get("resources", target=member)["memory"] for member in members]
         disk = [incus.get(f"storage-pools/{pool}/resources", target=member)["space"] for member in members]
-        shares = incus.get(f"storage-pools/{pool}")["driver"] in SHARING_DRIVERS
+        shares_image_blocks = incus.get(f"storage-pools/{pool}")["driver"] in SHARING_DRIVERS
     except ActionFailed as error:  # a restricted certificate may not ask
         current().warn(Text("The capacity was not checked. {reason}", reason=error.message))
         return
@@ -48,12 +52,12 @@ def require_capacity(
     capacity.require_memory(starting, per_student, [usage["total"] - usage["used"] for usage in memory])
     work, has_copy = nodes * capacity.NODE_DISK, len(members) > 1 and instances.settings.copy_minutes > 0
     image = IMAGE_DISK if instances.settings.trusted else VM_IMAGE_DISK
-    per_student = work + (0 if shares else image) + (work + image if has_copy else 0)
+    per_student = work + (0 if shares_image_blocks else image) + (work + image if has_copy else 0)
     capacity.require_disk(new, per_student, [usage["total"] - usage["used"] for usage in disk])
 
 
 def cpus(instances: Instances, members: Sequence[str]) -> int:
-    """Of these members together."""
+    """Return the number of CPUs of these members. If Incus does not tell, each has those of one instance."""
     try:
         return sum(instances.incus.get("resources", target=member)["cpu"]["total"] for member in members)
     except ActionFailed:

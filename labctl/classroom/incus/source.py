@@ -18,7 +18,7 @@ LEFT_OUT = re.compile(r"(^|/)__pycache__(/|$)|^(web/static|web/bundled|data)(/|$
 
 
 def write(archive: Path) -> None:
-    """The archive has src/labctl/ and requirements.txt."""
+    """Write a tar archive with this labctl in src/labctl/, and its pinned requirements.txt."""
     with tarfile.open(archive, "w", dereference=True) as tar:
         for name, path in _files().items():
             tar.add(path, f"src/labctl/{name}", filter=_owned_by_root)
@@ -29,7 +29,7 @@ def write(archive: Path) -> None:
 
 
 def digest() -> str:
-    """Differs between two versions of labctl, also between two commits of a clone."""
+    """Return a hash of this labctl's files, which also differs between two commits of a clone."""
     summary = hashlib.sha256()
     for name, path in _files().items():
         summary.update(name.encode() + hashlib.sha256(path.read_bytes()).digest())
@@ -37,6 +37,7 @@ def digest() -> str:
 
 
 def _files() -> dict[str, Path]:
+    """Return the files that an instance needs, by their paths relative to the package."""
     found = {str(path.relative_to(PACKAGE)): path for path in PACKAGE.rglob("*")}
     found = {name: path for name, path in found.items() if not LEFT_OUT.search(name)}
     for name in packaged.NAMES:

@@ -65,7 +65,7 @@ def start(
     saved = reset_for(env, paths, exercise, previous=previous, reset=reset, is_new=is_new, say=say)
 
     def activate(now: CourseProgress) -> CourseProgress:
-        started = now.with_record(exercise.id, **record.started(now.of(exercise.id)))
+        started = now.with_record(exercise.id, **record.changes_at_start(now.of(exercise.id)))
         resolved = tuple(str(folder.resolve()) for folder in folders)
         fields = {"active": exercise.id, "folders": resolved, "owner": student, **(lab_state or {})}
         active = started.model_copy(update=fields)
@@ -212,7 +212,10 @@ def _digest(env: ExerciseEnv) -> str:
 
 def record_solution_seen(paths: LabPaths, exercise: Exercise) -> None:
     progress.change(
-        paths, lambda now: now.with_record(exercise.id, **record.helped(now.of(exercise.id), solved=True))
+        paths,
+        lambda now: now.with_record(
+            exercise.id, **record.changes_after_help(now.of(exercise.id), solved=True)
+        ),
     )
 
 

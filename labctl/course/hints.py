@@ -43,7 +43,9 @@ def reveal(paths: LabPaths, exercise: Exercise, points: Sequence[OpenPoint]) -> 
         if not fitting:
             return known
         attempt_notes.update(paths, hints=(*shown, fitting[0]))
-        return known.with_record(exercise.id, **record.helped(known.of(exercise.id), hints=len(shown) + 1))
+        return known.with_record(
+            exercise.id, **record.changes_after_help(known.of(exercise.id), hints=len(shown) + 1)
+        )
 
     progress.change(paths, with_hint)
 

@@ -64,7 +64,9 @@ def reopen(paths: LabPaths, attempt: SavedAttempt) -> None:
 
     def activate(now: CourseProgress) -> CourseProgress:
         used = saved.attempt
-        changes = record.reopened(now.of(saved.active), shown=used.shown, used_solution=used.helped)
+        changes = record.changes_at_reopening(
+            now.of(saved.active), shown=used.shown, used_solution=used.helped
+        )
         resumed = now.with_record(saved.active, **changes)
         fields = {name: getattr(saved, name) for name in ("active", "folders", "owner", "track", "home")}
         active = resumed.model_copy(update=fields | {"at": "", "rest": ""})

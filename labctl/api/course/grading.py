@@ -60,7 +60,9 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     result = convert.grade(lab.name, exercise.id, checks, marks=tasks, notes=notes)
 
     def graded(history: ExerciseRecord) -> dict[str, object]:
-        changes = record.graded(history, right=result.passed, wrong=result.failed, done=result.done)
+        changes = record.changes_after_grading(
+            history, right=result.passed, wrong=result.failed, done=result.done
+        )
         return changes | _open_work(history.model_copy(update=changes), checks)
 
     if not _record(lab, exercise, graded):

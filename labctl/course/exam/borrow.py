@@ -26,7 +26,10 @@ Entries = Mapping[str, MappingEntry]
 
 
 class ExerciseTrees:
-    """The YAML trees of exercises, read on first use. folders: a teacher's, which come first."""
+    """The YAML trees of exercises, each read on first use.
+
+    folders: a teacher's course directories, which are searched before the built-in course.
+    """
 
     def __init__(self, folders: Sequence[Path]) -> None:
         self._files = [(path, folder) for folder in (*folders, catalog.OWN) for path in catalog.files(folder)]
@@ -43,6 +46,10 @@ class ExerciseTrees:
         return Text("there is no exercise {name!r}{near}", name=name, near=did_you_mean(name, known))
 
     def _read(self, name: str) -> Item | None:
+        """Return the tree of the exercise with this id, or None.
+
+        Errors in its file are added to `mistakes`.
+        """
         for path, folder in self._files:
             if path.stem == name.rpartition("/")[2]:
                 exercise, tree, mistakes = catalog.read_file(path, folder, None, day_dirs=False)
@@ -53,7 +60,10 @@ class ExerciseTrees:
 
 
 def expand(root: Item, exercises: ExerciseTrees) -> tuple[Item, list[Mistake]]:
-    """The tree with every `use` replaced, and the errors found."""
+    """Replace every `use` in an exam's tree by the checks or steps that it names.
+
+    Returns the new tree, and the errors in those references.
+    """
     borrower = _Borrower(exercises)
     root = borrower.in_lists(root, (), ("prepare",))
     if isinstance(root.value, Mapping) and (tasks := _list(root, "tasks")):
@@ -66,11 +76,17 @@ def expand(root: Item, exercises: ExerciseTrees) -> tuple[Item, list[Mistake]]:
 
 
 class _Borrower:
+    """Expands the `use` entries of lists, and collects the errors in `mistakes`."""
+
     def __init__(self, exercises: ExerciseTrees) -> None:
         self._exercises = exercises
         self.mistakes: list[Mistake] = []
 
     def in_lists(self, owner: Item, path: KeyPath, keys: Sequence[str]) -> Item:
+        """Return `owner`, an exam or a task, with every `use` in its lists `keys` expanded.
+
+        path: the owner's place in the file, for errors.
+        """
         if not isinstance(owner.value, Mapping):
             return owner
         entries, words = dict(owner.value), _substitutions(owner.value)
@@ -85,13 +101,18 @@ class _Borrower:
         return replace(owner, value=entries)
 
     def _expanded(self, item: Item, path: KeyPath, key: str, words: Mapping[str, str]) -> list[Item]:
-        """The borrowed items, with the keys beside `use` in place of their own."""
+        """Return the steps or checks that a list item with `use` stands for; any other item is kept.
+
+        Keys beside `use` override those of the borrowed items.
+        key: the name of the item's list.
+        words: the owner's substitutions (`replace`).
+        """
         if not isinstance(item.value, Mapping) or KEY not in item.value:
             return [item]
         use, words = item.value[KEY], {**words, **_substitutions(item.value)}
-        beside = {name: entry for name, entry in item.value.items() if name != KEY}
-        if _substitutions(beside):  # an invalid one stays, and is reported
-            del beside["replace"]
+        overrides = {name: entry for name, entry in item.value.items() if name != KEY}
+        if _substitutions(overrides):  # an invalid one stays, and is reported
+            del overrides["replace"]
         try:
             sources = self._sources(str(use.item.value), key)
         except LookupError as error:
@@ -99,13 +120,18 @@ class _Borrower:
             return []
         copies = [_copied(source, use.where, words).value for source in sources]
         return [
-            replace(item, value={name: copy[name] for name in copy if name not in NOT_BORROWED} | beside)
+            replace(item, value={name: copy[name] for name in copy if name not in NOT_BORROWED} | overrides)
             for copy in copies
             if isinstance(copy, Mapping)
         ]
 
     def _sources(self, reference: str, key: str) -> Sequence[Item]:
-        """Raises LookupError with the message."""
+        """Look up the steps or the check that a reference such as `day1/cluster:2` names.
+
+        key: the exercise's list to search. A check is named by its id, and a step by its number; a reference
+        without a number means all steps.
+        Raises LookupError with the message for the user.
+        """
         match = REFERENCE.fullmatch(reference)
         name, part = match.groups() if match else (reference, None)
         tree = self._exercises.get(name)
@@ -138,12 +164,16 @@ def _with_items(entry: MappingEntry, items: Sequence[Item]) -> MappingEntry:
 
 
 def _substitutions(owner: Entries) -> dict[str, str]:
+    """Return the valid entries of a mapping's `replace` key, as {old text: new text}."""
     given = _entries(owner["replace"].item) if "replace" in owner else {}
     return {old: new.item.value for old, new in given.items() if old and isinstance(new.item.value, str)}
 
 
 def _copied(item: Item, where: Where, words: Mapping[str, str]) -> Item:
-    """The item at another place, with the words replaced in its strings. A longer word comes first."""
+    """Copy a tree, with `words` replaced in its strings, and with `where` as the position of every part.
+
+    Where two words overlap, the longer one is replaced.
+    """
     value = item.value
     if isinstance(value, tuple):
         value = tuple(_copied(child, where, words) for child in value)

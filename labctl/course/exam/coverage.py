@@ -18,7 +18,11 @@ OPTION: Final = re.compile(r"(?<=\s)[a-z][\w-]*=")
 
 
 def gaps(exam: Exam, exercises: Iterable[Exercise]) -> Iterator[Problem]:
-    """A task's exercises must be on the path, and use its solution's programs, commands and options."""
+    """Yield a problem for each task of the exam that the beginners' path does not prepare for.
+
+    The exercises in a task's `repeat` must be on the path. Together, their solutions must use every program,
+    pcs command and pcs option that the task's solution uses.
+    """
     path = {exercise.id: exercise for exercise in exercises if exercise.path is not None}
     for number, task in enumerate(exam.tasks):
         where = ("tasks", number, "repeat")
@@ -31,6 +35,7 @@ def gaps(exam: Exam, exercises: Iterable[Exercise]) -> Iterator[Problem]:
 
 
 def _techniques(steps: Iterable[ExerciseStep]) -> set[str]:
+    """Return the programs, pcs commands and pcs options that these steps use."""
     script = "\n".join(step.run for step in steps)
     options = OPTION.findall("\n".join(PCS_LINE.findall(script)))
     return {*programs(script), *PCS_COMMAND.findall(script), *options}

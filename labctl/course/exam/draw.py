@@ -15,7 +15,7 @@ MAX_SAMPLES = 20
 
 
 def draw(exam: Exam, seed: int, lab: LabSpec) -> Exam:
-    """The paper of a seed. Raises UsageError if the lab has no free address for a value.
+    """Draw the paper for a seed. Raises UsageError if the lab has no free address for a value.
 
     A hash ranks the options, because the `random` module may choose differently in another Python.
     """
@@ -27,6 +27,7 @@ def draw(exam: Exam, seed: int, lab: LabSpec) -> Exam:
         if not value.network:
             return value.options
         addresses = _free_addresses(value, lab)
+        # Values with the same definition get different addresses, so each needs one.
         if len(addresses) < list(exam.values.values()).count(value):
             raise UsageError(
                 Text(
@@ -44,22 +45,32 @@ def draw(exam: Exam, seed: int, lab: LabSpec) -> Exam:
 
 
 def samples(exam: Exam) -> Iterator[Exam]:
-    """Papers that together have every task, and the first words of each list. Addresses remain numbers."""
+    """Yield papers for linting, which together have every task and the first words of each `one_of`.
+
+    There is no lab, so a value that stands for an address remains a host number.
+    """
     options = {name: value.options for name, value in exam.values.items()}
-    words = [min(len(value.one_of), MAX_SAMPLES) for value in exam.values.values()]
-    for index in range(max([*words, *map(len, exam.choices)])):
-        yield _paper(exam, _in_turn(index), options)
+    word_counts = [min(len(value.one_of), MAX_SAMPLES) for value in exam.values.values()]
+    for index in range(max([*word_counts, *map(len, exam.choices)])):
+        yield _paper(exam, _picking_nth(index), options)
 
 
-def _in_turn(index: int) -> Callable[[str, Sequence[str]], str]:
+def _picking_nth(index: int) -> Callable[[str, Sequence[str]], str]:
+    """Return a `pick` function for _paper() that takes the option at this index, wrapping around."""
     return lambda _, options: options[index % len(options)]
 
 
 def _paper(
     exam: Exam, pick: Callable[[str, Sequence[str]], str], options: Mapping[str, Sequence[str]]
 ) -> Exam:
+    """Make a paper from an exam: choose each value and one of each task's alternatives, and fill them in.
+
+    pick: gets a value's name or a task's id, and its options; returns the chosen one.
+    options: those of each value.
+    """
     values: dict[str, str] = {}
     for name, value in exam.values.items():
+        # Values with the same definition, such as two user names, must differ.
         taken = {word for other, word in values.items() if exam.values[other] == value}
         values[name] = pick(name, [option for option in options[name] if option not in taken])
     tasks: list[ExamTask] = []
@@ -71,6 +82,7 @@ def _paper(
 
 
 def _free_addresses(value: ExamValue, lab: LabSpec) -> list[str]:
+    """Return the addresses that the value's host numbers have in its network, except those in use."""
     subnet = next((network.subnet for network in lab.networks if network.name == value.network), None)
     if subnet is None:
         return []

@@ -1,6 +1,7 @@
-"""Keeps a mistake from costing the parts that build on it.
+"""Keeps one mistake in an exam from also costing the points of the tasks that build on it.
 
-A wrong name is carried forward into the other checks. A wrong setting is judged, and then repaired.
+If the student has used a wrong name, the other checks look for that name. A wrong setting loses its own
+points, and is then repaired before the other checks run.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ PLAIN_WORD: Final = re.compile(r"[\w/][\w:./-]{0,199}", re.ASCII)
 
 @contextlib.contextmanager
 def tolerating_a_broken_lab() -> Iterator[None]:
-    """What the student has broken is for the checks to report."""
+    """Ignore labctl's errors in the block. The checks will report what the student has broken."""
     try:
         yield
     except Cancelled:
@@ -39,7 +40,10 @@ def tolerating_a_broken_lab() -> Iterator[None]:
 
 
 def as_built(env: ExerciseEnv, paper: Exam) -> Exam:
-    """The paper with the `actual` values that the nodes have."""
+    """Return the paper with each `actual` value set to what the student has really used.
+
+    The first node that has any candidates decides. Without candidates, the expected value stays.
+    """
     values: dict[str, str] = {}
     for name, value in paper.actual.items():
         expected = env.fill(value.expected, shell=False)
@@ -49,6 +53,7 @@ def as_built(env: ExerciseEnv, paper: Exam) -> Exam:
 
 
 def closest(expected: str, candidates: Iterable[str]) -> str:
+    """Return the candidate that is most similar to `expected`, or `expected` if none is a plain word."""
     return max(
         filter(PLAIN_WORD.fullmatch, candidates),
         key=lambda candidate: SequenceMatcher(None, expected, candidate).ratio(),
@@ -57,6 +62,10 @@ def closest(expected: str, candidates: Iterable[str]) -> str:
 
 
 def _candidates(env: ExerciseEnv, node: str, value: ActualValue, earlier: dict[str, str]) -> list[str]:
+    """Ask a node which words the student may have used for a value. A node that fails gives none.
+
+    earlier: the `actual` values found so far, which the query may contain.
+    """
     query = env.fill(fill(value.run or value.xpath, earlier, shell=False), shell=bool(value.run))
     member = env.node(node)
     with tolerating_a_broken_lab():
@@ -73,21 +82,26 @@ def _candidates(env: ExerciseEnv, node: str, value: ActualValue, earlier: dict[s
 def judge_and_repair(
     env: ExerciseEnv, paper: Exam, judge: Callable[[Exercise], Sequence[PointResult]]
 ) -> Iterator[list[PointResult]]:
-    """Yields the results of each check that has a repair, before it makes that repair.
+    """Judge the checks that have a repair, in order, and repair each one that fails.
 
-    The remaining checks are then judged again, because they may have failed only as a consequence.
+    It yields a check's results before it makes that repair. After a repair, the remaining checks are judged
+    again, because they may have failed only as a consequence.
     """
     results: Sequence[PointResult] = ()
     for number, repair in enumerate(paper.repairs):
-        results = results or judge(paper.with_checks(later.check for later in paper.repairs[number:]))
+        if not results:
+            results = judge(paper.with_checks(later.check for later in paper.repairs[number:]))
         verdicts = [result for result in results if result.id == repair.check]
         yield verdicts
         if any(verdict.failed for verdict in verdicts) and _repair(env, paper, repair):
-            results = ()
+            results = ()  # they are out of date
 
 
 def _repair(env: ExerciseEnv, paper: Exam, repair: ExamRepair) -> bool:
-    """Returns whether it may have changed anything. It ends at a step that fails or that all nodes skip."""
+    """Run the steps of a repair, and return whether they may have changed anything.
+
+    The repair ends early at a step that fails, or that every node skips.
+    """
     with tolerating_a_broken_lab():
         for number, step in enumerate(paper.targeted(repair.steps)):
             if all(result.skipped for result in run_step(env, paper.as_exercise(), step)):

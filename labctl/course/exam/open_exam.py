@@ -20,9 +20,12 @@ FORMAT: Final = 4
 
 
 class OpenExam(Frozen):
-    """lost_at_boot: from an interrupted grading, whose `recover` steps and repairs may hide these faults.
+    """An exam that a student has started in a lab, and that is not graded yet.
 
-    continued: when it was opened again, after its first lab was removed.  handed_in: its first submission.
+    lost_at_boot: the losses that an interrupted grading has found. Its `recover` steps and repairs may have
+    hidden these faults from the next grading.
+    continued: when the exam was opened again, after its first lab was removed.
+    handed_in: when it was first submitted.
     """
 
     format: Literal[1, 2, 3, 4] = 1
@@ -34,12 +37,15 @@ class OpenExam(Frozen):
     handed_in: Time | None = Field(default=None, exclude_if=lambda time: time is None)
 
     def submitted_at(self, seconds: float) -> OpenExam:
-        """An earlier submission keeps its time."""
+        """Return the exam as submitted at this time (since the epoch).
+
+        An earlier submission keeps its time.
+        """
         return self.model_copy(update={"handed_in": self.handed_in or timestamp(seconds)})
 
     @property
     def oldest_format(self) -> int:
-        """The first one with the keys that it uses, so that older versions read it if they can."""
+        """The oldest format that has all keys which this exam uses, so that older versions can read it."""
         checks = [check for task in self.paper.tasks for check in task.checks]
         for part in (*checks, *self.paper.actual.values()):
             if getattr(part, "effective", False) or getattr(part, "service", None):
@@ -55,28 +61,28 @@ class OpenExam(Frozen):
 
 
 def load(paths: LabPaths) -> OpenExam | None:
-    """None if no exam is open. Raises BadFile for a newer format."""
+    """Read the lab's open exam, or return None if there is none. Raises BadFile for a newer format."""
     if not paths.exam.exists():
         return None
     with students.locked(paths.exam):
         exam = students.read_or_set_aside(paths.exam, OpenExam, FORMAT)
         recorded = students.load(exam.student).exams if exam else ()
-        if exam and any(
-            sitting.started == exam.sitting.started and sitting.submitted for sitting in recorded
-        ):
+        graded = {sitting.started for sitting in recorded if sitting.submitted}
+        if exam and exam.sitting.started in graded:
             paths.exam.unlink()  # close() was interrupted, or the lab is an older copy
             return None
     return exam
 
 
 def save(paths: LabPaths, exam: OpenExam) -> None:
-    """Store it in the student's record, and then in the lab."""
+    """Store the sitting in the student's record, and then the whole exam in the lab."""
     students.change(exam.student, lambda record: record.with_exams([exam.sitting]))
     with students.locked(paths.exam):
         students.write(paths.exam, exam.model_copy(update={"format": exam.oldest_format}))
 
 
 def close(paths: LabPaths, student: str, result: Sitting, review: ExamReview) -> None:
+    """Store the result in the student's record, and then remove the open exam from the lab."""
     students.change(student, lambda record: record.with_exams([result], review))
     discard(paths)
 

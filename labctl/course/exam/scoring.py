@@ -23,7 +23,10 @@ MAX_FINDINGS = 4
 
 
 def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[CheckLoss]:
-    """A check gives its points only if it passes on all its nodes. One that was skipped gives none."""
+    """Yield a loss for each check that did not pass on all of its nodes.
+
+    A check with points also loses them if it was skipped. One without points is a loss only if it failed.
+    """
     for task in paper.tasks:
         for check in task.checks:
             missed = [
@@ -49,20 +52,24 @@ def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[CheckLoss]:
 
 
 def charged(paper: Exam, lost: Iterable[CheckLoss]) -> list[CheckLoss]:
-    """The first loss of each check. One that counts for a part that is not lost yet becomes that part's."""
+    """Return the final list of losses, with one per check, and with `counts_for` applied.
+
+    A failed check without points costs the points of the check that its task's `counts_for` names. Its loss
+    is then listed under that check, unless that check has lost its points already.
+    """
     by_check: dict[str, CheckLoss] = {}
     for loss in lost:
         by_check.setdefault(loss.check, loss)
     for task in paper.tasks:
-        for check, part in task.counts_for.items():
-            if check in by_check and part not in by_check:
-                update = {"check": part, "points": task.points[part]}
-                by_check[part] = by_check.pop(check).model_copy(update=update)
+        for check, paying_check in task.counts_for.items():
+            if check in by_check and paying_check not in by_check:
+                update = {"check": paying_check, "points": task.points[paying_check]}
+                by_check[paying_check] = by_check.pop(check).model_copy(update=update)
     return list(by_check.values())
 
 
 def graded(sitting: Sitting, paper: Exam, lost: Sequence[CheckLoss], submitted: float) -> Sitting:
-    """The sitting with its result. submitted: seconds since the epoch."""
+    """Return the sitting with its points and its verdict. submitted: seconds since the epoch."""
     failed = {loss.check for loss in lost}
     earned = {
         task.id: sum(points for check, points in task.points.items() if check not in failed)
@@ -93,7 +100,10 @@ def graded(sitting: Sitting, paper: Exam, lost: Sequence[CheckLoss], submitted: 
 def review(
     sitting: Sitting, paper: Exam, lost: Sequence[CheckLoss], fill: Callable[[str], str]
 ) -> ExamReview:
-    """fill: inserts the lab's variables into a text."""
+    """Return the details of a result: each task's text, with the checks that lost points.
+
+    fill: inserts the lab's variables into a text.
+    """
     by_check = {loss.check: loss for loss in lost}
     return ExamReview(
         started=sitting.started,

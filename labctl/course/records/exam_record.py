@@ -22,6 +22,7 @@ MAX_MINUTES: Final = 24 * 60
 
 
 def _with_offset(value: str) -> str:
+    """Validate a time in ISO 8601, which must have a UTC offset. Raises ValueError."""
     if dt.datetime.fromisoformat(value).utcoffset() is None:
         raise ValueError("the time has no UTC offset")
     return value
@@ -109,9 +110,10 @@ class ExamReview(Frozen):
 
 
 def merged(*groups: Iterable[Sitting]) -> tuple[Sitting, ...]:
-    """Each sitting once, oldest first. A result is final: of two, that of the earlier group stays.
+    """Merge lists of sittings into one that has each sitting once, oldest first.
 
-    Beyond MAX_SITTINGS the oldest are dropped, those that a teacher has assigned last.
+    A result is final: if two groups have one for the same sitting, that of the earlier group is kept. Beyond
+    MAX_SITTINGS, the oldest are dropped, beginning with those that no teacher has assigned.
     """
     by_start: dict[str, Sitting] = {}
     for group in groups:
@@ -124,9 +126,14 @@ def merged(*groups: Iterable[Sitting]) -> tuple[Sitting, ...]:
 
 
 def for_teacher(sittings: Sequence[Sitting]) -> Sitting | None:
-    """The last assigned sitting, which later practice does not replace; else the last graded or begun one."""
-    return max(
-        sittings,
-        key=lambda sitting: (sitting.assigned, sitting.assigned or bool(sitting.submitted), sitting.started),
-        default=None,
-    )
+    """Choose the sitting that the teacher's table shows for a student.
+
+    It is the last one that a teacher has assigned, even if the student has practised since. Without such a
+    sitting, it is the last one that was graded, or else the last one that was started.
+    """
+
+    def rank(sitting: Sitting) -> tuple[bool, bool, str]:
+        is_graded_practice = not sitting.assigned and bool(sitting.submitted)
+        return sitting.assigned, is_graded_practice, sitting.started
+
+    return max(sittings, key=rank, default=None)

@@ -21,14 +21,17 @@ ACTIVITY: Final = {"failing", "solves", "updated", "all_hints", "ready"}
 
 
 def state_of(record: ExerciseRecord) -> str:
-    """done, open (started but not passed) or todo."""
+    """Return an exercise's state in an export: "done", "open" (started but not passed) or "todo"."""
     return "done" if record.passed else "open" if record.started else "todo"
 
 
 def export(
     exercises: Iterable[str], known: CourseProgress, *, student: str, exams: Iterable[Sitting] = ()
 ) -> dict[str, Any]:
-    """The document that labctl.course.class_report merges. exercises: ids to list even if not started."""
+    """Return a learner's progress as the JSON document that labctl.course.class_report merges.
+
+    exercises: the ids to list even if they were never started.
+    """
     return {
         "format": FORMAT,
         "student": student,
@@ -41,13 +44,13 @@ def export(
 
 
 def exam_entries(exams: Iterable[Sitting]) -> dict[str, Any]:
-    """The key `exams` of an export, which it has only if there are any."""
+    """Return the key `exams` of an export, or nothing if the learner has taken no exam."""
     sittings = [sitting.model_dump(mode="json") for sitting in exams]
     return {"exams": sittings} if sittings else {}
 
 
 def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:
-    """The keys `exercises` and `activity` of an export."""
+    """Return the keys `exercises` and `activity` of an export, which divide each record's fields."""
     return {
         "exercises": {
             name: {"state": state_of(record), **record.model_dump(mode="json", exclude=ACTIVITY)}
@@ -67,7 +70,7 @@ def write(document: dict[str, Any], path: Path) -> None:
 
 
 def of_record(exercise: str, record: ExerciseRecord, lab: str) -> CheckResult:
-    """An exercise's last grading as a single result."""
+    """Summarize an exercise's record as one check result: passed, failed at its last grading, or not done."""
     if record.passed:
         day, hints = record.passed[:10], record.hints
         if record.solved:

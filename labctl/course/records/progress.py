@@ -25,7 +25,10 @@ OF_STUDENT: Final = {"student", "exercises", "cases"}  # not stored in the lab
 
 
 class Attempt(Frozen):
-    """The lab's own copy of these values: the student may be doing the same exercise in another lab."""
+    """The current attempt at a lab's active exercise. The fields are those of ExerciseRecord, and its case.
+
+    The lab stores its own copy, because the student may be doing the same exercise in another lab.
+    """
 
     started: str = ""
     shown: Count = 0
@@ -34,14 +37,18 @@ class Attempt(Frozen):
 
 
 class CourseProgress(Frozen):
-    """The state of one lab, and the record of one student.
+    """The course state of one lab, joined with the record of one student.
 
     active: the id of the active exercise, or "".
-    at, rest: the start state in which `finish` left the lab and the digest of its facts, or "".
-    lang: the last value of --lang.  folders: the course directories of the last exercise started.
-    owner: the student who started that exercise.  assigned: they were named, rather than logged in.
-    track: the day or `path` that they follow.  home: the lab whose course commands are passed on to this one.
-    student, exercises, cases: the record.
+    at: the start state in which `finish` left the lab, or "".
+    rest: a digest of the lab's facts at that time, which shows whether the lab has changed since.
+    lang: the last value of --lang.
+    folders: the course directories of the exercise that was started last.
+    owner: the student who started that exercise.
+    assigned: that student was named explicitly, and is not just the user who was logged in.
+    track: the day that the student follows, or `path` for the beginners' path.
+    home: the lab whose course commands are passed on to this one.
+    student, exercises, cases: these come from the student's record, and are not stored in the lab.
     """
 
     format: Literal[1, 2, 3] = FORMAT
@@ -61,18 +68,23 @@ class CourseProgress(Frozen):
     cases: Mapping[str, str] = Field(default_factory=dict)
 
     def of(self, exercise: str) -> ExerciseRecord:
+        """Return the student's record of an exercise, which is empty if they have not started it."""
         return self.exercises.get(exercise, ExerciseRecord())
 
     def with_record(self, exercise: str, **changes: object) -> CourseProgress:
+        """Return a copy in which these fields of an exercise's record are changed."""
         record = ExerciseRecord.model_validate(self.of(exercise).model_dump() | changes)
         return self.model_copy(update={"exercises": {**self.exercises, exercise: record}})
 
     def with_case(self, exercise: str, case: str) -> CourseProgress:
-        """case: "" for an exercise that has none."""
+        """Return a copy that remembers the case started last. case: "" for an exercise without cases."""
         return self.model_copy(update={"cases": {**self.cases, exercise: case}}) if case else self
 
     def cleared(self, exercises: Collection[str], *, started: str) -> CourseProgress:
-        """Without the records of these exercises, except for the start time of the one just started."""
+        """Return a copy without the records of these exercises.
+
+        started: the exercise that has just been started. Its record keeps only its start time.
+        """
         others = {name: record for name, record in self.exercises.items() if name not in exercises}
         fresh = {started: ExerciseRecord(started=self.of(started).started)}
         return self.model_copy(update={"exercises": others | fresh})
@@ -83,19 +95,24 @@ class CourseProgress(Frozen):
 
 
 def student_of(state: CourseProgress) -> str:
-    """Whose record the caller sees and starts exercises for. Raises UsageError.
+    """Return the student whose record the caller sees, and for whom they start exercises.
 
-    A name that was given stays with the lab, so a teacher can act for the student. Plain root stands for
-    the lab's last student, so `su` and `sudo` lead to the same record.
+    A name that was given explicitly stays with the lab, so that a teacher can act for the student. A plain
+    root login stands for the lab's last student, so that `su` and `sudo` lead to the same record. Raises
+    UsageError.
     """
     if name := students.named():
         return name
     login = students.login()
-    return state.owner if state.owner and (state.assigned or login == students.ROOT) else login
+    acts_for_owner = state.assigned or login == students.ROOT
+    return state.owner if state.owner and acts_for_owner else login
 
 
 def of_lab(paths: LabPaths) -> CourseProgress:
-    """The lab's state alone; empty if there is none. Raises BadFile for a newer format."""
+    """Read the lab's state without a student's record. It is empty if the file is missing or damaged.
+
+    Raises BadFile for a newer format.
+    """
     try:
         found = students.read(paths.course, CourseProgress, FORMAT)
     except students.DAMAGE:
@@ -105,9 +122,10 @@ def of_lab(paths: LabPaths) -> CourseProgress:
 
 
 def load(paths: LabPaths, student: str = "") -> CourseProgress:
-    """The lab's state with a student's record. The lab need not exist. Raises BadFile, UsageError.
+    """Read the lab's state, joined with a student's record. The lab need not exist.
 
     student: by default the one who started the active exercise, or else student_of().
+    Raises BadFile, UsageError.
     """
     state = of_lab(paths)
     student = student or _default_student(state)
@@ -115,7 +133,11 @@ def load(paths: LabPaths, student: str = "") -> CourseProgress:
 
 
 def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress], student: str = "") -> None:
-    """Update what load() returns, under the locks of both files. Raises UsageError if there is no lab."""
+    """Change the lab's state and the student's record together, under the locks of both files.
+
+    how: gets what load() would return, and returns the changed copy.
+    Raises UsageError if there is no lab.
+    """
     with locked(paths) as state:
         name = student or _default_student(state)
         changed = state
@@ -136,7 +158,10 @@ def update(paths: LabPaths, **fields: object) -> None:
 
 
 def catch_up(paths: LabPaths, student: str) -> None:
-    """Take over the help used in the lab's attempt from the record, which is newer if the lab is a copy."""
+    """Update the lab's count of hints, and its use of the solution, from the student's record.
+
+    The record is newer if the lab was restored from a copy.
+    """
     with locked(paths) as state:
         attempt, recorded = state.attempt, students.load(student).exercises.get(state.active)
         if recorded and recorded.started == attempt.started and state.belongs_to(student):
@@ -162,12 +187,18 @@ def locked(paths: LabPaths) -> Iterator[CourseProgress]:
 
 
 def save(paths: LabPaths, state: CourseProgress) -> None:
-    """Write the lab's part; an older format keeps its record. The caller must hold the lock."""
+    """Write the lab's state. The caller must hold its lock.
+
+    A file in an older format still contains the student's record, which is then written, too.
+    """
     students.write(paths.course, state, exclude=OF_STUDENT if state.format == FORMAT else None)
 
 
 def with_attempt(view: CourseProgress) -> CourseProgress:
-    """With the attempt taken from the record of the active exercise, if that is this student's."""
+    """Return a copy whose `attempt` is taken from the student's record of the active exercise.
+
+    Nothing changes if no exercise is active, or if another student has started it.
+    """
     if not view.active or not view.belongs_to(view.student):
         return view
     record, case = view.of(view.active), view.cases.get(view.active, "")
@@ -180,6 +211,11 @@ def _default_student(state: CourseProgress) -> str:
 
 
 def _joined(state: CourseProgress, record: StudentRecord, student: str) -> CourseProgress:
+    """Combine the lab's state with a student's record.
+
+    For the active exercise, the lab's own attempt replaces the one in the record, which may be from another
+    lab.
+    """
     if state.format < FORMAT:  # it could not be migrated, e.g. on a full disk
         record = record.merged(state.exercises, state.cases)
         state = with_attempt(state.model_copy(update={"student": student}))

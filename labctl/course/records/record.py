@@ -1,4 +1,7 @@
-"""The history of one exercise, and how starting, help and grading change it."""
+"""A student's record of one exercise, and how starting, help and grading change it.
+
+The functions `changes_*` return new values for some fields, which CourseProgress.with_record() applies.
+"""
 
 from __future__ import annotations
 
@@ -24,14 +27,24 @@ class Failure(Result):
 
 
 class ExerciseRecord(Frozen):
-    """Times are UTC in ISO 8601, or "".
+    """What a student has done in one exercise. The fields' names are keys of stored files and exports.
 
-    hints, solved: the help used in the attempt that passed, or else in the last one.
-    shown, helped: the help used in the current attempt.
-    checks: the number of gradings.  right, wrong: passed and failed checks of the last grading.
-    failing: by check id, in the current attempt.  solves: the attempts that used the solution.
+    Times are UTC in ISO 8601, or "" for never:
+    started: the start of the current attempt.
+    passed: the pass that counts. It is the first one, unless only a later one did without the solution.
+    finished: when the current attempt was ended.
     updated: the last change of this record.
-    all_hints: the hints of all attempts; see hints_used().
+
+    Help, which means hints and the reference solution:
+    shown, helped: the number of hints shown in the current attempt, and whether it used the solution.
+    hints, solved: the same for the attempt whose pass counts, or else for the last attempt.
+    all_hints, solves: the hints of all attempts, and the number of attempts that used the solution. Read them
+    with hints_used() and solutions_used().
+
+    Grading:
+    checks: the number of gradings.
+    right, wrong: the numbers of checks that passed and failed in the last grading.
+    failing: the checks that fail in the current attempt, by id.
     ready: the quick checks passed at their last evaluation, and the current attempt has no pass yet.
     """
 
@@ -72,80 +85,120 @@ def is_unfinished(record: AttemptTimes) -> bool:
 
 
 def hints_used(record: ExerciseRecord) -> int:
-    """The number of hints in all attempts. Older versions counted only those of single attempts."""
+    """Return the number of hints in all attempts. Older versions counted only those of single attempts."""
     return max(record.all_hints, record.hints, record.shown)
 
 
 def solutions_used(record: ExerciseRecord) -> int:
-    """The number of attempts that used the solution. The first release stored only `solved`."""
+    """Return the number of attempts that used the solution. The first release stored only `solved`."""
     return max(record.solves, int(record.solved))
 
 
-def _help_used(record: ExerciseRecord) -> dict[str, object]:
-    """The totals, which must be stored before the values of an attempt are replaced."""
+def _help_totals(record: ExerciseRecord) -> dict[str, object]:
+    """Return the fields that count the help of all attempts.
+
+    In an older record, they follow from one attempt's values, so store them before those are replaced.
+    """
     return {"all_hints": hints_used(record), "solves": solutions_used(record)}
 
 
-def started(record: ExerciseRecord) -> dict[str, object]:
-    """The fields that change when an attempt starts."""
-    again = {"started": now(), "updated": now(), "finished": "", "shown": 0, "helped": False, "failing": {}}
-    again |= {"ready": False, **_help_used(record)}
-    return again if record.passed else again | {"hints": 0, "solved": False}
+def changes_at_start(record: ExerciseRecord) -> dict[str, object]:
+    """Return the fields that change when a new attempt starts."""
+    changes = {"started": now(), "updated": now(), "finished": "", "shown": 0, "helped": False, "failing": {}}
+    changes |= {"ready": False, **_help_totals(record)}
+    if not record.passed:  # otherwise these two keep describing the attempt that passed
+        changes |= {"hints": 0, "solved": False}
+    return changes
 
 
-def reopened(record: ExerciseRecord, *, shown: int, used_solution: bool) -> dict[str, object]:
-    """The fields that change when an attempt with this help continues. The last one's help counts, too."""
+def changes_at_reopening(record: ExerciseRecord, *, shown: int, used_solution: bool) -> dict[str, object]:
+    """Return the fields that change when a student returns to a saved attempt.
+
+    shown, used_solution: the hints and the solution in that attempt. The student has also seen the help of
+    their latest attempt, so the greater of the two counts.
+    """
     shown, used_solution = max(shown, record.shown), used_solution or record.helped
-    again = started(record) | {"shown": shown, "helped": used_solution}
-    return again if record.passed else again | {"hints": shown, "solved": used_solution}
+    changes = changes_at_start(record) | {"shown": shown, "helped": used_solution}
+    if not record.passed:  # otherwise these two keep describing the attempt that passed
+        changes |= {"hints": shown, "solved": used_solution}
+    return changes
 
 
-def helped(
+def changes_after_help(
     record: ExerciseRecord, *, hints: int | None = None, solved: bool | None = None
 ) -> dict[str, object]:
-    """The fields that change when a hint or the solution is shown."""
-    shown = record.shown if hints is None else hints
-    ran = record.helped if solved is None else solved
-    solves = record.solves + (ran and not record.helped)
-    changes: dict[str, object] = {"shown": shown, "helped": ran, "solves": solves, "updated": now()}
-    changes["all_hints"] = hints_used(record) + max(0, shown - record.shown)
-    return changes if record.passed else changes | {"hints": shown, "solved": ran}
+    """Return the fields that change when the student gets a hint or the solution.
+
+    hints: the number of hints that the current attempt has had now.
+    solved: whether it has used the solution. None leaves either value as it is.
+    """
+    hints_shown = record.shown if hints is None else hints
+    used_solution = record.helped if solved is None else solved
+    new_hints = max(0, hints_shown - record.shown)
+    is_first_use_of_solution = used_solution and not record.helped
+    changes: dict[str, object] = {
+        "shown": hints_shown,
+        "helped": used_solution,
+        "solves": record.solves + int(is_first_use_of_solution),
+        "all_hints": hints_used(record) + new_hints,
+        "updated": now(),
+    }
+    if not record.passed:  # otherwise these two keep describing the attempt that passed
+        changes |= {"hints": hints_shown, "solved": used_solution}
+    return changes
 
 
-def graded(record: ExerciseRecord, *, right: int, wrong: int, done: bool) -> dict[str, object]:
-    """The fields that change with a grading. Passing without the solution replaces passing with it."""
+def changes_after_grading(record: ExerciseRecord, *, right: int, wrong: int, done: bool) -> dict[str, object]:
+    """Return the fields that change when an attempt is graded.
+
+    right, wrong: the numbers of checks that passed and failed.
+    done: the attempt has passed.
+    """
     changes: dict[str, object] = {"checks": record.checks + 1, "updated": now()}
-    if wrong or right >= record.right or not record.passed:  # otherwise it only skipped the proofs
+    # A quick check after a pass has fewer results, and must not replace the counts of the full grading.
+    only_skipped_proofs = record.passed and not wrong and right < record.right
+    if not only_skipped_proofs:
         changes |= {"right": right, "wrong": wrong}
-    if done and (not record.passed or (record.solved and not record.helped)):
-        changes |= {"passed": now(), "hints": record.shown, "solved": record.helped, **_help_used(record)}
+    # The first pass counts, unless it used the solution and this attempt did not.
+    is_better_pass = not record.passed or (record.solved and not record.helped)
+    if done and is_better_pass:
+        changes |= {"passed": now(), "hints": record.shown, "solved": record.helped, **_help_totals(record)}
     return changes
 
 
 def failing(
     record: ExerciseRecord, failed: Mapping[str, int | None], skipped: Collection[str]
 ) -> dict[str, Failure]:
-    """The failures after an evaluation. failed: each check's task. A skipped check keeps its entry."""
+    """Return the new value of `record.failing` after the checks were evaluated.
+
+    failed: for each failed check, the number of its task.
+    A check that was failing before keeps its entry, and so its time, if it fails again or was skipped.
+    """
     kept = {name: failure for name, failure in record.failing.items() if name in failed or name in skipped}
     return {name: Failure(since=now(), task=task) for name, task in failed.items()} | kept
 
 
-def better(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
-    """Of two records of one exercise: the passed one, the one without the solution, else the later one."""
-    return max(
-        first,
-        second,
-        key=lambda record: (bool(record.passed), bool(record.passed) > record.solved, record.started),
-    )
+def better_record(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
+    """Of two records of one exercise, return the one with the better pass, or else the one started later."""
+    return max(first, second, key=lambda record: (_rank_of_pass(record), record.started))
 
 
-def continued(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
-    """Of two copies of one record: the one that changed last, or else the first, with the better pass."""
+def merged_copies(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
+    """Merge two copies of one record, e.g. from the gateway and from a student's instance.
+
+    The current attempt comes from the copy that changed last, or from `first` if neither did. The better pass
+    and the higher totals of help are kept.
+    """
     latest = max(first, second, key=lambda record: (record.started, record.updated))
-    best = max(
-        latest, first, second, key=lambda record: (bool(record.passed), bool(record.passed) > record.solved)
-    )
+    best = max(latest, first, second, key=_rank_of_pass)  # of equal ones, max() returns the first
     changes = best.model_dump(include={"passed", "hints", "solved"})
     changes["solves"] = max(first.solves, second.solves)
     changes["all_hints"] = max(first.all_hints, second.all_hints)
     return latest.model_copy(update=changes)
+
+
+def _rank_of_pass(record: ExerciseRecord) -> int:
+    """Return 0 without a pass, 1 for a pass that used the solution, and 2 for one that did not."""
+    if not record.passed:
+        return 0
+    return 1 if record.solved else 2

@@ -22,7 +22,7 @@ from labctl.base.paths import students_root
 from labctl.base.text import Text
 from labctl.course.records import exam_record
 from labctl.course.records.exam_record import ExamReview, Sitting
-from labctl.course.records.record import ExerciseRecord, better, continued
+from labctl.course.records.record import ExerciseRecord, better_record, merged_copies
 from labctl.labfile.sections import Frozen
 
 # A record has the oldest format that can hold it, so that older versions read it.
@@ -39,7 +39,11 @@ Model = TypeVar("Model", bound=BaseModel)
 
 
 class StudentRecord(Frozen):
-    """cases: by exercise, the case that was started last.  review: of the last exam that was graded."""
+    """The content of a student's file.
+
+    cases: for each exercise, the case that was started last.
+    review: the details of the last exam that was graded.
+    """
 
     format: Literal[1, 2, 3] = 1
     student: str
@@ -49,39 +53,52 @@ class StudentRecord(Frozen):
     review: ExamReview | None = Field(default=None, exclude_if=lambda review: review is None)
 
     def with_exams(self, sittings: Iterable[Sitting], review: ExamReview | None = None) -> StudentRecord:
-        """With these sittings, unless it has their results already, and with the later review."""
+        """Return a copy with these sittings added, and with the later of the two reviews.
+
+        A sitting that has a result already keeps it.
+        """
         if not (exams := exam_record.merged(self.exams, sittings)):
             return self
-        latest = max(filter(None, (self.review, review)), key=lambda sitting: sitting.started, default=None)
+        latest = max(filter(None, (self.review, review)), key=lambda found: found.started, default=None)
         return self.model_copy(update={"exams": exams, "review": latest}).with_format()
 
     def with_format(self) -> StudentRecord:
-        """With the number of the oldest format that can hold it."""
+        """Return a copy with the number of the oldest format that can hold its content."""
         if any(record.all_hints or record.ready for record in self.exercises.values()):
             return self.model_copy(update={"format": FORMAT})
         return self.model_copy(update={"format": WITH_EXAMS if self.exams else 1})
 
     def merged(self, exercises: Mapping[str, ExerciseRecord], cases: Mapping[str, str]) -> StudentRecord:
-        """With the better record of each exercise."""
-        best = {name: better(self.exercises.get(name, record), record) for name, record in exercises.items()}
+        """Return a copy with these exercises added. If both have an exercise, the better record is kept."""
+        best = {
+            name: better_record(self.exercises.get(name, record), record)
+            for name, record in exercises.items()
+        }
         both = {"exercises": {**self.exercises, **best}, "cases": {**cases, **self.cases}}
         return self.model_copy(update=both)
 
     def synchronized(self, other: StudentRecord, *, other_wins: bool) -> StudentRecord:
-        """With the latest attempt and the best pass of each exercise. other_wins: if the times are equal."""
+        """Merge this record with another host's copy, keeping each exercise's latest attempt and best pass.
+
+        other_wins: prefer the other copy where both changed at the same time.
+        Raises BadFile if the result has too many exercises.
+        """
         first, second = (other, self) if other_wins else (self, other)
         exercises = {**second.exercises, **first.exercises}
         if len(exercises) > MAX_EXERCISES:
             raise _not_a_record()
         for name in first.exercises.keys() & second.exercises.keys():
-            exercises[name] = continued(first.exercises[name], second.exercises[name])
+            exercises[name] = merged_copies(first.exercises[name], second.exercises[name])
         cases = {name: case for name, case in {**second.cases, **first.cases}.items() if name in exercises}
         both = self.model_copy(update={"exercises": exercises, "cases": cases})
         return both.with_exams(other.exams, other.review)
 
 
 def received(dumped: bytes) -> StudentRecord:
-    """A record from a host on which the student is root, so that it may hold anything. Raises BadFile."""
+    """Parse and validate a record that another host has sent. Raises BadFile.
+
+    The student is root on that host, so the record may contain anything.
+    """
     try:
         record = StudentRecord.model_validate_json(dumped)
         ids = [*record.exercises, *record.cases.values()]
@@ -98,7 +115,10 @@ def _is_id(text: str) -> bool:
 
 
 def _is_plausible(record: ExerciseRecord) -> bool:
-    """Raises ValueError for a time that is none."""
+    """Whether a received entry is small enough, and has valid ids and times with a UTC offset.
+
+    Raises ValueError if a time cannot be parsed.
+    """
     optional = filter(None, (record.started, record.passed, record.finished, record.updated))
     times = map(
         dt.datetime.fromisoformat, (*optional, *(failure.since for failure in record.failing.values()))
@@ -134,7 +154,7 @@ def valid_name(given: str) -> str:
 
 
 def login() -> str:
-    """The name of the user who called labctl, whoever they became for that."""
+    """Return the login name of the user who called labctl, also if they used sudo or su."""
     if current().owner is None and (name := os.environ.get("SUDO_USER", ROOT)) not in ("", ROOT):
         return name
     account = caller_account()
@@ -147,7 +167,7 @@ def tidy(name: object) -> str:
 
 
 def key(name: str) -> str:
-    """Kim and kim are the same student."""
+    """Return the form in which names are compared: Kim and kim are the same student."""
     return tidy(name).casefold()
 
 
@@ -161,7 +181,10 @@ def names() -> list[str]:
 
 
 def load(name: str) -> StudentRecord:
-    """The record; empty if there is none. Raises BadFile for a newer format."""
+    """Read a student's record. It is empty if the file is missing or damaged.
+
+    Raises BadFile for a newer format.
+    """
     path = path_of(name)
     try:
         found = read(path, StudentRecord, FORMAT)
@@ -182,7 +205,7 @@ def change(name: str, how: Callable[[StudentRecord], StudentRecord]) -> None:
 
 
 def delete(name: str) -> bool:
-    """Returns whether there was a record."""
+    """Delete a student's record, and return whether there was one."""
     path = path_of(name)
     if not path.exists():
         return False

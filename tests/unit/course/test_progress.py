@@ -22,7 +22,12 @@ from labctl.course import catalog
 from labctl.course.files.bilingual import HANGUL
 from labctl.course.records import gradebook, progress, student
 from labctl.course.records.progress import CourseProgress
-from labctl.course.records.record import ExerciseRecord, graded, helped, started
+from labctl.course.records.record import (
+    ExerciseRecord,
+    changes_after_grading,
+    changes_after_help,
+    changes_at_start,
+)
 from labctl.lab import down
 from tests.rig.errors import raises_code
 
@@ -148,21 +153,21 @@ def test_an_attempt_without_help_takes_the_place_of_one_with_it() -> None:
     def then(changes: dict[str, object]) -> ExerciseRecord:
         return ExerciseRecord.model_validate(record.model_dump() | changes)
 
-    record = then(started(record))
-    record = then(helped(record, hints=2))
-    record = then(helped(record, solved=True))
-    record = then(graded(record, right=1, wrong=1, done=False))
+    record = then(changes_at_start(record))
+    record = then(changes_after_help(record, hints=2))
+    record = then(changes_after_help(record, solved=True))
+    record = then(changes_after_grading(record, right=1, wrong=1, done=False))
     assert (record.passed, record.hints, record.solved) == ("", 2, True)
-    record = then(graded(record, right=2, wrong=0, done=True))
+    record = then(changes_after_grading(record, right=2, wrong=0, done=True))
     first = record.passed
     assert (record.hints, record.solved, record.checks) == (2, True, 2)
-    record = then(started(record))
-    record = then(helped(record, hints=1))
+    record = then(changes_at_start(record))
+    record = then(changes_after_help(record, hints=1))
     assert (record.passed, record.hints, record.solved) == (first, 2, True)
-    record = then(graded(record, right=2, wrong=0, done=True))
+    record = then(changes_after_grading(record, right=2, wrong=0, done=True))
     assert (record.hints, record.solved) == (1, False)
-    record = then(helped(then(started(record)), solved=True))
-    record = then(graded(record, right=2, wrong=0, done=True))
+    record = then(changes_after_help(then(changes_at_start(record)), solved=True))
+    record = then(changes_after_grading(record, right=2, wrong=0, done=True))
     assert (record.hints, record.solved) == (1, False), "help does not spoil what was reached without"
 
 

@@ -43,7 +43,9 @@ def begin(paths, exercise=SSH):
     fields = {"active": exercise, "owner": name, "assigned": bool(student.named())}
     progress.change(
         paths,
-        lambda now: now.with_record(exercise, **record.started(now.of(exercise))).model_copy(update=fields),
+        lambda now: now.with_record(exercise, **record.changes_at_start(now.of(exercise))).model_copy(
+            update=fields
+        ),
         name,
     )
 
@@ -54,7 +56,7 @@ def then(paths, how, **values):
 
 def pass_in(paths, exercise=SSH):
     begin(paths, exercise)
-    then(paths, record.graded, right=1, wrong=0, done=True)
+    then(paths, record.changes_after_grading, right=1, wrong=0, done=True)
 
 
 def done(name):
@@ -75,7 +77,7 @@ def test_users_of_one_host_have_their_own_records(monkeypatch):
     monkeypatch.setenv("SUDO_USER", "kim")
     begin(paths)
     monkeypatch.setenv("SUDO_USER", "lee")
-    then(paths, record.graded, right=1, wrong=0, done=True)
+    then(paths, record.changes_after_grading, right=1, wrong=0, done=True)
     assert (done("kim"), done("lee")) == ({SSH}, set()), "the grade goes to the student who started it"
     assert progress.student_of(progress.of_lab(paths)) == "lee"
     monkeypatch.delenv("SUDO_USER")
@@ -100,10 +102,10 @@ def test_invalid_student_names(name):
 def test_help_in_one_lab_is_not_cancelled_by_starting_in_another():
     first, second = lab("one"), lab("two")
     begin(first)
-    then(first, record.helped, hints=2, solved=True)
+    then(first, record.changes_after_help, hints=2, solved=True)
     begin(second)
     assert (progress.load(first).of(SSH).shown, progress.load(second).of(SSH).shown) == (2, 0)
-    then(first, record.graded, right=1, wrong=0, done=True)
+    then(first, record.changes_after_grading, right=1, wrong=0, done=True)
     history = progress.load(second).of(SSH)
     assert (history.solved, history.hints, history.solves, history.helped) == (True, 2, 1, False)
 
@@ -121,7 +123,7 @@ def test_the_teacher_sees_failing_checks_and_solutions(tmp_path, capsys):
     paths = lab("kim")
     with Context(student="kim").active():
         begin(paths)
-    then(paths, record.helped, solved=True)
+    then(paths, record.changes_after_help, solved=True)
     then(paths, lambda now: {"failing": record.failing(now, {"key": 2}, ())})
     Lab("kim").course().progress().write(tmp_path / "kim.json")
     for report in (offline.class_report(), offline.class_report(tmp_path)):

@@ -1,4 +1,4 @@
-"""Places a front end's own processes in a lab's cgroup, and finds their way back."""
+"""Moves a front end's process into a lab's cgroup, and finds the cgroup that a process is in."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def join_lab(directory: Path) -> None:
 
 
 def members_file(pid: int) -> str:
-    """The file cgroup.procs of a process's cgroup; "" if it is unknown."""
+    """Return the path of cgroup.procs in a process's cgroup, or "" if it is unknown."""
     with contextlib.suppress(OSError, IndexError):
         name = Path(f"/proc/{pid}/cgroup").read_text().partition("0::/")[2].splitlines()[0]  # cgroups(7)
         return str(cgroups.cgroup2_mounts()[0] / name / "cgroup.procs")

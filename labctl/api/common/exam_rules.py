@@ -18,7 +18,7 @@ def in_exam(lab: LabHandle) -> bool:
 
 
 def refuse_during_exam(lab: LabHandle) -> None:
-    """For an operation that would help the student or discard their work. Raises UsageError."""
+    """Raise UsageError during an exam. For operations that would help the student or discard their work."""
     if in_exam(lab):
         raise UsageError(
             Text("This is not available during the exam in lab {lab}.", lab=lab.name),
@@ -29,7 +29,7 @@ def refuse_during_exam(lab: LabHandle) -> None:
 
 
 def refuse_after_submission(lab: LabHandle) -> None:
-    """For an operation that could change work that is submitted, and not graded yet. Raises UsageError."""
+    """Raise UsageError while a submitted exam waits to be graded. For operations that could change it."""
     if (exam := _open_exam(lab)) and exam.handed_in:
         raise UsageError(
             Text("The exam in lab {lab} is submitted, and waits to be graded.", lab=lab.name),
@@ -39,7 +39,10 @@ def refuse_after_submission(lab: LabHandle) -> None:
 
 
 def require_own_work(lab: LabHandle, snapshot_created: str | None) -> None:
-    """During an exam, only a snapshot of the same sitting may be restored. Raises UsageError."""
+    """Raise UsageError if an exam is open, and the snapshot to restore was not created during it.
+
+    snapshot_created: the snapshot's time in ISO 8601, or None if it is unknown.
+    """
     refuse_after_submission(lab)
     if (exam := _open_exam(lab)) is None:
         return

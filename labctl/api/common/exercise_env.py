@@ -84,7 +84,7 @@ def environment_of(lab: LabHandle, *, lock_timeout: float = 0.0) -> ExerciseEnv:
 
 @contextmanager
 def connected(lab: LabHandle, *, lock_timeout: float = 0.0) -> Iterator[ExerciseEnv]:
-    """environment_of(), disconnected after the block."""
+    """Yield environment_of(lab), and close its connection to the engine after the block."""
     env = environment_of(lab, lock_timeout=lock_timeout)
     try:
         yield env
@@ -93,7 +93,10 @@ def connected(lab: LabHandle, *, lock_timeout: float = 0.0) -> Iterator[Exercise
 
 
 def mirror_refusal(lab: LabHandle, exercise: Exercise) -> HostLacks | None:
-    """The error for an exercise that needs a package mirror which the lab cannot reach. Changes no node."""
+    """Return the error to raise if the exercise needs a package mirror that the lab cannot reach.
+
+    The test changes no node.
+    """
     if not exercise.needs_mirror:
         return None
     from labctl.course import mirror
@@ -120,7 +123,10 @@ def variable_names() -> frozenset[str]:
 
 @cache
 def _largest_labs() -> tuple[LabSpec, ...]:
-    """Built-in labs that together have every machine. Each command of the course needs them."""
+    """Return built-in labs that together have every node that an exercise can name.
+
+    They are cached, because each command of the course needs them.
+    """
     from labctl.labfile.load import load_lab
     from labctl.labfile.sections import MAX_NODES
 
@@ -129,19 +135,23 @@ def _largest_labs() -> tuple[LabSpec, ...]:
 
 
 def printed_variables(family: str, scenario: str | None) -> dict[str, str]:
-    """The values that the built-in lab, with this scenario, has for a family."""
+    """Return the variables' values for printed material: those of the built-in lab with this scenario."""
     from labctl.labfile.load import load_lab
 
     return described_variables(load_lab("default", scenario=scenario).model_copy(update={"family": family}))
 
 
 def described_variables(lab: LabSpec) -> dict[str, str]:
-    """The values for a lab that need not exist. Those of the family are missing while it is `auto`."""
+    """Return the variables' values for a lab that need not exist.
+
+    With family `auto`, the family's are missing.
+    """
     family = {} if lab.family == "auto" else _family_variables(lab.family)
     return of_lab(lab, family, _machine_variables(lab, ClusterTimeouts()))
 
 
 def _machine_variables(lab: LabSpec, timeouts: ClusterTimeouts) -> dict[str, str]:
+    """Return the variables for the shared disks' paths, and for timeouts that follow the nodes' speed."""
     return {
         **{f"disk.{disk.name}": saveconfig.stable_path(lab, disk.name) for disk in lab.storage.disks},
         "pace.operation": str(timeouts.operation_seconds(60)),

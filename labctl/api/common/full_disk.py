@@ -19,7 +19,10 @@ PROBE_BYTES = 64 * 1024
 
 
 def is_disk_full(directory: Path) -> bool:
-    """Whether root cannot write there. Only a write tells, because a file system may reserve blocks."""
+    """Whether even root can no longer write to this directory.
+
+    A file system may reserve blocks for root, so if little space is reported, a test write decides.
+    """
     try:
         info = os.statvfs(directory)
         if info.f_bavail * info.f_frsize < PROBE_BYTES:
@@ -41,13 +44,13 @@ def disk_full_error(paths: LabPaths) -> HostLacks:
 
 
 def warn_if_full(paths: LabPaths, warn: ProgressCallback) -> None:
-    """For a command that still works, but shows only the consequences."""
+    """Warn if the lab's disk is full. For commands that still work, but would show only the consequences."""
     if is_disk_full(paths.root) and (error := explained(disk_full_error(paths), paths)):
         warn(error.text)
 
 
 def explained(error: LabError | OSError, paths: LabPaths) -> LabError | None:
-    """The error to report if a full disk has caused this one."""
+    """If a full disk has caused the error, return an error that says so and what to delete; else None."""
     if isinstance(error, OSError):
         known = from_os(error) if is_full(error) else None
     elif error.code in NO_SPACE:

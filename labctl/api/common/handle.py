@@ -57,7 +57,10 @@ def operation(function: Callable[Concatenate[Subject, P], T]) -> Callable[Concat
 
 
 def _for_full_disk(error: LabError | OSError, subject: object) -> LabError | None:
-    """subject: of an operation; a course and an exam have their lab as `.lab`."""
+    """Return a clearer error if a full disk has caused this one in an operation on a lab; else None.
+
+    subject: the operation's first argument. It is a lab, or has one as `.lab`, as a course and an exam do.
+    """
     lab = getattr(subject, "lab", subject)
     if not isinstance(lab, LabHandle) or isinstance(error, UsageError):
         return None
@@ -92,7 +95,7 @@ def require_root() -> None:
 
 
 def valid_lab_name(name: str) -> str:
-    """The name, which is safe to use in paths. Raises UsageError."""
+    """Return the name if it is a valid lab name, which is safe to use in paths. Raises UsageError."""
     if not LAB_NAME.fullmatch(name):
         raise UsageError(
             Text("{name!r} is not a valid lab name.", name=name),
@@ -138,7 +141,10 @@ class LabHandle:
         return start.find(self.paths) is not None
 
     def require_exists(self, *, alternative: str = "") -> LabPaths:
-        """The lab's paths. alternative: what the user can do without a lab. Raises UsageError."""
+        """Return the lab's paths, or raise UsageError if the lab does not exist.
+
+        alternative: tells the user what they can do without a lab.
+        """
         if not self.exists:
             raise UsageError(
                 Text("There is no lab {lab!r}.", lab=self.name),
@@ -149,7 +155,10 @@ class LabHandle:
         return self.paths
 
     def require_running(self) -> Bubble:
-        """The lab's namespaces. Raises UsageError, ActionFailed."""
+        """Return the lab's bubble.
+
+        Raises UsageError if there is no such lab, and ActionFailed if it is off.
+        """
         from labctl.base import crashes
         from labctl.bubble import start
 

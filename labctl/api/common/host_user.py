@@ -29,7 +29,7 @@ def home() -> Path:
 
 @contextlib.contextmanager
 def own_connections() -> Iterator[peers.PeerUidFilter]:
-    """A filter that accepts the loopback connections of this user, of root, and in WSL of Windows."""
+    """Yield a filter that accepts only loopback connections of this user, of root and, in WSL, of Windows."""
     kind = peers.WindowsPeerFilter if wsl.shares_loopback() else peers.PeerUidFilter
     with peers.CONNECTIONS.open("rb") as table:
         yield kind(table.fileno(), frozenset({*callers.callers(), os.getuid()}))
@@ -47,7 +47,10 @@ def open_browser(url: str) -> bool:
 
 
 def browser_command(url: str, environment: Mapping[str, str]) -> list[str]:
-    """The first installed program of $BROWSER, else the desktop's opener; empty if there is no desktop."""
+    """Return the command that opens the URL, or an empty list if there is no browser.
+
+    It runs the first installed program of $BROWSER, or else the desktop's opener.
+    """
     candidates = [command for command in environment.get("BROWSER", "").split(os.pathsep) if command.strip()]
     # Not wslview: few distributions have it, and it first requests the URL itself, which uses up a ticket.
     if opener := wsl.windows_program("rundll32.exe"):
@@ -64,7 +67,11 @@ def browser_command(url: str, environment: Mapping[str, str]) -> list[str]:
 
 
 def _environment_before_sudo(account: pwd.struct_passwd) -> dict[str, str]:
-    """sudo drops the session's variables, but its own process still has them (proc_pid_environ(5))."""
+    """Return the environment of the user's desktop session, which a browser needs.
+
+    sudo drops the session's variables, but its own process still has them (proc_pid_environ(5)). Without such
+    a process, the environment is put together from this one's.
+    """
     import psutil
 
     identity = {"HOME": account.pw_dir, "USER": account.pw_name, "LOGNAME": account.pw_name}

@@ -10,7 +10,10 @@ from labctl.base.text import Text
 
 
 def recover(lab: LabHandle, *, lock_timeout: float = 0) -> None:
-    """Leaves a transaction alone whose command is still running after lock_timeout seconds."""
+    """Put back the student's work if a command was killed while it replaced that work.
+
+    Nothing happens if that command is still running, or if the lab stays locked for lock_timeout seconds.
+    """
     if not lab.paths.undo.exists():
         return
     from labctl.lab import lock

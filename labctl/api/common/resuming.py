@@ -26,7 +26,10 @@ LOCK_SECONDS = 900.0
 
 
 def before_power_off(lab: LabHandle) -> None:
-    """Record what the student has solved. A failure does not keep the lab from being powered off."""
+    """Record which tasks the student has solved, to tell them from those that the next boot may solve.
+
+    A failure is only logged, so that the lab can still be powered off.
+    """
     try:
         exercise = _active_exercise(lab)
         if exercise and preparation.is_volatile(exercise) and not lab.paths.boot.exists():
@@ -58,7 +61,10 @@ def after_boot(lab: LabHandle, exercise: Exercise | None = None) -> None:
 
 
 def _active_exercise(lab: LabHandle) -> Exercise | None:
-    """Raises UsageError or BadFile if its file is gone or invalid."""
+    """Return the lab's active exercise, if any.
+
+    Raises UsageError or BadFile if its file is gone or invalid.
+    """
     record = progress.load(lab.paths)
     if not record.active:
         return None
@@ -67,6 +73,10 @@ def _active_exercise(lab: LabHandle) -> Exercise | None:
 
 
 def _continue(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Collection[str]) -> None:
+    """Resume an exercise or exam after a boot, and tell the student what they may have to do again.
+
+    unsaved: the nodes whose volatile state was not saved before they lost power.
+    """
     with attempt.resuming(env, exercise, lab.context.say):
         # An exam is graded after a reboot, so nothing volatile counts there.
         if not lab.paths.exam.exists():
@@ -86,12 +96,17 @@ def _continue(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Col
 def _restore_preparation(
     lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Collection[str]
 ) -> None:
+    """Repeat the steps of the exercise's preparation that the boot has undone.
+
+    If that fails, or if the boot has solved a task for the student, the attempt is marked as lost.
+    """
     is_replaced = preparation.is_replaced(lab.paths, exercise)
     if not is_replaced and not preparation.is_volatile(exercise):
         return
     state = preparation.load(lab.paths)
 
     def solved_by_boot() -> bool:
+        """Whether a check passes now that the student had not solved before the boot."""
         results = grade(env, exercise, proofs=False)
         lab.context.cancel.check()
         return not preparation.solved_checks(exercise, results, state.solved).issubset(state.solved)
@@ -112,7 +127,7 @@ def _restore_preparation(
 
 
 def _repeat(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, steps: Sequence[PrepareStep]) -> bool:
-    """Whether the steps have succeeded."""
+    """Run steps of the preparation again, and return whether all have succeeded."""
     try:
         results = [result for step in steps for result in run_step(env, exercise, step)]
     except StepFailed as error:

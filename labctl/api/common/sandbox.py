@@ -40,8 +40,9 @@ _OLDEST = ".".join(map(str, OLDEST_ON_HOST))
 def read_saved(
     context: Context, file: Path, corosync_conf: Path | str | None = None, *, needs_nodes: bool = True
 ) -> cibfile.CibFile:
-    """As cibfile.read(), but it also accepts text of pcs and crmsh. corosync_conf: replaces the file's own.
+    """Read a saved cluster as cibfile.read() does, but also accept the text formats of pcs and crmsh.
 
+    corosync_conf: a file that replaces the corosync.conf found in `file`.
     needs_nodes: refuse a text of pcs that names fewer than two nodes.
     Raises BadFile, UsageError, HostLacks and NotPermitted.
     """
@@ -63,10 +64,11 @@ def read_saved(
 
 
 def pacemaker_sandbox(context: Context, family: str = AUTO, feature_set: str = "") -> Sandbox:
-    """A sandbox with the family's Pacemaker. Its image is pulled or built if it is missing.
+    """Return a sandbox with the family's Pacemaker. Its image is pulled or built if it is missing.
 
-    With auto: among the stored images, the oldest Pacemaker that supports the CIB's crm_feature_set, and
-    otherwise the newest, including the host's. A user other than root always gets the host's.
+    With the family `auto`, it is the oldest stored image that supports `feature_set`, the CIB's
+    crm_feature_set. If none does, it is the newest Pacemaker, which may be the host's. A user other than root
+    always gets the host's.
     Raises UsageError for an unknown family, NotPermitted, HostLacks and ActionFailed.
     """
     store = ImageStore(image_store())
@@ -83,21 +85,26 @@ def pacemaker_sandbox(context: Context, family: str = AUTO, feature_set: str = "
     if family == AUTO and (host := host_sandbox()):
         stored.append(host)
     return (
-        max(stored, key=lambda sandbox: sandbox.feature_set) if stored else _obtained(context, family, store)
+        max(stored, key=lambda sandbox: sandbox.feature_set)
+        if stored
+        else _sandbox_of_new_image(context, family, store)
     )
 
 
 def lab_sandbox(context: Context, family: str, image_id: str) -> Sandbox:
-    """A sandbox of the image that a lab's nodes were made from; the family's may have been rebuilt since.
+    """Return a sandbox of the image from which a lab's nodes were made.
 
-    Without that image, as pacemaker_sandbox().
+    The family's current image may have been rebuilt since, so it is used only if the lab's is gone.
     """
     return stored_sandbox(family, ImageStore(image_store()), image_id) or pacemaker_sandbox(context, family)
 
 
 @contextmanager
 def blaming_the_image(sandbox: Sandbox) -> Iterator[None]:
-    """Report a failed command as a fault of the image. The tools' verdicts on a CIB are no failures."""
+    """Turn a command that fails in the block into an error about the sandbox's image, or the host's tools.
+
+    A tool that merely rejects a CIB does not count as failed.
+    """
     try:
         yield
     except CommandFailed as error:
@@ -133,6 +140,10 @@ def saved_cluster(
 
 
 def _require_root_without(programs: str) -> None:
+    """Raise NotPermitted unless this is root.
+
+    The error names the host's programs that would avoid the need.
+    """
     try:
         require_root()
     except NotPermitted as error:
@@ -143,18 +154,18 @@ def _require_root_without(programs: str) -> None:
 
 
 def _pcs_sandbox(context: Context) -> Sandbox:
-    """A stored node image, because it has most agents. Otherwise the host, if it has pcs."""
+    """Return a sandbox that has pcs. A stored node image is preferred to the host, as it has more agents."""
     if os.geteuid() != 0 and not host_sandbox():
         _require_root_without("pcs")
     sandbox = pacemaker_sandbox(context)
     if sandbox.family != HOST or conversion.is_available(sandbox, "pcs"):
         return sandbox
     _require_root_without("pcs")
-    return _obtained(context, AUTO, ImageStore(image_store()))
+    return _sandbox_of_new_image(context, AUTO, ImageStore(image_store()))
 
 
 def _crmsh_sandbox(context: Context) -> Sandbox:
-    """The host, if it has crmsh. Otherwise a node image with that package added."""
+    """Return a sandbox that has crmsh: the host if possible, or else a node image with that package added."""
     from labctl.host.needs import require_podman
     from labctl.image.build import node_tag, stored_image
     from labctl.image.custom import CustomImageSpec, custom_image
@@ -166,7 +177,7 @@ def _crmsh_sandbox(context: Context) -> Sandbox:
     store = ImageStore(image_store())
     names = families_with("crmsh")
     stored = filter(None, (stored_sandbox(name, store) for name in reversed(names)))
-    plain = next(stored, None) or _obtained(context, names[0], store)
+    plain = next(stored, None) or _sandbox_of_new_image(context, names[0], store)
     if conversion.is_available(plain, "crm"):
         return plain
     require_podman()
@@ -183,7 +194,8 @@ def _crmsh_sandbox(context: Context) -> Sandbox:
     raise _no_image(plain.family)
 
 
-def _obtained(context: Context, family: str, store: ImageStore) -> Sandbox:
+def _sandbox_of_new_image(context: Context, family: str, store: ImageStore) -> Sandbox:
+    """Pull or build a family's node image, and return a sandbox of it."""
     # These take long to import, and are rarely needed.
     from labctl.host.needs import require_podman
     from labctl.lab.progress import UpProgress

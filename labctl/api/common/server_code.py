@@ -68,7 +68,10 @@ def _without_copy(copies: Path, reason: str) -> Text:
 
 
 def _reserve(copies: Path) -> Path:
-    """The copy of this labctl, which is made if necessary, and stays locked until this process ends."""
+    """Return the directory with a copy of this labctl, after making it if necessary.
+
+    The copy stays locked until this process ends. Other copies that no server uses are removed.
+    """
     copies.mkdir(mode=0o700, parents=True, exist_ok=True)
     with files.locked(copies, Text("exclusive access to {path}", path=copies), timeout=2 * code.COPY_SECONDS):
         stamps = {revision.STAMP: revision.commit(), origin.STAMP: origin.public_url()}
@@ -78,6 +81,7 @@ def _reserve(copies: Path) -> Path:
                 _remove_if_unused(other)
         if not copy.exists():
             _create(copy, stamps)
+        # The descriptor is never closed, and survives the exec of restart_from_copy().
         lock = os.open(copy, os.O_RDONLY)
         fcntl.flock(lock, fcntl.LOCK_SH)
         os.set_inheritable(lock, True)
@@ -85,7 +89,7 @@ def _reserve(copies: Path) -> Path:
 
 
 def _fingerprint(stamps: str) -> str:
-    """A name that differs for another installation, and after any change of its files.
+    """Return the name for a copy. It differs for another installation, and after any change of its files.
 
     It also differs after a reboot, because a crash may have left a copy with empty files.
     """
@@ -99,7 +103,10 @@ def _fingerprint(stamps: str) -> str:
 
 
 def _create(copy: Path, stamps: dict[str, str | None]) -> None:
-    """The copy appears complete, or not at all. stamps: the files in which a wheel records its source."""
+    """Copy this labctl to a new directory, which appears complete or not at all.
+
+    stamps: the names and contents of the files in which a wheel records its commit and origin.
+    """
     partial = copy.with_suffix(".partial")
     try:
         code.copy_all(partial)
@@ -114,7 +121,10 @@ def _create(copy: Path, stamps: dict[str, str | None]) -> None:
 
 
 def _libraries_beside() -> list[Path]:
-    """Those next to the package, as after `pip install --target`. A lab's services look for them there."""
+    """Return the libraries that are installed next to labctl's package, as after `pip install --target`.
+
+    A lab's services look for them there, so a copy needs them, too.
+    """
     directory = code.PACKAGE.parent
     if code.PACKAGE.is_relative_to(sys.prefix) or (directory / "pyproject.toml").exists():
         return []

@@ -14,6 +14,7 @@ from labctl.course.records.student import StudentRecord
 
 
 def of_open(lab: LabHandle, exam: OpenExam) -> ExamStatus:
+    """Return the status of an exam that is open in the lab, with its tasks and the time left."""
     paper, fill, now = exam.paper, environment_of(lab).fill_text, time.time()
     return ExamStatus(
         lab=lab.name,
@@ -39,7 +40,7 @@ def of_open(lab: LabHandle, exam: OpenExam) -> ExamStatus:
 
 
 def of_record(lab: LabHandle, record: StudentRecord) -> ExamStatus:
-    """The last sitting in this lab, or else the last result from any lab."""
+    """Return the status if no exam is open: of the last sitting in this lab, or else the last graded one."""
     here = [sitting for sitting in record.exams if sitting.lab == lab.name]
     sittings = here or [sitting for sitting in record.exams if sitting.submitted]
     if not sittings:
@@ -47,6 +48,7 @@ def of_record(lab: LabHandle, record: StudentRecord) -> ExamStatus:
     sitting = sittings[-1]
     if sitting.submitted:
         return _graded(lab, record, sitting)
+    # The sitting has no result, and its exam is no longer in the lab, so that lab was removed.
     left = math.ceil(sitting.seconds_left(time.time()))
     return ExamStatus(
         lab=lab.name,
@@ -59,6 +61,7 @@ def of_record(lab: LabHandle, record: StudentRecord) -> ExamStatus:
 
 
 def _graded(lab: LabHandle, record: StudentRecord, sitting: Sitting) -> ExamStatus:
+    """Return the status of a graded sitting. Only the student's latest result lists its tasks."""
     review = record.review if record.review and record.review.started == sitting.started else None
     titles = {name: title.text for name, title in review.objectives.items()} if review else {}
     return ExamStatus(

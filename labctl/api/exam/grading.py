@@ -51,7 +51,10 @@ def hand_in(lab: LabHandle, exam: OpenExam, at: float, *, lock_timeout: float) -
 
 
 def _save_work(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
-    """A failed snapshot, e.g. on a full disk, does not keep the exam from being graded."""
+    """Heal the lab's faults, and save the submitted work as a snapshot.
+
+    A failure, e.g. on a full disk, is only a warning, because the exam can be graded without the snapshot.
+    """
     lab.context.stage(Text("saving the submitted work"))
     try:
         if faults.active_faults(lab):
@@ -65,12 +68,12 @@ def _save_work(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
         )
 
 
-def _restore(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
+def _restore_submitted_work(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
     """Discard what the student or an interrupted grading has changed since the submission."""
     control = environment_of(lab, lock_timeout=lock_timeout).control
     if exam.snapshot not in control.snapshots():
         return
-    with _turn(lab):
+    with _grading_slot(lab):
         lab.context.stage(Text("restoring the submitted work"))
         began = time.monotonic()
         try:
@@ -83,10 +86,13 @@ def _restore(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
 
 
 def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
-    """Raises LabError. The exam then stays open, and the next call grades the same submission."""
+    """Submit the exam unless that was done before, grade it, and store the result.
+
+    Raises LabError. The exam then stays open, and the next call grades the same submission.
+    """
     submitted, paper = epoch(exam.handed_in) if exam.handed_in else time.time(), exam.paper
     if exam.handed_in:
-        _restore(lab, exam, lock_timeout)
+        _restore_submitted_work(lab, exam, lock_timeout)
     lab.require_running()
     if not exam.handed_in:
         exam = exam.submitted_at(submitted)
@@ -116,17 +122,24 @@ def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
 
 
 def _reboot_and_grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
+    """Reboot all of the exam's nodes, and return the losses of the grading that follows."""
     paper, context = exam.paper, lab.context
-    with contextlib.ExitStack() as turn:
+    with contextlib.ExitStack() as slot:
         with journal.excluded(env, paper.as_exercise()):
             with _powered_off(lab, env, paper):
-                turn.enter_context(_turn(lab))
+                # The nodes wait for a slot while they are off, and keep it until they are graded.
+                slot.enter_context(_grading_slot(lab))
                 context.stage(Text("booting the nodes"))
             in_parallel(lambda node: _await_boot(lab, env, node), paper.nodes)
         return _grade(lab, env, exam)
 
 
 def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
+    """Grade the rebooted nodes in three phases, and return the losses.
+
+    The checks of `at_boot` come first. After the exam's `recover` steps follow the checks that have a repair,
+    and then all others.
+    """
     paper, lost = exam.paper.with_actual(), list(exam.lost_at_boot)
 
     def judge(exercise: Exercise) -> list[PointResult]:
@@ -141,27 +154,30 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
                 )
         return results
 
-    def record(results: list[PointResult]) -> None:
-        """Before the faults are repaired, in case there is no snapshot to return to."""
+    def store_losses(results: list[PointResult]) -> None:
+        """Store the losses before their faults are repaired, in case there is no snapshot to return to."""
         if losses := list(scoring.losses(paper, results)):
             lost.extend(losses)
             open_exam.save(lab.paths, exam.model_copy(update={"lost_at_boot": tuple(lost)}))
 
     lab.context.stage(Text("grading what has survived the reboot"))
-    record(judge(paper.as_exercise(at_boot=True)))
+    store_losses(judge(paper.as_exercise(at_boot=True)))
     lab.context.stage(Text("grading the tasks"))
     for step in paper.targeted(paper.recover):
         with tolerating_a_broken_lab():
             run_step(env, paper.as_exercise(), step)
     built = as_built(env, exam.paper)
     for results in judge_and_repair(env, built, judge):
-        record(results)
+        store_losses(results)
     lost.extend(scoring.losses(paper, judge(built.as_exercise(at_boot=False))))
     return scoring.charged(paper, lost)
 
 
 def _power_off(lab: LabHandle, env: ExerciseEnv, paper: Exam, *, clean: bool = True) -> None:
-    """The servers stop last, because the student's nodes need their disks. clean: shut down first."""
+    """Power off the student's nodes, and then the servers, whose disks those nodes need.
+
+    clean: let each node shut down before its power is cut.
+    """
 
     def shut_down(node: str) -> None:
         with tolerating_a_broken_lab():  # the connection ends with the node
@@ -184,11 +200,15 @@ def _power_off(lab: LabHandle, env: ExerciseEnv, paper: Exam, *, clean: bool = T
 
 @contextlib.contextmanager
 def _powered_off(lab: LabHandle, env: ExerciseEnv, paper: Exam) -> Iterator[None]:
-    """All nodes are off at the same time, so no running cluster hands its state on to a rebooted node."""
+    """Keep the exam's nodes off during the block. Afterwards, boot the servers and then the others.
+
+    All are off at the same time, so that no running cluster hands its state on to a rebooted node.
+    """
     try:
         _power_off(lab, env, paper)
         yield
     finally:
+        # A new cancellation token lets the nodes boot even after Ctrl-C.
         with lab.with_context(cancel=Cancellation()).context.active():
             for server in paper.servers:
                 switch(lab.paths, "on", server)
@@ -204,8 +224,11 @@ def _await_boot(lab: LabHandle, env: ExerciseEnv, node: str) -> None:
 
 
 @contextlib.contextmanager
-def _turn(lab: LabHandle) -> Iterator[None]:
-    """Hold one of the host's places for a grading. A whole class submits in the same minute."""
+def _grading_slot(lab: LabHandle) -> Iterator[None]:
+    """Wait for one of this host's slots for gradings, and hold it during the block.
+
+    A whole class submits in the same minute, and too many gradings at once would run into timeouts.
+    """
     count = max(1, len(os.sched_getaffinity(0)) // CPUS_PER_GRADING)
     what = Text("other exams on this host to be graded")
     with contextlib.ExitStack() as stack:

@@ -32,7 +32,10 @@ __all__ = ["Exam", "LabExam", "random_seed", "read_exam", "require_valid"]
 
 
 def read_exam(file: Path | str | None = None, directories: Iterable[Path | str] = ()) -> Exam:
-    """An exam file, by default the built-in exam. directories: a teacher's exercises. Raises BadFile."""
+    """Read an exam file, by default the built-in exam. Raises BadFile.
+
+    directories: a teacher's course directories, from which the exam may borrow.
+    """
     if file is None:
         return reading.read(reading.BUILT_IN)
     return reading.read(Path(file), [*map(Path, directories)], variable_names())
@@ -76,18 +79,28 @@ class LabExam:
     ) -> ExamStatus:
         """Reset the lab, and start the clock. An exam that is open, or whose lab was removed, continues.
 
-        file: a teacher's exam.  seed: selects the paper; random by default.  minutes: instead of the exam's.
-        reset: start the open exam again; its paper and its clock stay.  save: as for Course.start().
+        file: a teacher's exam; by default the built-in one.
+        seed: selects the paper; random by default.
+        minutes: replaces the exam's duration.
+        reset: prepare the open exam's nodes again. Its paper and its clock stay.
+        save: as for Course.start().
         """
         require_valid(seed, minutes)
         with self._exclusive(lock_timeout):
             current = open_exam.load(self.lab.paths)
             if current is None:
-                exam, lost = read_exam(file, self.directories), self._interrupted()
-                if lost and _is_asked_for(lost, exam.id, seed, minutes):
-                    self._continue(exam, lost, save, lock_timeout)
-                elif lost and (lost.assigned or (file is None and seed in (None, lost.seed))):
-                    raise self._in_progress(lost) if lost.exam == exam.id else self._file_needed(lost)
+                exam, interrupted = read_exam(file, self.directories), self._interrupted()
+                if interrupted and _is_asked_for(interrupted, exam.id, seed, minutes):
+                    self._continue(exam, interrupted, save, lock_timeout)
+                # A student may give up their own sitting for another paper, but not an assigned one.
+                elif interrupted and (
+                    interrupted.assigned or (file is None and seed in (None, interrupted.seed))
+                ):
+                    raise (
+                        self._in_progress(interrupted)
+                        if interrupted.exam == exam.id
+                        else self._file_needed(interrupted)
+                    )
                 else:
                     seed = random_seed() if seed is None else seed
                     self._begin(exam, seed, minutes, assigned=False, save=save, lock_timeout=lock_timeout)
@@ -131,6 +144,7 @@ class LabExam:
         from labctl.api.exam import grading
 
         def unsaved() -> OpenExam | None:
+            """Return the open exam, unless its work has been handed in and saved already."""
             current = open_exam.load(self.lab.paths)
             return (
                 current
@@ -145,7 +159,10 @@ class LabExam:
 
     @operation
     def submit(self, *, lock_timeout: float = 0) -> ExamStatus:
-        """End the exam: reboot the nodes, grade them, and record the result. Later calls return that."""
+        """End the exam: reboot the nodes, grade them, and record the result.
+
+        Later calls return that result.
+        """
         from labctl.api.exam import grading
 
         if self.lab.exists:
@@ -164,7 +181,7 @@ class LabExam:
         return status
 
     def _interrupted(self) -> Sitting | None:
-        """The sitting whose clock still runs, if no exam is open."""
+        """Return the sitting whose lab was removed while its clock still runs. Call it if no exam is open."""
         status = convert.of_record(self.lab, students.load(selection.student_of(self.lab)))
         return status.sitting if status.state == "interrupted" else None
 
@@ -178,6 +195,7 @@ class LabExam:
         save: bool | None,
         lock_timeout: float,
     ) -> None:
+        """Draw a paper, prepare the lab for it, and start a new sitting. assigned: a teacher starts it."""
         student, paper = selection.student_of(self.lab), self._paper(exam, seed)
         self._prepare(paper, student, save, lock_timeout)
         now = time.time()  # the preparation does not count
@@ -194,13 +212,17 @@ class LabExam:
         open_exam.save(self.lab.paths, OpenExam(student=student, sitting=sitting, paper=paper))
 
     def _continue(self, exam: Exam, sitting: Sitting, save: bool | None, lock_timeout: float) -> None:
+        """Prepare the lab for the paper of an interrupted sitting, whose clock has kept running."""
         student, paper = selection.student_of(self.lab), self._paper(exam, sitting.seed)
         self._prepare(paper, student, save, lock_timeout)
         now = timestamp(time.time())
         open_exam.save(self.lab.paths, OpenExam(student=student, sitting=sitting, paper=paper, continued=now))
 
     def _paper(self, exam: Exam, seed: int) -> Exam:
-        """Raises UsageError if the lab cannot hold it."""
+        """Draw the paper for this lab, without its solution.
+
+        Raises UsageError if the lab lacks what it needs.
+        """
         self.lab.require_cluster()
         resolved = self.lab.resolved()
         paper = draw.draw(exam, seed, resolved.lab).without_solution()
@@ -214,6 +236,10 @@ class LabExam:
         return paper
 
     def _prepare(self, paper: Exam, student: str, save: bool | None, lock_timeout: float) -> None:
+        """Replace the lab's content by the paper's start state, and make the student the lab's owner.
+
+        save: whether the current work is saved first, as for Course.start().
+        """
         from labctl.api.course import saving  # slow to import
 
         lab, exercise = self.lab, paper.as_exercise()
@@ -235,7 +261,10 @@ class LabExam:
 
     @contextlib.contextmanager
     def _exclusive(self, lock_timeout: float) -> Iterator[None]:
-        """A submission takes the lab's lock only for some of its steps, so the exam has a lock of its own."""
+        """Hold the exam's lock during the block. Raises Busy.
+
+        The lab's lock would not do, because a submission holds it only for some of its steps.
+        """
         logs = self.lab.require_exists().logs
         logs.mkdir(mode=0o700, exist_ok=True)
         with contextlib.ExitStack() as stack:
@@ -271,6 +300,7 @@ class LabExam:
 
 
 def _is_asked_for(sitting: Sitting, exam: str, seed: int | None, minutes: int | None) -> bool:
+    """Whether a sitting matches the options of `exam start`. An option that is None matches any."""
     length = round((epoch(sitting.ends) - epoch(sitting.started)) / 60)
     return sitting.exam == exam and seed in (None, sitting.seed) and minutes in (None, length)
 
@@ -286,4 +316,5 @@ def require_valid(seed: int | None, minutes: int | None) -> None:
 
 
 def _start_in(other: needs.OtherLab) -> str:
+    """Return the shell command that creates another lab, and starts the exam there."""
     return f"labctl {' '.join(other.up)} && labctl exam start --lab {other.name}"

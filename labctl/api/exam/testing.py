@@ -66,6 +66,7 @@ def solve(lab: LabHandle, exam: Exam, seed: int) -> None:
 
 
 def _test(lab: LabHandle, exam: Exam, seed: int) -> TestedPaper:
+    """Grade the paper of a seed twice: in the untouched lab, and after its reference solution."""
     began, session = time.monotonic(), LabExam(lab)
     lab.context.say(Text("seed {seed}: grading the untouched lab", seed=seed))
     session.assign(exam, seed=seed, minutes=None, again=True)

@@ -93,17 +93,19 @@ class DrillFault(Result):
             stopped=list(dict.fromkeys(map(resource_of, measured.stopped))),
             silent=measured.unresponsive,
             trouble=measured.error,
-            warnings=_affected(measured, warnings),
+            warnings=_warnings_by_figure(measured, warnings),
         )
 
 
-def _affected(measured: Round, warnings: Sequence[TwinWarning]) -> dict[DrillFigure, list[str]]:
+def _warnings_by_figure(measured: Round, warnings: Sequence[TwinWarning]) -> dict[DrillFigure, list[str]]:
+    """For each figure that a fault has produced, return the codes of the twin's warnings that affect it."""
     times = {"noticed": measured.noticed, "fencing": measured.fencing, "promoted": measured.promoted}
     times |= {"gap": measured.gap, "whole": measured.healthy_after}
     codes: dict[DrillFigure, list[str]] = {}
     for warning in warnings:
-        is_unused = warning.affects[:1] == ["fencing"] and measured.fencing is None
-        if is_unused or (warning.code == KDUMP and measured.step.test != "crash"):
+        # A warning about fencing matters only if a node was fenced, and one about kdump only after a crash.
+        is_about_unused_fencing = warning.affects[:1] == ["fencing"] and measured.fencing is None
+        if is_about_unused_fencing or (warning.code == KDUMP and measured.step.test != "crash"):
             continue
         for figure in warning.affects:
             if times[figure] is not None and warning.code not in codes.setdefault(figure, []):

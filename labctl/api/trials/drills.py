@@ -96,6 +96,7 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
 
 
 def _steps(name: str, actions: ClusterActions, seed: int, options: DrillOptions) -> Iterable[plan.DrillStep]:
+    """Return the faults that a drill injects, in order. They end early when its time limit has passed."""
     minutes = options.get("minutes")
     steps: Iterable[plan.DrillStep] = [plan.DrillStep(1, name, at_service=True)]
     if name == "cts":
@@ -122,7 +123,11 @@ def _validate(name: str, options: DrillOptions) -> None:
 
 
 def _probe_argv(probe: str | Sequence[str] | None, resource: str | None) -> list[str]:
-    """Empty values are refused: an unset shell variable must not select the built-in service."""
+    """Check the options --probe and --resource, and return the probe's command; empty without a probe.
+
+    Empty values are refused, so that an unset shell variable does not select the built-in service.
+    Raises UsageError.
+    """
     if resource is not None and not resource.strip():
         raise _invalid(Text("{option} must not be empty.", option="--resource"))
     if probe is None:

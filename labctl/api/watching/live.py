@@ -23,7 +23,7 @@ MAX_EVENTS, MAX_FAILOVERS = 200, 20
 
 @operation
 def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None:
-    """Report the lab's state at once and after every change, until it raises Cancelled.
+    """Call on_update with the lab's state, at once and after every change. It ends by raising Cancelled.
 
     The lab need not exist, and may be stopped, restored or removed meanwhile.
     """
@@ -38,7 +38,8 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
             flags = {"connecting": first_answers.are_due(seen), "concealed": lab.paths.concealed.exists()}
             changed = (seen, flags) != (last, last_flags)
             # An unfinished failover also ends by the passing of time.
-            if changed or (timeline and not all(failover.done for failover in timeline.failovers)):
+            is_failing_over = timeline and not all(failover.done for failover in timeline.failovers)
+            if changed or is_failing_over:
                 before, timeline = timeline, _timeline(seen)
                 if flags["connecting"]:  # split brain would look like a failover
                     timeline = timeline.model_copy(update={"failovers": []})
@@ -52,12 +53,16 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
 
 
 class _FirstAnswers:
-    """The nodes answer a new observer one by one. Until then, one side of a split looks like the cluster."""
+    """Tracks whether a new observer still waits for the first answer of some nodes.
+
+    They answer one by one. Until all have, one side of a split cluster looks like the whole cluster.
+    """
 
     def __init__(self) -> None:
         self._deadline: Deadline | None = None
 
     def are_due(self, seen: WatchedLab) -> bool:
+        """Whether a running node has not answered yet, and the time for that is not over."""
         if self._deadline is None:
             self._deadline = Deadline(FIRST_ANSWER_SECONDS, seen.known.timeout_factor if seen.known else 1.0)
         if all(name in seen.reports for name, machine in seen.machines.items() if machine.state is State.ON):
@@ -66,16 +71,17 @@ class _FirstAnswers:
 
 
 def unobservable(name: str, problem: str) -> results.Update:
-    """An update for the time after watch() has failed."""
+    """Return an update that says only why the lab cannot be observed, for use after watch() has failed."""
     seen = WatchedLab(exists=True, problem=problem)
     return results.Update(state=live_state(name, seen), timeline=_timeline(seen))
 
 
 def _timeline(seen: WatchedLab) -> results.Timeline:
-    outside = seen.machines.keys() - {
+    """Return the lab's latest events, and the failovers that are recognized in them."""
+    outside_clusters = seen.machines.keys() - {
         name for roster, _ in seen.clusters if roster.found for name in roster.machines
     }
-    events = [event for event in (*seen.history.events, *seen.events) if event.node not in outside]
+    events = [event for event in (*seen.history.events, *seen.events) if event.node not in outside_clusters]
     events.sort(key=lambda event: event.at)
     timeout_factor = seen.known.timeout_factor if seen.known else 1.0
     found = failovers(seen.recoveries, events, time.time(), seen.resources, timeout_factor=timeout_factor)

@@ -29,7 +29,7 @@ MAX_FENCE_ACTIONS = 20
 
 def live_state(name: str, seen: WatchedLab) -> results.LiveState:
     lab = seen.known.lab if seen.known else None
-    clusters = [_cluster(roster, sides, seen, _name(roster, seen)) for roster, sides in seen.clusters]
+    clusters = [_cluster(roster, sides, seen, _cluster_name(roster, seen)) for roster, sides in seen.clusters]
     nodes = [_node(node, seen) for node in lab.nodes] if lab else []
     return results.LiveState(
         lab=name,
@@ -58,10 +58,10 @@ def _health(seen: WatchedLab) -> LabState:
     return lab_state(lab, states, seen.reports, [roster for roster, _ in seen.clusters])
 
 
-def _name(roster: Roster, seen: WatchedLab) -> str:
-    """The cluster's own name. Its first machine tells it from another cluster of that name."""
-    twins = [other for other, _ in seen.clusters if other.name == roster.name]
-    return roster.name if len(twins) == 1 else f"{roster.name} ({roster.lab.nodes[0].name})"
+def _cluster_name(roster: Roster, seen: WatchedLab) -> str:
+    """Return a cluster's name. If two clusters have the same, the name of its first node is added."""
+    namesakes = [other for other, _ in seen.clusters if other.name == roster.name]
+    return roster.name if len(namesakes) == 1 else f"{roster.name} ({roster.lab.nodes[0].name})"
 
 
 def _power(node: NodeSpec, seen: WatchedLab) -> State:
@@ -79,7 +79,7 @@ def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
         power=_power(node, seen).value,
         responding=report is not None,
         addresses={nic.network: str(nic.address) for nic in node.interfaces},
-        cluster=_name(roster, seen) if roster else None,
+        cluster=_cluster_name(roster, seen) if roster else None,
         member_name=entry.name if entry else None,
         member_kind=entry.kind if entry else None,
         corosync=bool(report and report.membership.corosync),
@@ -125,7 +125,7 @@ def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name:
 
 
 def _links(roster: Roster, reports: Mapping[str, NodeFacts]) -> list[results.Link]:
-    """corosync's links, each with the pairs of a machine and a peer that it cannot reach there."""
+    """Return corosync's links. Each lists the pairs of a machine and a peer that it cannot reach there."""
     machines = {entry.id: entry.machine or entry.name for entry in roster.members}
     networks: dict[int, str | None] = {}
     down: dict[int, list[tuple[str, str]]] = {}
@@ -152,6 +152,11 @@ def _network_of(lab: LabSpec, address: str) -> str | None:
 
 
 def _side(roster: Roster, side: Partition, report: NodeFacts, causes: FailureCauses) -> results.Side:
+    """Convert one partition's view of the cluster, with the lab's node names in place of Pacemaker's.
+
+    report: the facts of the node whose view counts for this partition.
+    """
+
     def machine(name: str) -> str:
         return roster.machine_of(name) or name
 
@@ -166,9 +171,8 @@ def _side(roster: Roster, side: Partition, report: NodeFacts, causes: FailureCau
         )
 
     view, corosync = side.view, report.membership.corosync
-    fencings = sorted(view.fencings, key=lambda event: (event.status == "pending", event.at))[
-        -MAX_FENCE_ACTIONS:
-    ]
+    # Pending actions are sorted last, so that the limit drops only old, completed ones.
+    fencings = sorted(view.fencings, key=lambda event: (event.status == "pending", event.at))
     return results.Side(
         observers=list(side.machines),
         # Without a DC, crm_mon reports no quorum, whatever corosync says.
@@ -191,7 +195,7 @@ def _side(roster: Roster, side: Partition, report: NodeFacts, causes: FailureCau
                 by=machine(event.by),
                 at=event.at,
             )
-            for event in fencings
+            for event in fencings[-MAX_FENCE_ACTIONS:]
         ],
         tickets=sorted(view.tickets),
     )
@@ -207,6 +211,7 @@ def _votes(corosync: Corosync) -> results.Votes:
 
 
 def _storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
+    """Return the state of the target, and for each shared disk, the nodes that see it and their mounts."""
     disks = []
     for disk in lab.storage.disks:
         path = stable_path(lab, disk.name)
@@ -227,6 +232,10 @@ def _storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
 
 
 def _fault(active: ActiveFault) -> results.LiveFault:
+    """Convert an active fault.
+
+    It gets its end time instead of a countdown, which would change all the time.
+    """
     until = active.fault.seconds and active.since + active.fault.seconds
     kind = KINDS.get(active.fault.kind)
     changes = {"seconds_left": None, "until": until, "breaks": kind.breaks if kind else None}

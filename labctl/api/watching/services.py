@@ -83,7 +83,11 @@ def addresses(lab: LabHandle) -> ServiceAddresses:
 
 
 def addresses_in(configuration: CibConfiguration, lab: LabSpec) -> list[ServiceAddress]:
-    """An address outside a group, or alone in one, may belong to any server, e.g. by a colocation."""
+    """Guess a URL for each IP address resource in the lab's networks.
+
+    The port is Tomcat's if Tomcat runs without a web server in front of it. An address outside a group, or
+    alone in one, may belong to any server of the cluster, e.g. through a colocation.
+    """
     services = []
     for primitive in configuration.primitives():
         address = configuration.parameters(primitive).get("ip", "")
@@ -99,7 +103,7 @@ def addresses_in(configuration: CibConfiguration, lab: LabSpec) -> list[ServiceA
 
 
 def address_in_lab(host: str, lab: LabSpec) -> IPv4Address | None:
-    """None unless the host is an IPv4 address in one of the lab's networks."""
+    """Parse `host` as an IPv4 address in one of the lab's networks. Returns None for anything else."""
     with contextlib.suppress(ValueError):
         address = IPv4Address(host)
         if any(address in network.subnet for network in lab.networks):
@@ -116,7 +120,7 @@ class _Destination:
 
 
 def _destination(url: str, lab: LabSpec) -> _Destination:
-    """Raises UsageError."""
+    """Resolve an http:// URL that names a node or an address of the lab. Raises UsageError for any other."""
     with contextlib.suppress(ValueError, UsageError):
         parts = urlsplit(url)
         name = parts.hostname or ""
@@ -144,7 +148,7 @@ class ServiceClient:
     @operation
     def request(self, url: str, form: str | None = None, cookie: str = "") -> ServiceAnswer:
         """GET the URL, or POST a URL-encoded form to it. Raises UsageError, ActionFailed."""
-        bubble, known = self._find()
+        bubble, known = self._running_lab()
         destination = _destination(url, known.lab)
         with forward.lab_socket(bubble) as connection:
             try:
@@ -158,14 +162,19 @@ class ServiceClient:
             answer = _exchange(connection, destination, form, cookie, Deadline(ANSWER_SECONDS, known))
         return answer.model_copy(update={"node": node})
 
-    def _find(self) -> tuple[Bubble, ResolvedLab]:
-        """Finding the bubble reads all of the host's processes, which is too slow for every request."""
-        running = self._running
-        if running is None or running[2].expired or processes.has_exited(running[0].init):
-            self._running = None
-            running = self._lab.require_running(), self._lab.resolved(), Deadline.fixed(FIND_SECONDS)
-            self._running = running
-        return running[:2]
+    def _running_lab(self) -> tuple[Bubble, ResolvedLab]:
+        """Return the lab's bubble and its record, which are cached for FIND_SECONDS.
+
+        Finding the bubble reads all of the host's processes, which is too slow for every request.
+        """
+        if cached := self._running:
+            bubble, known, valid = cached
+            if not valid.expired and not processes.has_exited(bubble.init):
+                return bubble, known
+        self._running = None
+        bubble, known = self._lab.require_running(), self._lab.resolved()
+        self._running = bubble, known, Deadline.fixed(FIND_SECONDS)
+        return bubble, known
 
 
 def _node_with(hardware_address: str | None, lab: LabSpec) -> str | None:
@@ -176,6 +185,7 @@ def _node_with(hardware_address: str | None, lab: LabSpec) -> str | None:
 def _exchange(
     connection: socket.socket, destination: _Destination, form: str | None, cookie: str, deadline: Deadline
 ) -> ServiceAnswer:
+    """Send one HTTP request over an open connection, and return the response or the kind of failure."""
     headers = {"Host": destination.host, "User-Agent": "labctl", "Accept": "*/*"}
     if cookie:
         headers["Cookie"] = cookie
@@ -208,6 +218,7 @@ def _exchange(
 
 
 def _answer(response: http.client.HTTPResponse) -> ServiceAnswer:
+    """Read a response. Raises IncompleteRead if the connection ends before the announced length."""
     body = response.read(MAX_BODY_BYTES + 1)
     fits = len(body) <= MAX_BODY_BYTES
     if fits and response.length:

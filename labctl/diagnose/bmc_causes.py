@@ -13,20 +13,23 @@ DEFAULT_PORT = "623"
 
 
 def bmc_cause(lab: LabSpec, device: FenceDevice) -> str:
-    """A clause; "" if the device has the settings of one of the lab's BMCs, or is meant for another."""
+    """Return a clause that names the setting in which a fence_ipmilan device differs from the lab's BMCs.
 
-    def value(names: tuple[str, ...]) -> str | None:
+    Returns "" if its settings are right, or if it is meant for a BMC outside the lab.
+    """
+
+    def option(names: tuple[str, ...]) -> str | None:
         return next((device.options[name] for name in names if name in device.options), None)
 
-    if value(ADDRESS) != str(lab.bmc_address):
+    if option(ADDRESS) != str(lab.bmc_address):
         return ""
     port = device.options.get("ipport", DEFAULT_PORT)
     if port not in [str(node.bmc_port) for node in lab.nodes]:
         return Text("{device} uses port {port} (ipport), where no BMC listens", device=device.id, port=port)
     if not is_true(device.options.get("lanplus", "")):
         return Text("{device} lacks lanplus=1, and the BMC answers only IPMI 2.0", device=device.id)
-    if value(USER) != lab.fencing.user:
+    if option(USER) != lab.fencing.user:
         return Text("{device} does not have the BMC's user name", device=device.id)
-    if value(PASSWORD) not in (None, lab.fencing.password):  # a script may supply it
+    if option(PASSWORD) not in (None, lab.fencing.password):  # a script may supply it
         return Text("{device} does not have the BMC's password", device=device.id)
     return ""

@@ -67,7 +67,11 @@ class Diagnostician:
     # -- failed actions -----------------------------------------------------------------------------
 
     def failure_causes(self) -> FailureCauses:
-        """Examine the failed actions that need a repair."""
+        """Return the causes of the failed actions that need a repair, by failure_key().
+
+        Besides the fence devices, at most MOST_FAILURES are examined, because each runs commands in the
+        nodes.
+        """
         view = self._answer.cluster
         if view is None or not self._answer.configuration_xml:
             return {}
@@ -79,11 +83,11 @@ class Diagnostician:
             if not instances or not operation.needs_repair or operation.resource in remotes:
                 continue
             if operation.of_fence_device:
-                causes[operation] = self._of_fence_device(operation.resource, instances[0].agent)
+                causes[operation] = self._cause_in_fence_settings(operation.resource, instances[0].agent)
             elif len(of_services) < MOST_FAILURES:
                 of_services.append(operation)
         if of_services:
-            found = in_parallel(lambda operation: self._cause(view, operation), of_services)
+            found = in_parallel(lambda operation: self._cause_of_failure(view, operation), of_services)
             causes.update(zip(of_services, found, strict=True))
         return {operation.key: cause for operation, cause in causes.items() if cause}
 
@@ -92,8 +96,8 @@ class Diagnostician:
         causes = self.failure_causes()
         return [replace(operation, cause=causes.get(operation.key)) for operation in operations]
 
-    def _of_fence_device(self, name: str, agent: str) -> FailureCause | None:
-        """Only its settings are examined: a BMC that is gone has its own check."""
+    def _cause_in_fence_settings(self, name: str, agent: str) -> FailureCause | None:
+        """Look for a wrong setting of a fence_ipmilan device. A BMC that is gone has its own check."""
         devices = self._answer.fencing.devices if self._answer.fencing else ()
         for device in devices:
             is_wanted = device.id == name and agent == "stonith:fence_ipmilan"
@@ -101,17 +105,27 @@ class Diagnostician:
                 return FailureCause(text, self._machine, ("pcs", "stonith", "config", name))
         return None
 
-    def _cause(self, view: ClusterView, operation: FailedOperation) -> FailureCause | None:
-        """Examine the latest failure whose node responds; None if there is none."""
+    def _cause_of_failure(self, view: ClusterView, operation: FailedOperation) -> FailureCause | None:
+        """Examine the operation's latest failure on a node that responds. Returns None if there is none."""
         for failure in sorted(operation.failures, key=lambda failure: -failure.at):
             machine = self._roster.machine_of(failure.node) or ""
             if isinstance(self._facts.get(machine), NodeFacts):
                 with contextlib.suppress(LabError):
-                    cause = self._of_device(view, operation, machine) if failure.task == "start" else None
-                    return cause or self._of_journal(view, failure, machine)
+                    cause = (
+                        self._cause_in_mounted_device(view, operation, machine)
+                        if failure.task == "start"
+                        else None
+                    )
+                    return cause or self._cause_in_journal(view, failure, machine)
         return None
 
-    def _of_device(self, view: ClusterView, operation: FailedOperation, machine: str) -> FailureCause | None:
+    def _cause_in_mounted_device(
+        self, view: ClusterView, operation: FailedOperation, machine: str
+    ) -> FailureCause | None:
+        """Look for the cause of a Filesystem resource's failed start in its device.
+
+        None for other resources.
+        """
         parameters = self._policy.mounts.get(operation.resource)
         if parameters is None:
             return None
@@ -122,9 +136,10 @@ class Diagnostician:
         nodes = {name: self._runner(name) for name in responding}
         return device_cause(parameters, machine, nodes, owners)
 
-    def _of_journal(self, view: ClusterView, failure: ActionFailure, machine: str) -> FailureCause:
-        path = self._file(f"failure-{machine}-{_digest(failure.resource)[:8]}")
-        if remembered := _load(path, failure):
+    def _cause_in_journal(self, view: ClusterView, failure: ActionFailure, machine: str) -> FailureCause:
+        """Look for the cause in the journal of the failure's node. A cause that was found is remembered."""
+        path = self._cache_file(f"failure-{machine}-{_digest(failure.resource)[:8]}")
+        if remembered := _recall(path, failure):
             return FailureCause(from_json(remembered["text"]), machine, tuple(remembered["argv"]))
         from labctl.diagnose.failure_causes import logged_cause  # slow to import
 
@@ -132,34 +147,39 @@ class Diagnostician:
         configuration = CibConfiguration(parse_xml(self._answer.configuration_xml))
         cause = logged_cause(self._runner(machine), machine, failure, agent, configuration)
         if cause.text:  # otherwise the journal may not have received the lines yet
-            _save(path, failure, {"text": as_json(cause.text), "argv": cause.argv})
+            _remember(path, failure, {"text": as_json(cause.text), "argv": cause.argv})
         return cause
 
     # -- placement ----------------------------------------------------------------------------------
 
     def gaps(self) -> list[PlacementGap]:
-        """List the gaps that only the scheduler can explain."""
+        """List the resources that do not run as they should, for reasons that only the scheduler can tell."""
         view = self._answer.cluster
         if view is None:
             return []
         return [gap for gap in placement_gaps(view, self._policy) if not stuck(view, gap.resources[0])]
 
     def placements(self, intent: Intent) -> Diagnoses:
-        """Ask the scheduler about the gaps."""
+        """Ask the scheduler for the reasons of each of gaps(), and return them by the gap's key.
+
+        Its answer is reused as long as the configuration, the status and the intended standby stay the same.
+        """
         view, gaps = self._answer.cluster, self.gaps()
         if view is None or not gaps:
             return {}
         standby = intent.standby_nodes(self._roster)
-        path = self._file(f"diagnoses-{self._machine}")
+        path = self._cache_file(f"diagnoses-{self._machine}")
         state = self._answer.cib, _placement_state(view), sorted(standby)
-        if not self._is_fresh and (remembered := _load(path, state)):
+        if not self._is_fresh and (remembered := _recall(path, state)):
             return {key: _placement_from_json(entry) for key, entry in remembered.items()}
         try:
             diagnoses = self._ask_scheduler(view, gaps, standby)
         except LabError as error:
             return {gap.key: PlacementDiagnosis(not_examined(error.message)) for gap in gaps}
         if self._answer.cib and all(map(_is_lasting, diagnoses.values())):
-            _save(path, state, {key: _placement_as_json(diagnosis) for key, diagnosis in diagnoses.items()})
+            _remember(
+                path, state, {key: _placement_as_json(diagnosis) for key, diagnosis in diagnoses.items()}
+            )
         return diagnoses
 
     def absence(self, primitive: str, node: str) -> str:
@@ -183,7 +203,7 @@ class Diagnostician:
         node = self._engine.node(machine)
         return node if self._is_fresh else MonitorRunner(node)
 
-    def _file(self, name: str) -> Path:
+    def _cache_file(self, name: str) -> Path:
         return lab_paths(self._roster.lab.name).logs / f"{name}.json"
 
 
@@ -194,7 +214,10 @@ def _placement_state(view: ClusterView) -> object:
 
 
 def _is_lasting(diagnosis: PlacementDiagnosis) -> bool:
-    """False if the scheduler has failed, or waits for an action that the status may not show."""
+    """Whether a diagnosis may be remembered.
+
+    It may not if the scheduler has failed, or if it waits for an action that the status may not show.
+    """
     has_failed = bool(diagnosis.text) and not diagnosis.reasons
     return not has_failed and all(reason.code != "busy" for reason in diagnosis.reasons)
 
@@ -203,13 +226,14 @@ def _digest(state: object) -> str:
     return hashlib.sha256(repr(state).encode()).hexdigest()
 
 
-def _save(path: Path, state: object, answer: dict[str, Any]) -> None:
+def _remember(path: Path, state: object, answer: dict[str, Any]) -> None:
+    """Store an answer in a cache file, with a digest of the state for which it holds."""
     with contextlib.suppress(OSError, TimedOut):  # e.g. a full disk; the next command asks again
         files.write(path, json.dumps({"format": FORMAT, "state": _digest(state), "answer": answer}))
 
 
-def _load(path: Path, state: object) -> dict[str, Any]:
-    """Return the remembered answer; it is empty if it was for another state."""
+def _recall(path: Path, state: object) -> dict[str, Any]:
+    """Return the answer in a cache file, or an empty one if it was stored for another state."""
     document = files.read_object(path)
     is_valid = (document.get("format"), document.get("state")) == (FORMAT, _digest(state))
     return dict(document["answer"]) if is_valid else {}

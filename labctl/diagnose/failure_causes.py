@@ -31,7 +31,7 @@ GUESSES = ("wrong fs type, bad option, bad superblock", "dmesg(1) may have more 
 
 
 class Remark(NamedTuple):
-    """A warning or an error of a resource's agent or service."""
+    """A warning or an error of a resource's agent or service. weight: how likely it is to be the cause."""
 
     program: str
     words: str
@@ -42,7 +42,7 @@ def logged_cause(
     node: CommandRunner, machine: str, failure: ActionFailure, agent: str, configuration: CibConfiguration
 ) -> FailureCause:
     """Quote the most telling error that the resource has logged during the action. Raises LabError."""
-    resource, unit = primitive_of(failure.resource), _unit(agent)
+    resource, unit = primitive_of(failure.resource), _systemd_unit(agent)
     # A monitor only notices what has happened since the previous one.
     since = math.floor(failure.at - failure.interval)
     if unit:  # Pacemaker polls systemd, and dates the action by its last poll
@@ -51,11 +51,15 @@ def logged_cause(
     selection = ("-u", unit) if unit else ()
     argv = [*JOURNAL, *selection, f"--since=@{since}", f"--until=@{until}"]
     lines = list(filter(None, map(parse_line, node.run(argv, timeout=SECONDS).stdout.splitlines())))
-    remarks = _of_service(_last_run(lines, failure.at)) if unit else _of_agent(lines, resource)
-    news = [remark for remark in remarks if remark.weight and remark.words not in failure.outcome]
-    best = max(news, key=lambda remark: remark.weight, default=None)  # the first: errors cause further errors
+    if unit:
+        remarks = _remarks_of_service(_since_last_start(lines, failure.at))
+    else:
+        remarks = _remarks_of_agent(lines, resource)
+    informative = [remark for remark in remarks if remark.weight and remark.words not in failure.outcome]
+    # Of equal ones, max() returns the first, which is right because errors cause further errors.
+    best = max(informative, key=lambda remark: remark.weight, default=None)
 
-    if not unit:
+    if not unit:  # choose a filter with which the user finds that line
         is_logged_by_agent = best is not None and not is_pacemaker(best.program)
         selection = ("-t", best.program) if best and is_logged_by_agent else ("--grep", re.escape(resource))
     command = ("journalctl", *selection)
@@ -75,14 +79,14 @@ def logged_cause(
     return FailureCause(text, machine, command)
 
 
-def _unit(agent: str) -> str:
+def _systemd_unit(agent: str) -> str:
     """The systemd unit that Pacemaker starts for an agent; empty if it runs the agent itself."""
     kind, _, name = agent.partition(":")
     return name if kind in ("systemd", "service") else ""
 
 
-def _last_run(lines: Sequence[LogLine], at: float) -> Sequence[LogLine]:
-    """A unit's lines since its last start before a failure. Earlier errors may have been repaired."""
+def _since_last_start(lines: Sequence[LogLine], at: float) -> Sequence[LogLine]:
+    """Return a unit's lines since its last start before the time `at`. Earlier errors may be repaired."""
     starts = [
         index
         for index, line in enumerate(lines)
@@ -91,14 +95,14 @@ def _last_run(lines: Sequence[LogLine], at: float) -> Sequence[LogLine]:
     return lines[max(starts, default=0) :]
 
 
-def _of_service(lines: Sequence[LogLine]) -> Iterator[Remark]:
+def _remarks_of_service(lines: Sequence[LogLine]) -> Iterator[Remark]:
     for line in lines:
         if is_warning(line.message):
             yield Remark(line.program, unknown_error(line.program, line.message).words, weight(line.message))
 
 
-def _of_agent(lines: Sequence[LogLine], resource: str) -> Iterator[Remark]:
-    """The agent's own messages, and its error output, which Pacemaker logs."""
+def _remarks_of_agent(lines: Sequence[LogLine], resource: str) -> Iterator[Remark]:
+    """Yield the errors that a resource's agent has logged itself, or that Pacemaker has logged for it."""
     for line in lines:
         event = event_of(line.program, line.message)
         if isinstance(event, Symptom) and event.code in AGENT_WORDS and event.resource == resource:

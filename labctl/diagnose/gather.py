@@ -47,13 +47,15 @@ def gather(
     machines: Mapping[str, ObservedMachine] | None = None,
     **options: Any,
 ) -> dict[str, NodeFacts | ProbeFailure]:
-    """Facts of the named nodes (None: all), in the lab's order. Never raises for a node's state.
+    """Probe these nodes, by default all, and return their facts in the lab's order.
 
+    A node that cannot be probed gets a ProbeFailure; its state never raises an error.
     timeout: seconds for each node's probe. Use 8 or more: the probe gives a hanging tool 5 seconds.
     fresh: run every tool. Otherwise, the nodes' monitors reuse the results that cannot have changed.
-    surroundings: identifies the state of the lab outside of its nodes. With it, they also reuse successful
-    tests of connections, as long as neither it nor any node changes.
-    machines: engine.observe(), if the caller has just called it.  options: see request().
+    surroundings: identifies the state of the lab outside of its nodes. With it, the monitors also reuse
+    successful tests of connections, as long as neither it nor any node changes.
+    machines: engine.observe(), if the caller has just called it.
+    options: see request().
     """
     wanted = [node for node in lab.nodes if nodes is None or node.name in nodes]
     try:
@@ -62,9 +64,12 @@ def gather(
         internal_failures.noted(error)
         return {node.name: ProbeFailure(node.name, "", error.message) for node in wanted}
     on = [node for node in lab.nodes if states.get(node.name) is State.ON]
-    reuses = surroundings and not fresh and len(on) == len(lab.nodes)
-    versions = in_parallel(lambda node: access_version(engine.node(node.name)), on) if reuses else [None]
-    version = hashlib.sha256(repr([surroundings, versions]).encode()).hexdigest() if all(versions) else None
+    # A monitor repeats its tests of connections unless it gets the same version of the whole lab as before.
+    version = None
+    if surroundings and not fresh and len(on) == len(lab.nodes):
+        versions = in_parallel(lambda node: access_version(engine.node(node.name)), on)
+        if all(versions):
+            version = hashlib.sha256(repr([surroundings, versions]).encode()).hexdigest()
 
     def probe(node: NodeSpec) -> NodeFacts | ProbeFailure:
         if (state := states.get(node.name, State.MISSING)) is not State.ON:
@@ -117,7 +122,7 @@ def request(
         "names": [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)],
         "ping": [str(nic.address) for nic in peers if nic.network in networks],
         "outside": outside,
-        "pcsd": _pcsds(lab, node, on) if pcsd and lab.cluster.enabled else [],
+        "pcsd": _pcsd_hosts(lab, node, on) if pcsd and lab.cluster.enabled else [],
         "qnetd": [str(other.address(lab.cluster.links[0])) for other in qnetds],
         "blocks": not hardware,
         "disks": [disk.name for disk in lab.storage.disks if hardware and node.is_member],
@@ -142,8 +147,8 @@ def why_no_outside(routes: Path = Path("/proc/net/route")) -> str:
     return ""
 
 
-def _pcsds(lab: LabSpec, node: NodeSpec, on: list[NodeSpec]) -> list[str]:
-    """The names and addresses by which pcs may know this node and the next nodes that are on."""
+def _pcsd_hosts(lab: LabSpec, node: NodeSpec, on: list[NodeSpec]) -> list[str]:
+    """Return the names and addresses under which a node tests pcsd: its own, and the next running nodes'."""
     position = next((position for position, other in enumerate(on) if other.name == node.name), 0)
     return [
         name
@@ -153,8 +158,11 @@ def _pcsds(lab: LabSpec, node: NodeSpec, on: list[NodeSpec]) -> list[str]:
 
 
 def _bmc_client(lab: LabSpec, target: NodeSpec, on: list[NodeSpec]) -> str:
-    """The next member that is on. A user may have added a machine of the role client to a cluster."""
+    """Return the node that tests the target's BMC: the next member of its cluster that is on, or "".
+
+    A target outside the lab file's clusters gets any member, because a user may have added it to a cluster.
+    """
     members = [node for node in lab.members if node.cluster == target.cluster] or lab.members
-    after = sorted(members, key=lambda node: node.index <= target.index)
-    names = {node.name for node in on} - {target.name}
-    return next((node.name for node in after if node.name in names), "")
+    later_ones_first = sorted(members, key=lambda node: node.index <= target.index)
+    others_on = {node.name for node in on} - {target.name}
+    return next((node.name for node in later_ones_first if node.name in others_on), "")

@@ -56,7 +56,10 @@ def longest_gap(answers: Iterable[ServiceReply], begin: float, end: float) -> Ga
 
 
 def from_fault(gap: Gap, fault_at: float) -> Gap:
-    """Count an outage from its fault if it follows at once: a fault needs a moment to take effect."""
+    """Return the gap as beginning at the fault, if it is an outage that began right after that fault.
+
+    A fault needs a moment to take effect, in which a last reply may still arrive.
+    """
     is_immediate = gap.seconds >= OUTAGE_SECONDS and gap.begin - fault_at < OUTAGE_SECONDS
     return Gap(fault_at, gap.end) if is_immediate else gap
 
@@ -70,7 +73,7 @@ def lost(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
 
 
 def interleaved(runs: Sequence[Run]) -> list[Run]:
-    """Return the runs that an instance wrote after its successor had started: both were active."""
+    """Return the runs that an instance wrote after its successor had started, so that both were active."""
     found, ended, current = [], set(), ""
     for run in runs:
         if run.life == current:

@@ -35,9 +35,12 @@ SHARED = ("gfs2", "ocfs2")
 def device_cause(
     parameters: Mapping[str, str], machine: str, nodes: Mapping[str, CommandRunner], owners: set[str]
 ) -> FailureCause | None:
-    """None if the device explains nothing. Raises LabError.
+    """Inspect the device of a Filesystem resource whose start has failed, and return the cause, if any.
 
-    parameters: of the resource.  machine: where its start has failed.  nodes: by machine.
+    It finds a missing file system, a wrong fstype, and a mount outside the cluster. Raises LabError.
+    parameters: those of the resource.
+    machine: where the start has failed.
+    nodes: a runner for each machine that responds.
     owners: the machines on which the cluster runs the resource.
     """
     device, wanted = parameters.get("device", ""), parameters.get("fstype", "")
@@ -48,29 +51,29 @@ def device_cause(
 
     if not (lines := inspect(machine)):
         return None
-    kind, blkid = lines[0], ("blkid", "--probe", device)
-    if not kind:
+    fstype, blkid = lines[0], ("blkid", "--probe", device)
+    if not fstype:
         return FailureCause(Text("{device} has no file system", device=device), machine, blkid)
-    if wanted not in (kind, "", "auto") and not {kind, wanted} <= EXT:
+    if wanted not in (fstype, "", "auto") and not {fstype, wanted} <= EXT:
         text = Text(
             "the file system on {device} is {found}, but the resource has fstype={wanted}",
             device=device,
-            found=kind,
+            found=fstype,
             wanted=wanted,
         )
         return FailureCause(text, machine, blkid)
-    if kind in SHARED:
+    if fstype in SHARED:
         return None
 
     others = [name for name in nodes if name != machine]
     answers = {machine: lines, **dict(zip(others, in_parallel(inspect, others), strict=True))}
     directory = parameters.get("directory", "").rstrip("/")
     for name, answer in answers.items():
-        if points := [point for point in answer[1:] if name not in owners or point != directory]:
+        if foreign_mounts := [point for point in answer[1:] if name not in owners or point != directory]:
             text = Text(
                 "{node} has mounted the disk at {directory} outside the cluster, so unmount it there",
                 node=name,
-                directory=points[0],
+                directory=foreign_mounts[0],
             )
-            return FailureCause(text, name, ("findmnt", points[0]))
+            return FailureCause(text, name, ("findmnt", foreign_mounts[0]))
     return None

@@ -14,9 +14,10 @@ RESTART = "labctl down --keep && labctl up"  # the daemon that serves the BMCs s
 
 
 def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
-    """A BMC may report "on" for a machine that has not booted, but never "off" for one that runs.
+    """bmc.answers: the node's BMC answers the other machines, and does not report a running node as off.
 
-    The boot after a fencing is delayed, and the fault power-off prevents it (labctl.bubble.power).
+    It may report "on" for a node that has not booted: the boot after a fencing is delayed, and the fault
+    power-off prevents it (labctl.bubble.power).
     """
     if not lab.fencing.enabled:
         return skipped(CHECK, node.name, WITHOUT)
@@ -30,7 +31,7 @@ def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
             CHECK, node.name, Text("No other node is running, so this node's BMC cannot be tested.")
         )
     node_facts = facts.get(node.name)
-    runs = (
+    is_powered = (
         node_facts.state in ("on", "frozen")
         if isinstance(node_facts, ProbeFailure)
         else node_facts is not None
@@ -50,7 +51,7 @@ def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
             return failed(
                 CHECK, node.name, CheckProblem(found, broken, of_link(lab.fencing.network, asker)), hint
             )
-        if runs and answer == "off":
+        if is_powered and answer == "off":
             found = Text(
                 "The BMC of {node} at {address} reports that the power is {answer}, but the node is"
                 " actually {state}.",

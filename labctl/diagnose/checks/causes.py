@@ -1,7 +1,8 @@
 """Tells root causes from their consequences among failed checks.
 
-A check says of each problem which parts of the lab it breaks, and after which broken parts it is to be
-expected. A failed check whose problems are all expected is a consequence.
+Each problem that a check finds names two sets of parts of the lab: those that it `breaks`, and those whose
+failure would explain it (`after`). A failed check is a consequence if earlier checks explain all of its
+problems. The functions of_*() create these parts.
 """
 
 from __future__ import annotations
@@ -41,6 +42,7 @@ class Injected:
 
 
 def of_machines(machines: Iterable[str], *aspects: MachineAspect) -> frozenset[Part]:
+    """Return the parts that stand for these aspects of each machine. An empty name is ignored."""
     return frozenset((aspect, machine, "") for machine in machines if machine for aspect in aspects)
 
 
@@ -53,6 +55,7 @@ def of_cluster(cluster: str, aspect: ClusterAspect) -> frozenset[Part]:
 
 
 def of_link(network: str, *machines: str) -> frozenset[Part]:
+    """Return the parts that stand for these machines' connections to a network."""
     return frozenset(("link", machine, network) for machine in machines)
 
 
@@ -61,37 +64,40 @@ def of_unit(machine: str, unit: str) -> frozenset[Part]:
 
 
 def of_name(aspect: NameAspect, name: str) -> frozenset[Part]:
-    """Something that Pacemaker or pcs knows by name, whether or not it has a machine."""
+    """Return the part for something that Pacemaker or pcs knows by name. A clone's `:N` is dropped."""
     return frozenset({(aspect, "", name.partition(":")[0])})
 
 
 def linked(results: Sequence[CheckResult]) -> list[CheckResult]:
-    """The same results in the same order; each consequence has its root in `cause`."""
+    """Return the results in the same order, with `cause` set on each failure that follows from another."""
 
-    def rank(place: int) -> tuple[int, int]:
-        # An isolated node has a problem with every peer, and each peer only with that node.
-        result = results[place]
+    def rank(index: int) -> tuple[int, int]:
+        # Within one check, the result with most problems comes first: an isolated node has a problem with
+        # every peer, and each peer only with that node.
+        result = results[index]
         return ORDER.index(result.id) if result.id in ORDER else len(ORDER), -len(result.problems)
 
-    found = list(results)
-    roots: dict[Part, CheckResult] = {}
-    for place in sorted((place for place, result in enumerate(results) if result.failed), key=rank):
-        root = result = results[place]
-        reasons = [
-            [root for part, root in roots.items() if part in problem.after] for problem in result.problems
+    with_causes = list(results)
+    root_by_broken_part: dict[Part, CheckResult] = {}
+    for index in sorted((index for index, result in enumerate(results) if result.failed), key=rank):
+        root = result = results[index]
+        roots_per_problem = [
+            [root for part, root in root_by_broken_part.items() if part in problem.after]
+            for problem in result.problems
         ]
-        if reasons and all(reasons):
-            root = reasons[0][0]
-            found[place] = replace(result, cause=root)
+        is_consequence = roots_per_problem and all(roots_per_problem)
+        if is_consequence:
+            root = roots_per_problem[0][0]
+            with_causes[index] = replace(result, cause=root)
         for problem in result.problems:
             for part in problem.breaks:
-                roots.setdefault(part, root)
-    return found
+                root_by_broken_part.setdefault(part, root)
+    return with_causes
 
 
 def by_faults(result: CheckResult, faults: Iterable[Injected]) -> CheckResult:
-    """If injected faults explain a failed check, the result with the command that heals them as its hint."""
-    concerned = {result.node, *(part[1] for problem in result.problems for part in problem.breaks)}
+    """If injected faults explain a failed check, replace its hint by the command that heals them."""
+    concerned = {result.node, *(machine for problem in result.problems for _, machine, _ in problem.breaks)}
     ids = [
         fault.id
         for fault in faults

@@ -26,9 +26,10 @@ def views(lab: LabSpec, facts: Facts) -> dict[str, ClusterView]:
 def best(
     lab: LabSpec, seen: Mapping[str, ClusterView], names: Mapping[str, str] | None = None
 ) -> ClusterView | None:
-    """The authoritative one of these cluster statuses (labctl.pacemaker.status.authoritative_node).
+    """Choose the authoritative one of the nodes' cluster statuses (see pacemaker.status.authoritative_node).
 
-    seen: node → its view.  names: node → its name in the cluster, if that is known.
+    seen: each machine's status.
+    names: each machine's name in the cluster, if that is known.
     """
     by_host = {(names or {}).get(node) or lab.node(node).member_name: view for node, view in seen.items()}
     host = authoritative_node(by_host)
@@ -54,12 +55,12 @@ def trouble(node: ClusterNode) -> str:
 
 
 def any_pacemaker(roster: Roster) -> frozenset[Part]:
-    """The parts of which one is broken if a member's Pacemaker does not take part."""
+    """Return the parts whose failure would explain that a member's Pacemaker is missing from the cluster."""
     return any_ring(roster) | of_machines((member.machine for member in roster.members), "pacemaker")
 
 
 def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
-    """The nodes on which the probe did not find the program. Debian's pacemaker only recommends it."""
+    """Return the nodes that lack the program crm_mon. Debian's package pacemaker only recommends it."""
     names = []
     for node in roster.lab.nodes:
         answer = facts.get(node.name)
@@ -70,19 +71,21 @@ def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
 
 def coordinator(roster: Roster, facts: Facts) -> CheckResult:
     """dc: a DC is elected, and Pacemaker on every running member reports the same one."""
-    seen, anywhere = views(roster.lab, facts), any_pacemaker(roster)
+    seen, pacemakers = views(roster.lab, facts), any_pacemaker(roster)
     if not seen and (lacking := _without_crm_mon(roster, facts)):
         text = Text("Pacemaker cannot be queried, because {nodes} lack crm_mon.", nodes=", ".join(lacking))
         install = Text("install pacemaker-cli-utils (Debian, Ubuntu) or pacemaker-cli (Enterprise Linux)")
-        return failed("dc", None, CheckProblem(text, anywhere, anywhere), install)
+        return failed("dc", None, CheckProblem(text, pacemakers, pacemakers), install)
     if not seen:
-        return failed("dc", None, CheckProblem(NO_CLUSTER, anywhere, anywhere), "labctl up")
+        return failed("dc", None, CheckProblem(NO_CLUSTER, pacemakers, pacemakers), "labctl up")
     dc_by_node = {name: view.dc for name, view in seen.items()}
     silent = list(_silent_pacemakers(roster, facts))
     look = in_node(next(iter(seen)), "crmadmin", "-D")
     hint = "labctl up" if silent else look  # it starts a Pacemaker that has stopped
     good = Text("{host} is the DC (Designated Controller).", host=next(iter(dc_by_node.values())))
-    return judged("dc", None, [*silent, *_dc_problems(dc_by_node, anywhere)], good=good, hint=hint, look=look)
+    return judged(
+        "dc", None, [*silent, *_dc_problems(dc_by_node, pacemakers)], good=good, hint=hint, look=look
+    )
 
 
 def _silent_pacemakers(roster: Roster, facts: Facts) -> Iterator[CheckProblem]:
@@ -124,8 +127,10 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
         return failed(
             "nodes.online", None, CheckProblem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up"
         )
-    known = {node.name: intended.without_intended_states(roster, node) for node in view.nodes}
-    intended_standby = [node.name for node in view.nodes if node.standby and not known[node.name].standby]
+    judged_nodes = {node.name: intended.without_intended_states(roster, node) for node in view.nodes}
+    intended_standby = [
+        node.name for node in view.nodes if node.standby and not judged_nodes[node.name].standby
+    ]
     expected = [entry for entry in roster.entries if entry.kind != "guest"]  # a guest is judged as a resource
     expected += [
         ClusterMember(node.member_name, node.name, "remote")
@@ -133,13 +138,13 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
         if node.name not in roster.machines
     ]
     found = [
-        wrong
+        problem_and_fix
         for entry in expected
-        if (wrong := _not_online(roster, asked, view, entry, known.get(entry.name)))
+        if (problem_and_fix := _not_online(roster, asked, view, entry, judged_nodes.get(entry.name)))
     ]
     listed = {member.name for member in roster.members}
     found += [
-        _stale(asked, node.name)
+        _removed_but_listed(asked, node.name)
         for node in view.nodes
         if not (node.remote or node.online or node.name in listed)
     ]
@@ -166,7 +171,12 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
 def _not_online(
     roster: Roster, asked: str, view: ClusterView, entry: ClusterMember, node: ClusterNode | None
 ) -> tuple[CheckProblem, str | Fix] | None:
-    """A node's problem and its fix; None if it is online."""
+    """Return a node's problem and the command for it, or None if the node is online.
+
+    asked: the machine whose view this is, and on which commands are to run.
+    entry: the expected node.
+    node: its state in the view, or None if the view lacks it.
+    """
     as_node = of_name("node", entry.name)
     down = as_node | of_machine(entry.machine, "ring", "pacemaker")
     if node is None:
@@ -180,6 +190,7 @@ def _not_online(
         return CheckProblem(text, as_node), in_node(asked, *undo)
     if entry.kind == "member":
         return CheckProblem(text, as_node, down), "labctl up"
+    # What remains is a remote node, which is online only while its connection resource runs.
     if any(resource.id == entry.name and resource.disabled for resource in view.resources):
         return CheckProblem(text, as_node), in_node(asked, "pcs", "resource", "enable", entry.name)
     if view.has_failed(entry.name):
@@ -189,12 +200,15 @@ def _not_online(
     )
 
 
-def _stale(asked: str, name: str) -> tuple[CheckProblem, str | Fix]:
-    """Pacemaker keeps a node that was taken out of corosync.conf until crm_node(8) removes it."""
+def _removed_but_listed(asked: str, name: str) -> tuple[CheckProblem, str | Fix]:
+    """Return the problem and the fix for a node that was taken out of corosync.conf.
+
+    Pacemaker keeps listing such a node until crm_node(8) removes it.
+    """
     text = Text("Pacemaker still lists {host}, which is not in corosync's nodelist", host=name)
     return CheckProblem(text, of_name("node", name)), in_node(asked, "crm_node", "--force", "--remove", name)
 
 
 def _out_of_standby(node: ClusterNode) -> tuple[str, ...]:
-    """The command that takes a node out of standby."""
+    """Return the command that ends a node's standby. One that a failure has caused ends with a cleanup."""
     return ("pcs", "resource", "cleanup") if node.failed_there else ("pcs", "node", "unstandby", node.name)

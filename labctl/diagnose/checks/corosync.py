@@ -33,7 +33,7 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, la
             peer = by_id.get(number, ClusterMember(f"node {number}", ""))
             values = {"number": link.number, "peer": peer.name, "state": state, "port": PORT + link.number}
             text = Text("corosync link {number} to {peer} is {state}", **values)
-            addresses = [_address(name, answer) for name in peer.addresses[link.number : link.number + 1]]
+            addresses = [_resolved(name, answer) for name in peer.addresses[link.number : link.number + 1]]
             if _is_filtered(facts.get(peer.machine), answer, addresses):
                 hint = in_node(node.name if answer.filters else peer.machine, "nft", "list", "ruleset")
                 text = Text(
@@ -41,7 +41,7 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, la
                     " runs corosync: a packet filter blocks UDP port {port}",
                     **values,
                 )
-            problems.append(_apart(text, node, peer))
+            problems.append(_lost_contact(text, node, peer))
     have, want = len(answer.corosync.links), len(roster.lab.cluster.links)
     if labs_own and have < want:
         text = Text(
@@ -58,7 +58,9 @@ def members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> 
         return _not_responding("corosync.members", node)
     present = answer.corosync.members
     absent = [member for member in roster.members if member.id not in present]
-    problems: list[str | CheckProblem] = [_apart(_absence(member), node, member) for member in absent]
+    problems: list[str | CheckProblem] = [
+        _lost_contact(_absent_member_text(member), node, member) for member in absent
+    ]
     problems += [
         Text("{host} is a corosync member, but is not in the cluster's nodelist", host=name)
         for number, name in present.items()
@@ -86,7 +88,13 @@ def internal_only(roster: Roster, node: NodeSpec, answer: NodeFacts, *, labs_own
         return _not_responding(check, node)
     wanted = dict(enumerate(roster.lab.cluster.links if labs_own else ()))
     networks = {str(nic.address): nic.network for nic in node.interfaces}
-    used = {link.number: _address(link.address, answer) for link in answer.corosync.links}
+    used = {link.number: _resolved(link.address, answer) for link in answer.corosync.links}
+
+    def is_wrong(number: int, address: str) -> bool:
+        if number in wanted:
+            return networks.get(address) != wanted[number]
+        return address.startswith("127.")
+
     problems = [
         Text(
             "corosync link {number} uses address {found} instead of {right}",
@@ -95,7 +103,7 @@ def internal_only(roster: Roster, node: NodeSpec, answer: NodeFacts, *, labs_own
             found=address,
         )
         for number, address in used.items()
-        if (networks.get(address) != wanted[number] if number in wanted else address.startswith("127."))
+        if is_wrong(number, address)
     ]
     names = ", ".join(dict.fromkeys(networks.get(address, address) for address in used.values()))
     good = Text("corosync uses only these networks: {networks}.", networks=names)
@@ -111,33 +119,35 @@ def quorum(roster: Roster, facts: Facts) -> CheckResult:
         for node in roster.lab.nodes
         if isinstance(answer := facts.get(node.name), NodeFacts) and answer.corosync is not None
     }
-    lost = of_cluster(roster.name, "quorum")
-    votes = any_ring(roster) | QUORUM_DEVICE
+    quorum_part = of_cluster(roster.name, "quorum")
+    voters = any_ring(roster) | QUORUM_DEVICE
     if not answers:
-        silent = CheckProblem(Text("corosync is not responding on any node."), lost, votes)
+        silent = CheckProblem(Text("corosync is not responding on any node."), quorum_part, voters)
         return failed("quorum", None, silent, "labctl up")
     problems: list[str | CheckProblem] = []
     hint: str | Fix = "labctl up"
     alike: dict[tuple[object, ...], list[str]] = {}  # what several nodes say is reported once
     for name, found in answers.items():
-        same = (found.quorate, found.total_votes, found.expected_votes, found.flags, *found.members)
-        alike.setdefault(same, []).append(name)
+        report = (found.quorate, found.total_votes, found.expected_votes, found.flags, *found.members)
+        alike.setdefault(report, []).append(name)
     for names in alike.values():
         found = answers[names[0]]
         values = {"node": ", ".join(names), "votes": found.total_votes, "expected": found.expected_votes}
         if found.waits_for_all:
-            problems.append(CheckProblem(_waiting(roster, found, ", ".join(names)), lost, votes))
+            problems.append(
+                CheckProblem(_waits_for_all_text(roster, found, ", ".join(names)), quorum_part, voters)
+            )
         elif 0 < found.votes < found.expected_votes and not found.device:
             text = Text(
                 "{node} expects {expected} quorum votes, but the cluster's nodes have only {count}",
                 **values,
                 count=found.votes,
             )
-            problems.append(CheckProblem(text, lost))
+            problems.append(CheckProblem(text, quorum_part))
             hint = Fix(names[0], ("corosync-quorumtool", "-e", str(found.votes)))
         elif not found.quorate:
             text = Text("{node} has no quorum ({votes} of {expected} votes)", **values)
-            problems.append(CheckProblem(text, lost, votes))
+            problems.append(CheckProblem(text, quorum_part, voters))
     if _ignores_quorum(roster, facts) and roster.reference:
         problems.append(
             Text(
@@ -156,7 +166,7 @@ def quorum(roster: Roster, facts: Facts) -> CheckResult:
 
 
 def any_ring(roster: Roster) -> frozenset[Part]:
-    """The parts of which one is broken if a member is out of touch."""
+    """Return the parts whose failure would explain that a member is missing from corosync's membership."""
     parts = of_machines((member.machine for member in roster.members), "ring")
     return parts.union(*(of_name("node", member.name) for member in roster.members))
 
@@ -172,7 +182,7 @@ def _ignores_quorum(roster: Roster, facts: Facts) -> bool:
     return wanted.get("no-quorum-policy") != "ignore"
 
 
-def _waiting(roster: Roster, found: Corosync, nodes: str) -> str:
+def _waits_for_all_text(roster: Roster, found: Corosync, nodes: str) -> str:
     return Text(
         "{node} has enough votes, but wait_for_all withholds quorum until every node has joined"
         " once; missing: {absent}",
@@ -181,14 +191,18 @@ def _waiting(roster: Roster, found: Corosync, nodes: str) -> str:
     )
 
 
-def _absence(peer: ClusterMember) -> str:
+def _absent_member_text(peer: ClusterMember) -> str:
     if peer.machine:
         return Text("{host} is not a corosync member", host=peer.name)
     return Text("{host} is in the cluster's nodelist, but is no machine of this lab", host=peer.name)
 
 
-def _apart(text: str, node: NodeSpec, peer: ClusterMember) -> CheckProblem:
-    """Both ends report it, and so does every other node if the peer is gone."""
+def _lost_contact(text: str, node: NodeSpec, peer: ClusterMember) -> CheckProblem:
+    """Return the problem that a node has lost contact with a peer.
+
+    It both breaks and follows from the same parts, so that only one of the nodes that report it is the root
+    cause. Both ends report it, and so does every other node if the peer is gone.
+    """
     parts = of_machines([node.name, peer.machine], "ring") if peer.machine else of_name("node", peer.name)
     return CheckProblem(text, parts, parts)
 
@@ -203,7 +217,8 @@ def _not_responding(check: str, node: NodeSpec) -> CheckResult:
     )
 
 
-def _address(name: str, answer: NodeFacts) -> str:
+def _resolved(name: str, answer: NodeFacts) -> str:
+    """Return the address of a host name as the node resolves it; anything else is returned unchanged."""
     return answer.hosts.get(name.lower(), name)
 
 

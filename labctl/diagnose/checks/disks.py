@@ -76,7 +76,8 @@ def access(lab: LabSpec, storage: StorageFacts) -> CheckResult:
     )
 
 
-def _of_node(node: NodeSpec, texts: Sequence[str]) -> list[CheckProblem]:
+def _as_disk_problems(node: NodeSpec, texts: Sequence[str]) -> list[CheckProblem]:
+    """Turn texts into problems of a node's shared disks, which a broken target would explain."""
     of_disks = of_machine(node.name, "disks")
     return [CheckProblem(text, of_disks, of_disks | TARGET) for text in texts]
 
@@ -102,7 +103,7 @@ def session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
     return judged(
         "storage.session",
         node.name,
-        _of_node(node, problems),
+        _as_disk_problems(node, problems),
         good=Text("Logged in to the iSCSI target as {initiator}.", initiator=node.initiator),
         hint=hint,
     )
@@ -136,16 +137,16 @@ def disks(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         disks=", ".join("/dev/" + disk.name for disk in lab.storage.disks),
     )
     hint = f"labctl exec {node.name} -- iscsiadm -m session -P 3"
-    return judged("storage.disks", node.name, _of_node(node, problems), good=good, hint=hint)
+    return judged("storage.disks", node.name, _as_disk_problems(node, problems), good=good, hint=hint)
 
 
 def same(lab: LabSpec, facts: Facts) -> CheckResult:
-    """storage.same: a name leads to the same disk on every node, by its world-wide name.
+    """storage.same: a device name leads to the same disk on every node, judged by its world-wide name.
 
-    The kernel of a virtual machine names disks in the order of finding them (sd(4) is asynchronous);
-    there it is enough that the same disks are there.
+    A virtual machine's kernel names disks in the order in which it finds them (sd(4) is asynchronous). So
+    there it is enough that it has the same disks, under any names.
     """
-    seen = {disk.name: _seen(lab, facts, disk.name) for disk in lab.storage.disks}
+    seen = {disk.name: _disk_by_node(lab, facts, disk.name) for disk in lab.storage.disks}
     if not any(len(found) > 1 for found in seen.values()):
         return skipped(
             "storage.same",
@@ -156,38 +157,39 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
             ),
         )
     nodes = {node for found in seen.values() for node, _ in found}
-    disks_of = [
+    wwns_per_node = [
         {disk.wwn for found in seen.values() for owner, disk in found if owner == node} for node in nodes
     ]
-    same_disks = all(wwns == disks_of[0] for wwns in disks_of)
+    same_disks = all(wwns == wwns_per_node[0] for wwns in wwns_per_node)
     containers = {node.name for node in lab.members if not node.runtime.own_kernel}
     problems: list[str] = []
-    otherwise: list[str] = []
+    renamed: list[str] = []
     for name, found in seen.items():
-        nodes_of = {
+        nodes_by_wwn = {
             wwn: ", ".join(node for node, disk in found if disk.wwn == wwn)
             for wwn in sorted({disk.wwn for _, disk in found})
         }
         where = Joined(
-            "; ", [Text("disk WWN {wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_of.items()]
+            "; ",
+            [Text("disk WWN {wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_by_wwn.items()],
         )
         containers_agree = len({disk.wwn for node, disk in found if node in containers}) < 2
-        if "" in nodes_of:
-            values = {"disk": name, "nodes": nodes_of[""]}
+        if "" in nodes_by_wwn:
+            values = {"disk": name, "nodes": nodes_by_wwn[""]}
             problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **values))
-        elif len(nodes_of) > 1 and same_disks and containers_agree:
-            otherwise.append(Joined(": ", [name, where]))
-        elif len(nodes_of) > 1:
+        elif len(nodes_by_wwn) > 1 and same_disks and containers_agree:
+            renamed.append(Joined(": ", [name, where]))
+        elif len(nodes_by_wwn) > 1:
             problems.append(
                 Text("{disk} refers to different disks on different nodes: {where}", disk=name, where=where)
             )
     hint = f"labctl exec {lab.nodes[0].name} -- ls -l /dev/disk/by-id"
     good = Text("Each device name refers to the same shared disk on all nodes.")
-    if otherwise:
+    if renamed:
         good = Text(
             "All nodes have the same disks, but under different device names ({whereabouts}); use"
             " /dev/disk/by-id.",
-            whereabouts=Joined("; ", otherwise),
+            whereabouts=Joined("; ", renamed),
         )
     return judged("storage.same", None, problems, good=good, hint=hint)
 
@@ -245,7 +247,8 @@ def every(lab: LabSpec, facts: Facts, storage: StorageFacts) -> list[CheckResult
     return [*results, same(lab, facts), stranger(storage), data(storage)]
 
 
-def _seen(lab: LabSpec, facts: Facts, disk: str) -> list[tuple[str, DiskFacts]]:
+def _disk_by_node(lab: LabSpec, facts: Facts, disk: str) -> list[tuple[str, DiskFacts]]:
+    """Return each member that has a device of this name, with its facts about the device."""
     found = [(node.name, facts.get(node.name)) for node in lab.members]
     return [
         (name, answer.disks[disk])

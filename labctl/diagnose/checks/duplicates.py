@@ -26,7 +26,10 @@ class Duplicate(Result):
 
 
 def duplicates(roster: Roster, facts: Mapping[str, NodeFacts | ProbeFailure]) -> list[Duplicate]:
-    """Nodes have the names that Pacemaker uses. A node on which Pacemaker does not answer is not counted."""
+    """Find the resources that are active on several nodes, and the clones that are promoted too often.
+
+    The result has Pacemaker's names for the nodes. A node on which Pacemaker does not answer is not counted.
+    """
     answers = {name: answer for name, answer in facts.items() if isinstance(answer, NodeFacts)}
     active: dict[str, set[str]] = {}
     promoted: dict[str, set[str]] = {}
@@ -51,7 +54,11 @@ def duplicates(roster: Roster, facts: Mapping[str, NodeFacts | ProbeFailure]) ->
 
 
 def _instances(roster: Roster, side: Partition) -> Iterator[tuple[Resource, str]]:
-    """What runs on the partition's nodes. Its view of the other nodes is outdated or a guess."""
+    """Yield each resource that runs in this partition, with its node.
+
+    The partition's view of other nodes is outdated or a guess. Resources that may be on two nodes without
+    harm are left out, as are failed ones.
+    """
     inside = {roster.name_of(machine) for machine in side.machines}
     inside |= {node.name for node in side.view.nodes if node.remote and node.online}
     connections = {node.name for node in side.view.nodes if node.remote}
@@ -63,7 +70,7 @@ def _instances(roster: Roster, side: Partition) -> Iterator[tuple[Resource, str]
 
 
 def duplicates_warning(found: Sequence[Duplicate]) -> str:
-    """One sentence about all of them; empty if there are none."""
+    """Return one warning about all of these resources, or "" if there are none."""
     if not found:
         return ""
     names = [

@@ -25,7 +25,11 @@ BY_SHORT_NAME = frozenset(
 
 @dataclass(frozen=True)
 class NodeAnswer:
-    """runs_on: the resources on the node.  lines: sentences, each with the command that changes it, or ""."""
+    """The explanation of a node's state.
+
+    runs_on: the resources that run on the node.
+    lines: sentences, each with the command that changes what it describes, or "".
+    """
 
     name: str
     runs_on: tuple[str, ...]
@@ -40,7 +44,7 @@ def of_node(
     roster, answer = roster_of(rosters(lab, facts), node.name), facts.get(node.name)
     entry, view = (roster.entry(node.name), roster.view) if roster else (None, None)
     name = entry.name if entry else node.member_name
-    known = next((member for member in view.nodes if member.name == name), None) if view else None
+    cluster_node = next((member for member in view.nodes if member.name == name), None) if view else None
     roots = list(
         dict.fromkeys(
             result.cause or result for result in results if result.failed and _is_about(result, node, name)
@@ -57,7 +61,7 @@ def of_node(
     elif entry is None:
         text = Text("{node} is not a cluster member; its role is {role}.", node=node.name, role=node.role)
         lines.append((text, ""))
-    elif state := trouble(known) if known else Text("unknown to the cluster"):
+    elif state := trouble(cluster_node) if cluster_node else Text("unknown to the cluster"):
         lines.append((Text("{node} is {state}.", node=node.name, state=state), ""))
     else:
         lines.append((Text("{node} is online.", node=node.name), ""))
@@ -66,21 +70,28 @@ def of_node(
     elif entry and short(name) != node.name:
         lines.append((Text("Its name in the cluster is {name}.", name=name), ""))
     lines += [(_with_node(root, node), root.hint) for root in roots]
-    if last := last_fencing(events, name):
-        lines.append((Text("The node was fenced by {by}: {why}.", by=short(last[0].node), why=last[1]), ""))
-    there = view.resources if view and name not in view.lost else ()
+    if fencing := last_fencing(events, name):
+        lines.append(
+            (Text("The node was fenced by {by}: {why}.", by=short(fencing[0].node), why=fencing[1]), "")
+        )
+    resources = view.resources if view and name not in view.lost else ()
     running = tuple(
-        dict.fromkeys(resource.id for resource in there if is_up(resource) and name in resource.nodes)
+        dict.fromkeys(resource.id for resource in resources if is_up(resource) and name in resource.nodes)
     )
-    if starting := [resource.id for resource in there if is_starting(resource) and name in resource.nodes]:
+    if starting := [
+        resource.id for resource in resources if is_starting(resource) and name in resource.nodes
+    ]:
         lines.append((Text("Still starting: {names}.", names=listed(starting)), f"labctl why {starting[0]}"))
-    if known and known.online and not running:
+    if cluster_node and cluster_node.online and not running:
         lines.append((Text("No resources are running on this node."), ""))
     return NodeAnswer(node.name, running, tuple(lines), tuple(concerning(events, name)))
 
 
 def _is_about(result: CheckResult, node: NodeSpec, name: str) -> bool:
-    """name: the node's name in its cluster."""
+    """Whether a check's result concerns this node. name: the node's name in its cluster.
+
+    A result for the whole cluster does if its message names the node. Disabled fencing concerns all nodes.
+    """
     if result.node is not None:
         return result.node == node.name
     words = {name, node.name, short(name)} if result.id in BY_SHORT_NAME else {name}
@@ -90,7 +101,7 @@ def _is_about(result: CheckResult, node: NodeSpec, name: str) -> bool:
 
 
 def _with_node(result: CheckResult, node: NodeSpec) -> str:
-    """A root cause may be on another node."""
+    """Return a root cause's message, with the name of its node in front if that is another node."""
     if result.node in (None, node.name) or result.id == "node.running":
         return result.message
     return Text("{node}: {message}", node=result.node, message=result.message)

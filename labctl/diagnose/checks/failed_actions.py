@@ -20,9 +20,10 @@ from labctl.pacemaker.status import ActionFailure, ClusterView
 
 @dataclass(frozen=True)
 class FailureCause:
-    """text: a clause; empty if the nodes tell no more than the action's result.
+    """Why an action has failed.
 
-    argv: an ordinary command that shows the evidence on the machine.
+    text: a clause; empty if the nodes tell no more than the action's result.
+    argv: an ordinary command that shows the evidence on `machine`.
     """
 
     text: str
@@ -70,7 +71,10 @@ class FailedOperation:
 
     @property
     def needs_repair(self) -> bool:
-        """False for a failed monitor from which the cluster has recovered."""
+        """Whether the user has to act.
+
+        That is not so for a failed monitor from which the cluster recovered.
+        """
         return self.is_down or not all(failure.is_of_running_resource for failure in self.failures)
 
     @property

@@ -15,6 +15,7 @@ LEVELS, UNUSED = OF_LAB = ("fencing.levels", "fencing.unused")
 
 
 def every(roster: Roster, facts: Facts) -> list[CheckResult]:
+    """Return the results of fencing.levels and fencing.unused for one cluster."""
     if not roster.lab.fencing.enabled:
         return [skipped(check, None, WITHOUT) for check in OF_LAB]
     found = setup(roster, facts)
@@ -26,7 +27,10 @@ def every(roster: Roster, facts: Facts) -> list[CheckResult]:
 
 
 def _levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> CheckResult:
-    """fencing.levels: for each node, one level can succeed; without levels, one device."""
+    """fencing.levels: each node has a fencing level that can succeed, or without levels, a device that can.
+
+    machine: where the suggested commands are to run.
+    """
     members = {node.name for node in nodes if node.kind == "member"}
     problems, doubts = [], []
     hint = look = in_node(machine, "pcs", "stonith", "config")
@@ -55,29 +59,34 @@ def _unused(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
     commands: list[tuple[str, ...]] = []
     unused = fencer.unused()
     for node in nodes:
-        labs = next((name for name, device in fencer.devices.items() if is_labs(device, node.machine)), "")
+        labs_device = next(
+            (name for name, device in fencer.devices.items() if is_labs(device, node.machine)), ""
+        )
         levels = fencer.levels(node.name)
+        # The user's devices for this node that no level uses, or all of them if the node has no levels.
         added = [
-            name for name in fencer.enabled_for(node.name) if name != labs and (name in unused or not levels)
+            name
+            for name in fencer.enabled_for(node.name)
+            if name != labs_device and (name in unused or not levels)
         ]
         replacements = [name for name in added if fencer.is_sufficient(name)]
-        values = {"devices": listed(added), "host": node.name, "device": labs}
-        if added and levels == ((labs,),):
+        values = {"devices": listed(added), "host": node.name, "device": labs_device}
+        if added and levels == ((labs_device,),):
             text = Text(
                 "{devices} is never used, because the only fencing level of {host} names {device}", **values
             )
             if replacements:
                 target = fencer.setup.target_of(node.name) or node.name
                 commands.append(("pcs", "stonith", "level", "clear", "target", target))
-        elif replacements and not levels and labs and not fencer.is_disabled(labs):
+        elif replacements and not levels and labs_device and not fencer.is_disabled(labs_device):
             text = Text("the lab's device {device} may fence {host} instead of {devices}", **values)
         else:
             continue
         # A device that has failed must be repaired before it replaces one that works.
         after = frozenset(part for name in added for part in of_name("resource", name))
         problems.append(CheckProblem(text, of_name("fencing", node.name), after))
-        if replacements and not fencer.is_disabled(labs):
-            commands.append(("pcs", "stonith", "disable", labs))
+        if replacements and not fencer.is_disabled(labs_device):
+            commands.append(("pcs", "stonith", "disable", labs_device))
     good = Text("Every enabled fence device is in use.")
     if unused:
         good = Text("No fencing level uses these devices: {devices}.", devices=listed(unused))

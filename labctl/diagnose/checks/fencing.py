@@ -34,7 +34,10 @@ NO_CIB = Text("The cluster configuration (CIB) cannot be read on any node.")
 
 
 def setup(roster: Roster, facts: Facts) -> tuple[str, FenceSetup] | None:
-    """The node name and fencing configuration of the reference node, or of the first node that has one."""
+    """Return a machine's name and the fencing configuration that it reports, or None if no machine does.
+
+    The cluster's reference node is asked first.
+    """
     for name in (roster.reference or "", *(node.name for node in roster.lab.nodes)):
         if isinstance(answer := facts.get(name), NodeFacts) and answer.fencing is not None:
             return name, answer.fencing
@@ -42,7 +45,7 @@ def setup(roster: Roster, facts: Facts) -> tuple[str, FenceSetup] | None:
 
 
 def fencer_of(roster: Roster, facts: Facts, machine: str, cib: FenceSetup) -> FencerModel:
-    """machine, cib: from setup()."""
+    """Build the model that predicts which devices Pacemaker's fencer uses. machine, cib: from setup()."""
     source = facts.get(machine)
     policy = (source.configuration if isinstance(source, NodeFacts) else None) or ClusterPolicy()
     states = dict.fromkeys((device.id for device in cib.devices), DeviceState(agent=""))
@@ -60,9 +63,14 @@ def is_labs(device: FenceDevice, machine: str) -> bool:
 
 
 def to_write(roster: Roster, cib: FenceSetup) -> dict[str, str]:
-    """The machines whose fence device is the lab's or is missing, with their names in the cluster."""
+    """Return the machines whose fence device `up` may write, each with its name in the cluster.
+
+    These have the lab's own device, or lack a device.
+    """
     return {
-        entry.machine: entry.name for entry in roster.entries if entry.machine and _is_labs_task(entry, cib)
+        entry.machine: entry.name
+        for entry in roster.entries
+        if entry.machine and _lab_provides_device(entry, cib)
     }
 
 
@@ -75,13 +83,14 @@ def has_own_order(node: ClusterMember, cib: FenceSetup) -> bool:
     return any(added.intersection(level) for level in levels) if levels else bool(added)
 
 
-def _is_labs_task(node: ClusterMember, cib: FenceSetup) -> bool:
+def _lab_provides_device(node: ClusterMember, cib: FenceSetup) -> bool:
+    """Whether the node's fencing is the lab's to provide, because the user has not set up their own."""
     if any(is_labs(device, node.machine) for device in cib.devices):
         return True
     if levels := cib.topology.get(cib.target_of(node.name) or ""):  # Pacemaker then uses no other device
-        return levels[0] == (f"fence-{node.machine}",) and all(
-            device.id != levels[0][0] for device in cib.devices
-        )
+        labs_id = f"fence-{node.machine}"
+        is_missing = all(device.id != labs_id for device in cib.devices)
+        return levels[0] == (labs_id,) and is_missing
     return not cib.watchdog and not any(device.covers(node.name) for device in cib.devices)
 
 
@@ -98,10 +107,10 @@ def enabled(roster: Roster, facts: Facts) -> CheckResult:
     check, lab = "fencing.enabled", roster.lab
     if not lab.fencing.enabled or not is_fencing_on(lab.cluster.properties):
         return skipped(check, None, WITHOUT)
-    have = setup(roster, facts)
-    if have is None:
+    fence_setup = setup(roster, facts)
+    if fence_setup is None:
         return failed(check, None, CheckProblem(NO_CIB, after=any_pacemaker(roster)), "labctl up")
-    node, cib = have
+    node, cib = fence_setup
     off = Text("the cluster property {name} is false, but must be true", name=cib.switch)
     fix = Fix(node, ("pcs", "property", "set", f"{cib.switch}=true"))
     good = Text("The cluster property {name} is true.", name=cib.switch)
@@ -109,24 +118,25 @@ def enabled(roster: Roster, facts: Facts) -> CheckResult:
 
 
 def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
-    """fencing.devices: a device covers the node, and so does each that its topology levels name.
+    """fencing.devices: a device can fence the node, and so can every device in the node's fencing levels.
 
-    The lab's own device must be banned from the node, and have its level unless the user has added a device.
+    The lab's own device must also be banned from that node. It must be in a fencing level, too, unless the
+    user has added a device for the node.
     """
     check = "fencing.devices"
     if not roster.lab.fencing.enabled:
         return skipped(check, node.machine, WITHOUT)
-    have = setup(roster, facts)
-    if have is None:
+    fence_setup = setup(roster, facts)
+    if fence_setup is None:
         return skipped(check, node.machine, NO_CIB)
-    asked, cib = have
+    asked, cib = fence_setup
     known = {device.id: device for device in cib.devices}
     target = cib.target_of(node.name)
-    listed = [name for level in cib.topology.get(target or "", ()) for name in level]
-    usable = listed or [device.id for device in cib.devices if device.covers(node.name)]
+    in_levels = [name for level in cib.topology.get(target or "", ()) for name in level]
+    usable = in_levels or [device.id for device in cib.devices if device.covers(node.name)]
     if not usable and cib.watchdog:
         return passed(check, node.machine, Text("The node fences itself with its watchdog (SBD)."))
-    breaks, needs_level = of_name("fencing", node.name), not listed and not has_own_order(node, cib)
+    breaks, needs_level = of_name("fencing", node.name), not in_levels and not has_own_order(node, cib)
     problems = [
         CheckProblem(text, breaks)
         for name in usable
@@ -142,10 +152,10 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
         )
         return failed(check, node.machine, CheckProblem(text, breaks), f"{look} {misnaming[0]}")
     if not usable:
-        none = of_cluster(roster.name, "devices")  # one `up` adds all that are missing
+        all_devices = of_cluster(roster.name, "devices")  # one `up` adds all that are missing
         text = Text("no fence device is configured to fence {host}", host=node.name)
-        problems.append(CheckProblem(text, none | breaks, none))
-    hint, restorable = "labctl up", _is_labs_task(node, cib)
+        problems.append(CheckProblem(text, all_devices | breaks, all_devices))
+    hint, restorable = "labctl up", _lab_provides_device(node, cib)
     if roster.lab.cib_text:  # `up` adds no device to a lab with its own CIB
         create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
         hint, restorable = in_node(asked, "pcs", "stonith", *create), False
@@ -157,6 +167,11 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
 
 
 def _device_problem(node: ClusterMember, name: str, device: FenceDevice | None, *, needs_level: bool) -> str:
+    """Return what is wrong with the configuration of a device that is to fence this node, or "".
+
+    device: None if no device has this name.
+    needs_level: the node has no fencing level, although it should have one.
+    """
     if device is None:
         if name == "watchdog":  # pacemaker-fenced's own device for SBD
             return ""
@@ -175,24 +190,25 @@ def _device_problem(node: ClusterMember, name: str, device: FenceDevice | None, 
 
 
 def running(roster: Roster, facts: Facts) -> CheckResult:
-    """fencing.running: each device that the cluster needs is started.
+    """fencing.running: each fence device that the cluster needs is started.
 
-    In standby a node runs none, and pacemaker-fenced still uses them there: it looks at the constraints alone
-    (Pacemaker, daemons/fenced). A device that these keep from every node fences nobody.
+    A device may be stopped if all nodes that it may run on are in standby: pacemaker-fenced still uses it
+    there, because it looks only at the constraints (Pacemaker, daemons/fenced). A device that the constraints
+    ban from every node cannot fence.
     """
     check = "fencing.running"
     if not roster.lab.fencing.enabled:
         return skipped(check, None, WITHOUT)
-    view, have = roster.view, setup(roster, facts)
-    if view is None or have is None:
+    view, fence_setup = roster.view, setup(roster, facts)
+    if view is None or fence_setup is None:
         return skipped(check, None, NO_CLUSTER)
-    asked, cib = have
-    # Of a clone, a started instance counts.
+    asked, cib = fence_setup
+    # Started instances are sorted last, so that a clone counts as started if any instance is.
     state = {
         resource.id.partition(":")[0]: resource
         for resource in sorted(view.resources, key=lambda instance: instance.is_started)
     }
-    awake = {node.name for node in view.nodes if node.online and not (node.standby or node.remote)}
+    active_nodes = {node.name for node in view.nodes if node.online and not (node.standby or node.remote)}
     problems: list[CheckProblem] = []
     repairs: list[Sequence[str]] = []
     hint: str | Fix = "labctl up"
@@ -202,25 +218,26 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
     needed = [device for device in cib.devices if _is_needed(roster, fencer, device)]
     for device in needed:
         found = state.get(device.id)
-        labs = any(is_labs(device, machine) for machine in roster.machines)
-        if found and (away := _banned_everywhere(asked, facts, found, device)):
+        is_labs_device = any(is_labs(device, machine) for machine in roster.machines)
+        if found and (banned := _banned_everywhere(asked, facts, found, device)):
+            reason, command = banned
             problems.append(
-                CheckProblem(away[0], of_name("device", device.id), of_name("constraint", device.id))
+                CheckProblem(reason, of_name("device", device.id), of_name("constraint", device.id))
             )
-            hint = away[1] or hint
-        elif found and not found.runs and not found.disabled and awake <= {*device.banned}:
-            continue
-        elif text := _trouble(device, found, labs=labs):
-            after = _explaining(roster, cib, view, found) if found and not found.disabled else frozenset()
+            hint = command or hint
+        elif found and not found.runs and not found.disabled and active_nodes <= {*device.banned}:
+            continue  # it has no node to run on at present, but can still fence
+        elif text := _state_problem(device, found, labs=is_labs_device):
+            after = _parts_stopping(roster, cib, view, found) if found and not found.disabled else frozenset()
             problems.append(CheckProblem(text, of_name("device", device.id), after))
-            look, restorable = f"labctl why {device.id}", restorable or labs
-            repair = _repair(view, found) if found else ()
-            if found and found.disabled and not labs:  # the user's decision
+            look, restorable = f"labctl why {device.id}", restorable or is_labs_device
+            repair = _repair_command(view, found) if found else ()
+            if found and found.disabled and not is_labs_device:  # the user's decision
                 hint = in_node(asked, *repair)
             elif repair:
                 repairs.append(repair)
             else:
-                hint = hint if labs else look
+                hint = hint if is_labs_device else look
     if repairs:
         hint = Fix(asked, in_order(repairs))
     if not cib.devices and not cib.watchdog:
@@ -247,9 +264,10 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
 
 
 def _is_needed(roster: Roster, fencer: FencerModel, device: FenceDevice) -> bool:
-    """Not a device for nodes that have left the cluster, nor a disabled one that the user has replaced.
+    """Whether the cluster needs this device to be started.
 
-    Whether the replacement is used is the subject of labctl.diagnose.checks.fence_levels.
+    It does not if the device's nodes have left the cluster, or if the user has disabled and replaced it.
+    labctl.diagnose.checks.fence_levels checks whether the replacement is used.
     """
     nodes = [node.name for node in targets(roster, fencer.setup, device.id)]
     if fencer.is_disabled(device.id):
@@ -257,8 +275,12 @@ def _is_needed(roster: Roster, fencer: FencerModel, device: FenceDevice) -> bool
     return bool(nodes)
 
 
-def _trouble(device: FenceDevice, found: Resource | None, *, labs: bool) -> str:
-    """A device's problem; "" if it is healthy. labs: it is one of the lab's own."""
+def _state_problem(device: FenceDevice, found: Resource | None, *, labs: bool) -> str:
+    """Return what is wrong with a device's state, or "".
+
+    found: its resource in the cluster's status, if there is one.
+    labs: it is one of the lab's own devices.
+    """
     if found is None or found.role != "Started" or not found.nodes:
         role: str = found.role if found else Text("unknown to Pacemaker")
         if found and found.disabled:
@@ -272,7 +294,8 @@ def _trouble(device: FenceDevice, found: Resource | None, *, labs: bool) -> str:
     return ""
 
 
-def _repair(view: ClusterView, device: Resource) -> Sequence[str]:
+def _repair_command(view: ClusterView, device: Resource) -> Sequence[str]:
+    """Return the command that lets a stopped or failed device start; empty if none is known."""
     if device.disabled:
         return ("pcs", "stonith", "enable", device.id)
     if device.failed or view.has_failed(device.id):
@@ -280,8 +303,8 @@ def _repair(view: ClusterView, device: Resource) -> Sequence[str]:
     return BUSY.argv if view.busy else ()
 
 
-def _explaining(roster: Roster, cib: FenceSetup, view: ClusterView, device: Resource) -> frozenset[Part]:
-    """The parts whose failure stops a device."""
+def _parts_stopping(roster: Roster, cib: FenceSetup, view: ClusterView, device: Resource) -> frozenset[Part]:
+    """Return the parts whose failure would explain that this device is stopped."""
     bmcs = of_machines((target.machine for target in targets(roster, cib, device.id)), "bmc")
     lost = (of_name("node", name) for name in view.lost)  # nothing starts until they are fenced
     of_all = of_cluster(roster.name, "quorum") | of_cluster(roster.name, "maintenance")
@@ -291,7 +314,10 @@ def _explaining(roster: Roster, cib: FenceSetup, view: ClusterView, device: Reso
 def _banned_everywhere(
     asked: str, facts: Facts, found: Resource, device: FenceDevice
 ) -> tuple[str, str] | None:
-    """The reason why a device may run on no node, and the command that fixes it."""
+    """If a stopped device may run on no node, return the reason and the command that fixes it.
+
+    asked: the machine whose facts are used, and on which the command is to run.
+    """
     answer = facts.get(asked)
     if found.runs or not (isinstance(answer, NodeFacts) and answer.cluster and answer.configuration):
         return None

@@ -33,7 +33,10 @@ class PlacementGap:
 
 
 def placement_gaps(view: ClusterView, config: ClusterPolicy) -> list[PlacementGap]:
-    """List the gaps of a cluster. What is disabled, or lacks a ticket that another site has, is none."""
+    """List the resources that are stopped, lack an instance, or are not promoted.
+
+    A resource does not count as stopped if it is disabled, or if its site lacks a ticket that it needs.
+    """
     by_top: dict[str, list[Resource]] = {}
     for resource in stopped(view):
         if not resource.disabled and _has_tickets(view, config, resource):
@@ -51,9 +54,10 @@ def _has_tickets(view: ClusterView, config: ClusterPolicy, resource: Resource) -
 
 
 def _missing_instances(view: ClusterView, config: ClusterPolicy) -> Iterator[PlacementGap]:
-    """Yield the running clones that lack an instance on a node with their failure, or with a left-over ban.
+    """Yield the running clones that lack an instance on a healthy node where they should have one.
 
-    Without either, a clone is probably not meant to run there.
+    That is assumed if they have failed on that node, or if `pcs resource ban` has left a constraint for it.
+    Otherwise, a clone is probably not meant to run there.
     """
     idle = {instance.id: instance for instance in view.resources if instance.parents and not instance.runs}
     for resource in idle.values():

@@ -16,11 +16,14 @@ class Intent:
     maintenance: frozenset[str] = frozenset()
 
     def standby_nodes(self, roster: Roster) -> frozenset[str]:
-        """Those in standby, by their names in a cluster."""
+        """Return the cluster's names for the machines that are meant to be in standby."""
         return frozenset(entry.name for entry in roster.entries if entry.machine in self.standby)
 
     def without_intended_states(self, roster: Roster, node: ClusterNode) -> ClusterNode:
-        """The node as the checks judge it. A standby that a failure has caused is never intended."""
+        """Return the node's state without the standby or maintenance that is intended for it.
+
+        A standby that a failure has caused is never intended.
+        """
         machine = roster.machine_of(node.name)
         if machine in self.standby and not node.failed_there:
             node = replace(node, standby=False)

@@ -20,8 +20,10 @@ UNFENCING = tuple(f"stonith:{agent}" for agent in UNFENCING_AGENTS)
 
 @dataclass(frozen=True)
 class KernelLimit:
-    """resources: the primitives that use the feature.  command: creates a lab in which they work.
+    """A kernel feature that container nodes lack, and that resources of the cluster need.
 
+    resources: the primitives that use the feature.
+    command: creates a lab in which they work.
     blocker: a fence device among them that keeps all other resources from starting, or "".
     """
 
@@ -45,7 +47,10 @@ class KernelLimit:
 
 
 def limits(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
-    """facts: of the cluster's reference node."""
+    """Find the kernel features that enabled resources need, and that their container nodes lack.
+
+    facts: those of the cluster's reference node.
+    """
     view, lab = facts.cluster, roster.lab
     containers = {roster.name_of(node.name) for node in lab.nodes if not node.runtime.own_kernel}
     if view is None or not containers:
@@ -75,7 +80,7 @@ def limits(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
 
 
 def _failing_nodes(view: ClusterView, resource: Resource) -> set[str]:
-    """Where it has failed, or has not finished its start."""
+    """Return the nodes on which a resource has failed, or has not finished its start."""
     nodes = {
         action.node for action in view.failures if primitive_of(action.resource) == primitive_of(resource.id)
     }

@@ -34,7 +34,10 @@ def address_problems(
 def _faulty_interfaces(
     lab: LabSpec, node: NodeSpec, facts: NodeFacts
 ) -> Iterator[tuple[str, str, str | Fix]]:
-    """The network, problem and fix of each misconfigured interface. A missing one returns after a reboot."""
+    """Yield the network, the problem and the fix for each of a node's misconfigured interfaces.
+
+    The fix for a missing interface is a reboot, which brings it back.
+    """
     for wanted in node.interfaces:
         name, network = wanted.name, wanted.network
         right = f"{wanted.address}/{lab.network(network).subnet.prefixlen}"
@@ -60,13 +63,16 @@ def addresses(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """network.addresses: each interface is up and has its address with the subnet's prefix."""
     good = ", ".join(f"{nic.name} {nic.address}" for nic in node.interfaces) + "."
     faulty = list(_faulty_interfaces(lab, node, facts))
-    problems = [CheckProblem(text, _carried(lab, network, node.name)) for network, text, _ in faulty]
+    problems = [CheckProblem(text, _parts_on_network(lab, network, node.name)) for network, text, _ in faulty]
     first_fix = next((fix for _, _, fix in faulty), "")
     return judged("network.addresses", node.name, problems, good=good, hint=first_fix)
 
 
-def _carried(lab: LabSpec, network: str, *machines: str) -> frozenset[Part]:
-    """What these machines lose with a network. A user's own cluster may use any but that of the disks."""
+def _parts_on_network(lab: LabSpec, network: str, *machines: str) -> frozenset[Part]:
+    """Return the parts that are broken if these machines lose a network.
+
+    A user's own cluster may run over any network, except one that is only for the shared disks.
+    """
     parts = of_link(network, *machines)
     if network == lab.storage.network:
         parts |= of_machines(machines, "disks")
@@ -92,7 +98,7 @@ def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFacts) -> 
             node.name,
             Text("The node is not permitted to send pings (ICMP echo requests)."),
         )
-    mute = [
+    unanswered = [
         CheckProblem(
             Text(
                 "{node} does not respond to ping on network {network} ({address})",
@@ -100,20 +106,22 @@ def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFacts) -> 
                 network=nic.network,
                 address=nic.address,
             ),
-            _carried(lab, nic.network, node.name, other.name),
+            _parts_on_network(lab, nic.network, node.name, other.name),
             of_link(nic.network, node.name, other.name),
         )
         for other, nic in targets
         if not answer.reach.get(str(nic.address), False)
     ]
-    first = next((nic.address for _, nic in targets if not answer.reach.get(str(nic.address), False)), "")
+    first_unanswered = next(
+        (nic.address for _, nic in targets if not answer.reach.get(str(nic.address), False)), ""
+    )
     good = Text(
         "All running peers respond to ping (peers: {count}, networks: {networks}).",
         count=len(running),
         networks=len(shared),
     )
-    hint = f"labctl exec {node.name} -- ping -c1 {first}"
-    return judged("network.reachable", node.name, mute, good=good, hint=hint)
+    hint = f"labctl exec {node.name} -- ping -c1 {first_unanswered}"
+    return judged("network.reachable", node.name, unanswered, good=good, hint=hint)
 
 
 def outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckResult:

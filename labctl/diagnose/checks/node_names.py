@@ -38,7 +38,10 @@ def ineffective_constraints(cib: ET.Element, resources: Container[str] | None = 
 
 
 def misnaming_device(cib: FenceSetup, node: str) -> tuple[str, str] | None:
-    """A fence device that misses the node by the domain, and the name that it has for it."""
+    """Find a fence device whose name for this node differs only in the domain, so that it cannot fence it.
+
+    Returns the device's id and its name for the node, or None.
+    """
     for device in cib.devices:
         for host in device.hosts:
             if host.lower() != node.lower() and short(host.lower()) == short(node.lower()):

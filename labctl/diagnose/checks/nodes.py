@@ -12,8 +12,8 @@ from labctl.labfile.profile import Service
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 
 QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device
-# These come at a boot, by themselves or by what needs them (systemctl(1), is-enabled): "enabled-runtime" is
-# gone by then, and "linked" makes a unit known, no more.
+# Units in these states start at boot, by themselves or as a dependency (systemctl(1), is-enabled). The state
+# "enabled-runtime" does not survive a reboot, and "linked" only makes a unit available.
 ENABLED = frozenset({"enabled", "alias", "static", "generated"})
 NO_HOSTNAME = frozenset({"", "(none)", "localhost"})  # the defaults of Linux and systemd
 READ_ONLY_ROOT = Text("the root file system is read-only, possibly because the host's disk was full")
@@ -51,7 +51,8 @@ def units(
 ) -> CheckResult:
     """node.units: no systemd unit has failed.
 
-    of_cluster: what the cluster starts, where it wants it: it may be running on another node.
+    of_cluster: the units that the cluster starts. The fix does not restart them, because they may be running
+    on another node.
     tolerated: units that fail in every node on this host; they count only if the cluster starts them.
     """
     counted = [
@@ -69,11 +70,11 @@ def units(
         CheckProblem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit)) for unit in counted
     ]
     # systemd starts it again and again while `pcs quorum device remove` takes the device away.
-    left = {QDEVICE} if facts.corosync and not facts.corosync.device else set()
-    unwanted = left.union(of_cluster)
-    to_restart = [unit for unit in counted if unit.removesuffix(".service") not in unwanted]
-    again = ("restart", *to_restart) if to_restart else ("reset-failed", *counted)
-    fix = Fix(node.name, ("systemctl", *again))
+    removed_qdevice = {QDEVICE} if facts.corosync and not facts.corosync.device else set()
+    not_to_restart = removed_qdevice.union(of_cluster)
+    to_restart = [unit for unit in counted if unit.removesuffix(".service") not in not_to_restart]
+    arguments = ("restart", *to_restart) if to_restart else ("reset-failed", *counted)
+    fix = Fix(node.name, ("systemctl", *arguments))
     return judged("node.units", node.name, broken, good=Text("No systemd unit has failed."), hint=fix)
 
 
@@ -83,6 +84,7 @@ def hostname(
     """names.hostname: the node has a host name, and not that of another of these machines.
 
     Any other name is the user's choice, which `up` and a restore must keep.
+    in_cluster: the node's name in its cluster, which is always accepted.
     """
     taken = {name for other in machines if other.name != node.name for name in (other.name, other.hostname)}
     is_unusable = facts.hostname in taken or facts.hostname.partition(".")[0] in NO_HOSTNAME
@@ -97,7 +99,7 @@ def hostname(
 
 
 def name_problems(lab: LabSpec, nodes: Iterable[NodeSpec], facts: NodeFacts) -> list[str]:
-    """Which names of these nodes a node resolves wrongly."""
+    """Return a problem for each name of `nodes` that the node with these facts resolves wrongly."""
     problems: list[str] = []
     for other in nodes:
         right = str(other.address(lab.cluster.links[0]))
@@ -114,7 +116,7 @@ def name_problems(lab: LabSpec, nodes: Iterable[NodeSpec], facts: NodeFacts) -> 
 
 
 def resolve(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """names.resolve: each name leads to its node's address on the first cluster link, there alone."""
+    """names.resolve: each node's names resolve to its address on the first cluster link, and to no other."""
     texts = name_problems(lab, lab.nodes, facts)
     count = sum(2 + len(other.aliases) for other in lab.nodes)
     if node.is_plain and texts:
@@ -159,36 +161,37 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     values = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
     if source is not None and source.reach > 0:
         selected = Text("The clock is synchronised with {server}.", **values)
-        known = Text(
+        not_selected = Text(
             "The time server {server} is reachable, but chronyd has not selected it yet (state {state}).",
             **values,
         )
-        return passed(check, node.name, selected if source.state == "*" else known)
+        return passed(check, node.name, selected if source.state == "*" else not_selected)
     if daemon and daemon.age < CHRONY_STARTS:
         early = Text(
             "chronyd started only {seconds:.0f} s ago; it is too early to check synchronisation.",
             seconds=daemon.age,
         )
         return skipped(check, node.name, early)
-    mute = Text("chronyd gets no response from the time server {server}.", **values)
-    unknown = Text(
+    no_response = Text("chronyd gets no response from the time server {server}.", **values)
+    not_configured = Text(
         "The time server {server} is not among the {count} sources configured in chronyd.", **values
     )
     path = of_machine(server.name, "reach", "time") | of_machine(node.name, "reach", "names")
-    return failed(check, node.name, CheckProblem(mute if source else unknown, after=path), hint)
+    return failed(check, node.name, CheckProblem(no_response if source else not_configured, after=path), hint)
 
 
 def time_agree(lab: LabSpec, facts: Facts, node: NodeSpec, answer: NodeFacts) -> CheckResult:
-    """time.agree: the clock is not more than a second from the time server's.
+    """time.agree: the node's clock differs from the time server's by at most a second.
 
-    Each clock is known to be within an interval (NodeFacts.clock); only what is outside any
-    doubt counts.  Without the server's, labctl's own clock is the measure.
+    Each clock's offset is known only as an interval (NodeFacts.clock), so only the certain difference counts.
+    If the server has not answered, the clock is compared with that of labctl's host.
     """
     server = facts.get(lab.time.server)
     base, whose = (server.clock, lab.time.server) if isinstance(server, NodeFacts) else ((0.0, 0.0), "labctl")
-    ahead, behind = answer.clock[0] - base[1], base[0] - answer.clock[1]
+    (earliest, latest), (base_earliest, base_latest) = answer.clock, base
+    ahead, behind = earliest - base_latest, base_earliest - latest
     apart = max(ahead, behind, 0.0)
-    doubt = (answer.clock[1] - answer.clock[0] + base[1] - base[0]) / 2
+    uncertainty = (latest - earliest + base_latest - base_earliest) / 2
     values = {"seconds": apart, "whose": whose}
     if ahead > behind:
         text = Text("the clock is at least {seconds:.1f} s ahead of the clock of {whose}", **values)
@@ -198,7 +201,7 @@ def time_agree(lab: LabSpec, facts: Facts, node: NodeSpec, answer: NodeFacts) ->
     good = Text(
         "The node's clock matches the clock of {whose} to within {seconds:.2f} s.",
         whose=whose,
-        seconds=max(apart, doubt),
+        seconds=max(apart, uncertainty),
     )
     hint = f"labctl exec {node.name} -- chronyc makestep"
     return judged("time.agree", node.name, problems, good=good, hint=hint)

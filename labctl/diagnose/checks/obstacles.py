@@ -14,7 +14,7 @@ from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.resource_state import is_held
 from labctl.pacemaker.status import ClusterView, Resource
 
-# Whose repair is named first: what somebody did, before what went wrong by itself. Other codes come last.
+# The order in which repairs are suggested: a user's changes come before failures. Other codes come last.
 ORDER = (
     "quorum", "lost", "stop-all", "maintenance", "disabled", "target-role", "ticket", "unmanaged", "ban",
     "blocked", "failed", "promotion", "standby", "node-maintenance", "health", "constraint", "opt-in",
@@ -26,9 +26,11 @@ ORDER = (
 class PlacementReason:
     """One reason why a resource does not run.
 
-    code: one of the causes of `why`, or "lost" or "blocked".  text: a clause.
-    argv: the command in a node that ends it, if that is safe and leads to a start.
-    nodes: where it applies; empty for everywhere.  resource: the one that it applies to, e.g. a dependency.
+    code: one of the causes of `why`, or "lost" or "blocked".
+    text: a clause.
+    argv: the command in a node that removes the reason, if that is safe and leads to a start.
+    nodes: where it applies; empty for everywhere.
+    resource: the one that it applies to, e.g. a dependency.
     is_alone: nothing else has to be repaired with it.
     """
 
@@ -51,7 +53,7 @@ class PlacementDiagnosis:
 Diagnoses: TypeAlias = Mapping[str, PlacementDiagnosis]
 """By the key of a PlacementGap. It lacks those about which the scheduler was not asked."""
 
-# Before a start, every node is asked whether it runs already: crm_mon(8) does not show that.
+# Before it starts a resource, Pacemaker probes every node for it. crm_mon(8) does not show these probes.
 BUSY = PlacementReason(
     "busy",
     Text("the cluster is still running actions and may be about to start the resource"),
@@ -64,7 +66,7 @@ def not_examined(error: str) -> str:
 
 
 def first(reasons: Iterable[PlacementReason]) -> PlacementReason | None:
-    """Return the reason whose repair is to be suggested."""
+    """Return the reason whose repair is suggested first: preferably one that a single command removes."""
 
     def rank(reason: PlacementReason) -> tuple[bool, bool, int]:
         position = ORDER.index(reason.code) if reason.code in ORDER else len(ORDER)
@@ -74,17 +76,25 @@ def first(reasons: Iterable[PlacementReason]) -> PlacementReason | None:
 
 
 def stuck(view: ClusterView, resource: Resource) -> PlacementReason | None:
-    """Say why a resource may still be active: its node is not yet fenced, or it is blocked."""
+    """If a resource cannot start because it may still be active, return the reason; else None.
+
+    Either its node is lost and not yet fenced, or the resource is blocked.
+    """
     if is_held(view, resource):
-        return PlacementReason("lost", _lost(view, resource.nodes[0]))
+        return PlacementReason("lost", _lost_node_text(view, resource.nodes[0]))
     if resource.blocked:
         cleanup = ("pcs", "stonith" if resource.fences else "resource", "cleanup", resource.id)
-        return PlacementReason("blocked", _blocked(view, resource.id), cleanup, resource=resource.id)
+        return PlacementReason("blocked", _blocked_text(view, resource.id), cleanup, resource=resource.id)
     return None
 
 
 def unfencing(view: ClusterView, nodes: Sequence[str], devices: str = "") -> PlacementReason | None:
-    """A start on these nodes waits for it. The scheduler assumes success, so only the history tells."""
+    """If the unfencing of one of these nodes is pending or has failed, return that as a reason.
+
+    A start on such a node waits for its unfencing. The scheduler assumes that it succeeds, so only the
+    fencing history shows this.
+    devices: the unfencing devices, for the message.
+    """
     history = sorted(view.fencings, key=lambda event: (event.status == "pending", event.at))
     last = {event.target: event for event in history if event.action == "on"}
     waiting = [last[node] for node in nodes if node in last and last[node].status != "success"]
@@ -100,8 +110,11 @@ def unfencing(view: ClusterView, nodes: Sequence[str], devices: str = "") -> Pla
     return PlacementReason("unfencing", failure, ("pcs", "stonith", "history"))
 
 
-def _lost(view: ClusterView, host: str) -> str:
-    """After a failure the cluster tries again at once, so a pending attempt says nothing."""
+def _lost_node_text(view: ClusterView, host: str) -> str:
+    """Say that a resource may still run on a lost node, and why the last fencing failed, if it did.
+
+    A pending attempt is ignored, because the cluster tries again at once after a failure.
+    """
     ended = [event for event in view.fencings if event.target == host and event.status != "pending"]
     last = max(ended, key=lambda event: event.at, default=None)
     if last and last.status == "failed" and last.reason:
@@ -117,7 +130,7 @@ def _lost(view: ClusterView, host: str) -> str:
     )
 
 
-def _blocked(view: ClusterView, name: str) -> str:
+def _blocked_text(view: ClusterView, name: str) -> str:
     failure = next((failure for failure in view.failures if failure.resource == name), None)
     if failure is None:
         return Text("the resource is blocked: the cluster cannot start or stop it")

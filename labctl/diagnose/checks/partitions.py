@@ -12,7 +12,11 @@ from labctl.pacemaker.status import ClusterView, authoritative_node
 
 @dataclass(frozen=True)
 class Partition:
-    """machines: those that run Pacemaker.  reference: the machine whose view this is, preferably the DC."""
+    """A group of nodes that are in contact with each other.
+
+    machines: those of them that run Pacemaker.
+    reference: the machine whose view this is, preferably the DC.
+    """
 
     machines: tuple[str, ...]
     reference: str
@@ -34,16 +38,16 @@ def partitions(roster: Roster, known: Mapping[str, Membership]) -> tuple[Partiti
             return ids[other] in corosync.members
         return roster.name_of(other) in views[machine].online
 
-    found, left = [], dict(views)
+    found, remaining = [], dict(views)
     while name := authoritative_node(
-        {roster.name_of(machine) or machine: view for machine, view in left.items()}
+        {roster.name_of(machine) or machine: view for machine, view in remaining.items()}
     ):
         reference = roster.machine_of(name) or name
         together = [
             machine
-            for machine in left
+            for machine in remaining
             if machine == reference or (sees(machine, reference) and sees(reference, machine))
         ]
         found.append(Partition(tuple(together), reference, views[reference]))
-        left = {machine: view for machine, view in left.items() if machine not in together}
+        remaining = {machine: view for machine, view in remaining.items() if machine not in together}
     return tuple(found)

@@ -25,15 +25,16 @@ def write_junit(
     seconds: Mapping[str, float] | None = None,
     passwords: Collection[str] = (),
 ) -> None:
-    """Write a JUnit file; a case per result. Raises LabError.
+    """Write a JUnit file with one test case per result. Raises LabError.
 
-    class_name: of all cases, where the node is chance; else the node, the cluster or "lab".
-    seconds: by a result's id.
-    passwords: the file is private if it quotes one of these, or anything that looks like a password.
-
-    CI systems know a case again by its class and its name. GitLab shows the text of an element, Jenkins its
-    message too: https://docs.gitlab.com/ci/testing/unit_test_reports,
+    CI systems identify a case across runs by its class and its name. GitLab shows the text of an element,
+    Jenkins its message too: https://docs.gitlab.com/ci/testing/unit_test_reports,
     https://github.com/jenkinsci/junit-plugin (CaseResult).
+
+    class_name: the class of all cases, for results whose node differs from run to run. By default, the class
+    is the suite with the node, the cluster or "lab".
+    seconds: each result's duration, by its id.
+    passwords: the file is private if it quotes one of these, or anything that looks like a password.
     """
     written = TestSuite(_xml(suite))
     for result in results:

@@ -8,7 +8,7 @@ from labctl.pacemaker.status import ClusterView, Resource
 
 
 def names_of(resource: Resource) -> tuple[str, ...]:
-    """The ids by which constraints may mean it: its own, its group's, its clone's."""
+    """Return the ids by which a constraint can refer to a resource: its own, its group's and its clone's."""
     return (resource.id.partition(":")[0], *resource.parents)
 
 
@@ -18,7 +18,7 @@ def find(view: ClusterView, name: str) -> list[Resource]:
 
 
 def is_starting(resource: Resource) -> bool:
-    """Pacemaker counts a resource as active as soon as its start begins."""
+    """Whether the resource's start has begun and not ended. Pacemaker already counts it as active then."""
     return resource.role == "Starting"
 
 
@@ -71,7 +71,7 @@ def unpromoted(view: ClusterView, config: ClusterPolicy) -> list[Resource]:
         for resource in view.resources
         if resource.role in UNPROMOTED and resource.target not in UNPROMOTED
     }
-    # On a lost node, too: nothing is promoted in its stead before that is fenced.
+    # An instance on a lost node counts, too, because no other is promoted until that node is fenced.
     promoted = {
         resource.id for resource in view.resources if resource.role in (*PROMOTED, "Promoting", "Demoting")
     }

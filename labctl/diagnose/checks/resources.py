@@ -68,40 +68,43 @@ def every(
 def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) -> CheckResult:
     """resources.failed: no action has failed, and no resource is failed or blocked.
 
-    `up` cleans up after fence devices and connections to remote nodes: a BMC or a machine that was gone for a
-    while leaves such a failure.
+    `up` may clean up the failures of fence devices and of connections to remote nodes by itself, because a
+    BMC or a machine that was gone for a while leaves them behind.
+    node, answer: the cluster's reference node and its facts.
     """
     view = answer.cluster or NOTHING
     remotes = {entry.name for entry in roster.entries if entry.kind == "remote"}
 
     def problem(text: str, resource: str, nodes: Sequence[str]) -> CheckProblem:
+        """Return a resource's problem, which a failed BMC, kernel feature or node would explain."""
         after = of_machines((target.machine for target in targets(roster, answer.fencing, resource)), "bmc")
         after |= of_name("kernel", resource)
-        gone = {resource, *nodes} & (remotes - view.healthy) | view.lost.intersection(nodes)
+        offline_remotes = remotes - view.healthy  # a remote node's connection resource has the node's name
+        gone = offline_remotes.intersection({resource, *nodes}) | view.lost.intersection(nodes)
         breaks = of_name("resource", resource) | _units(roster, resource, nodes)
         return CheckProblem(text, breaks, after.union(*(of_name("node", name) for name in gone)))
 
     operations = failed_operations(view, causes)
     problems = [problem(operation.message, operation.resource, operation.nodes) for operation in operations]
-    wrong = [operation.resource for operation in operations]
+    failed_ids = [operation.resource for operation in operations]
     for resource in view.resources:
         if resource.blocked:
             text = Text("resource {resource} is blocked", resource=resource.id)
-        elif resource.failed and {resource.id, primitive_of(resource.id)}.isdisjoint(wrong):
+        elif resource.failed and {resource.id, primitive_of(resource.id)}.isdisjoint(failed_ids):
             text = Text("{resource} is in a failed state", resource=resource.id)
         else:
             continue
         problems.append(problem(text, resource.id, resource.nodes))
-        wrong.append(resource.id)
+        failed_ids.append(resource.id)
     devices = {resource.id for resource in view.resources if resource.fences}
-    kind = "stonith" if wrong and wrong[0] in devices else "resource"
-    only = wrong[:1] if len(set(wrong)) == 1 else []
+    kind = "stonith" if failed_ids and failed_ids[0] in devices else "resource"
+    only = failed_ids[:1] if len(set(failed_ids)) == 1 else []
     clean = Fix(node, ("pcs", kind, "cleanup", *only))
     # A user's resource has to be repaired first, so its hint shows the cause.
     evidence = next((operation.cause.command for operation in operations if operation.cause), "")
-    hint = evidence or (clean if (devices | remotes).issuperset(wrong) else in_node(node, *clean.argv))
+    hint = evidence or (clean if (devices | remotes).issuperset(failed_ids) else in_node(node, *clean.argv))
     good = Text("None of the {count} resources has a failed action.", count=len(view.resources))
-    look = f"labctl why {wrong[0]}" if wrong else ""
+    look = f"labctl why {failed_ids[0]}" if failed_ids else ""
     return judged("resources.failed", None, problems, good=good, hint=hint, look=look)
 
 
@@ -144,6 +147,7 @@ class LeftOverConstraint:
 
 
 def left_over(policy: ClusterPolicy) -> list[LeftOverConstraint]:
+    """List the constraints that `pcs resource move` and `ban` have left, grouped by resource and kind."""
     nodes: dict[tuple[str, LeftOverKind], list[str]] = {}
     for rule in policy.locations:
         if rule.by_command:
@@ -164,7 +168,7 @@ def moved(node: str, answer: NodeFacts) -> CheckResult:
 def boot(roster: Roster, facts: Facts, answer: NodeFacts) -> CheckResult:
     """resources.boot: no service that the cluster manages is also enabled in systemd."""
     agents = {resource.id: resource.agent for resource in answer.cluster.resources} if answer.cluster else {}
-    twice = [
+    started_twice = [
         (machine, unit, resource)
         for resource, agent in agents.items()
         for machine in roster.machines
@@ -178,13 +182,16 @@ def boot(roster: Roster, facts: Facts, answer: NodeFacts) -> CheckResult:
             resource=resource,
             node=node,
         )
-        for node, unit, resource in twice
+        for node, unit, resource in started_twice
     ]
     hint = " && ".join(
         in_node(
-            machine, "systemctl", "disable", *dict.fromkeys(unit for on, unit, _ in twice if on == machine)
+            machine,
+            "systemctl",
+            "disable",
+            *dict.fromkeys(unit for on, unit, _ in started_twice if on == machine),
         )
-        for machine in dict.fromkeys(machine for machine, _, _ in twice)
+        for machine in dict.fromkeys(machine for machine, _, _ in started_twice)
     )
     good = Text("No service that the cluster manages is also enabled in systemd.")
     return judged("resources.boot", None, problems, good=good, hint=hint)

@@ -81,6 +81,7 @@ def _explaining(roster: Roster, gap: PlacementGap, diagnosis: PlacementDiagnosis
     parts = [of_cluster(roster.name, aspect) for aspect in ("quorum", "maintenance", "unfencing")]
     for name in gap.names:
         parts += [of_name("kernel", name), of_name("node", name)]  # a connection has the name of its node
+    # Bringing a node back does not help if another reason also keeps the resources off that node.
     barred_nodes: set[str] = set()
     for reason in diagnosis.reasons:
         if reason.code not in OF_NODE_STATE:

@@ -24,8 +24,9 @@ Kind = Literal["member", "remote", "guest"]
 class ClusterMember:
     """A node of a cluster.
 
-    name: as Pacemaker spells it.  machine: the lab's name for it, "" if it is no machine of the lab.
-    id, addresses: a member's in corosync's nodelist; a remote node has only the address of its connection.
+    name: as Pacemaker spells it.
+    machine: the lab's name for it; "" if it is no machine of the lab.
+    id, addresses: a member's entry in corosync's nodelist. A remote node has only its connection's address.
     """
 
     name: str
@@ -37,11 +38,13 @@ class ClusterMember:
 
 @dataclass(frozen=True)
 class Roster:
-    """The nodes of one cluster.
+    """The nodes of one cluster, matched to the lab's machines.
 
     lab: the view of the lab whose nodes are the machines of this cluster's corosync members.
-    name: the cluster's own.  found: a machine has its corosync.conf; otherwise all is as in the lab file.
-    reference: the machine whose Pacemaker is most reliable, and view: its status; None if none responds.
+    name: the cluster's name.
+    found: a machine has this cluster's corosync.conf. Otherwise, the roster comes from the lab file.
+    reference: the machine whose Pacemaker is most reliable; None if none responds.
+    view: the cluster's status on that machine.
     """
 
     lab: LabSpec
@@ -90,43 +93,50 @@ def rosters(lab: LabSpec, facts: Facts) -> tuple[Roster, ...]:
 
 
 def memberships(facts: Facts) -> dict[str, Membership]:
-    """By machine, for those that have answered."""
+    """Return what each machine that has answered knows about its cluster's members."""
     return {name: answer.membership for name, answer in facts.items() if isinstance(answer, NodeFacts)}
 
 
 def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster, ...]:
-    """The lab's clusters, in the order of their first machines. known: by machine.
+    """Return the lab's clusters, in the order of their first machines. known: see memberships().
 
-    There is at least one, unless the lab file disables the cluster.
-    A machine is in one cluster at most. If nodelists disagree, the one with quorum counts, then that of a
-    running Pacemaker, then that of most machines: a node that was removed while it was off keeps the old one.
+    There is at least one, unless the lab file disables the cluster. A machine is in one cluster at most.
+
+    Nodelists can disagree, because a node that was removed while it was off keeps the old one. A nodelist
+    with quorum counts first, then one of a running Pacemaker, then the one that most machines have.
     """
     if not lab.cluster.enabled:
         return ()
     machines = _Machines(lab, known)
-    lists = {
+    nodelists = {
         node.name: members
         for node in lab.nodes
         if node.name in known and (members := machines.members(node.name, known[node.name]))
     }
-    sets = {name: {member.machine for member in members if member.machine} for name, members in lists.items()}
+    listed_machines = {
+        name: {member.machine for member in members if member.machine} for name, members in nodelists.items()
+    }
 
     def rank(name: str) -> tuple[bool, bool, int]:
         view = known[name].view
-        return bool(view and view.quorate), bool(view), list(sets.values()).count(sets[name])
+        return (
+            bool(view and view.quorate),
+            bool(view),
+            list(listed_machines.values()).count(listed_machines[name]),
+        )
 
     found: list[Roster] = []
     taken: set[str] = set()
-    for name in sorted(lists, key=rank, reverse=True):
-        if taken.isdisjoint(sets[name]):
-            taken |= sets[name]
-            found.append(_found(lab, known[name].cluster_name, lists[name], known))
-    for place, roster in enumerate(found):
+    for name in sorted(nodelists, key=rank, reverse=True):
+        if taken.isdisjoint(listed_machines[name]):
+            taken |= listed_machines[name]
+            found.append(_found_roster(lab, known[name].cluster_name, nodelists[name], known))
+    for index, roster in enumerate(found):
         remotes = machines.remotes(roster, taken)
-        found[place] = replace(roster, entries=(*roster.entries, *remotes))
-        taken.update(found[place].machines)
+        found[index] = replace(roster, entries=(*roster.entries, *remotes))
+        taken.update(found[index].machines)
     found += [
-        _described(cluster, known)
+        _described_roster(cluster, known)
         for cluster in lab.clusters
         if taken.isdisjoint(node.name for node in cluster.nodes)
     ]
@@ -147,19 +157,22 @@ def find_machine(lab: LabSpec, clusters: Iterable[Roster], name: str) -> NodeSpe
     return next((lab.node(machine) for roster in clusters if (machine := roster.machine_of(name))), None)
 
 
-def _found(
+def _found_roster(
     lab: LabSpec, name: str, members: tuple[ClusterMember, ...], known: Mapping[str, Membership]
 ) -> Roster:
+    """Return the roster of a cluster whose corosync.conf was found on the machines."""
     names = {member.machine for member in members}
     nodes = [node for node in lab.nodes if node.name in names]
     view = lab.cluster_of(nodes[0]) if nodes[0].is_member else lab.clusters[0]
+    # The user has built the cluster from other machines than the lab file says.
     if tuple(nodes) != view.nodes:
         same = {"role": "member", "cluster": view.nodes[0].cluster}
         view = view.model_copy(update={"nodes": tuple(node.model_copy(update=same) for node in nodes)})
     return _with_reference(Roster(view, name, members, found=True), known)
 
 
-def _described(cluster: LabSpec, known: Mapping[str, Membership]) -> Roster:
+def _described_roster(cluster: LabSpec, known: Mapping[str, Membership]) -> Roster:
+    """Return the roster of a cluster that only the lab file describes, since no machine has its nodelist."""
     members = tuple(ClusterMember(node.member_name, node.name) for node in cluster.nodes)
     roster = _with_reference(Roster(cluster, cluster.cluster.name, members), known)
     return replace(roster, entries=(*members, *_described_remotes(cluster, ())))
@@ -174,6 +187,7 @@ def _described_remotes(cluster: LabSpec, taken: Iterable[str]) -> Iterator[Clust
 
 
 def _with_reference(roster: Roster, known: Mapping[str, Membership]) -> Roster:
+    """Return the roster with its reference machine and that machine's view, if Pacemaker responds on any."""
     views = {
         member.name: view
         for member in roster.members
@@ -204,35 +218,48 @@ class _Machines:
         return self._by_address.get(membership.hosts.get(name, name)) or self._by_name.get(name, "")
 
     def members(self, machine: str, membership: Membership) -> tuple[ClusterMember, ...]:
-        """The nodelist that one machine has."""
+        """Return the nodelist of one machine's corosync.conf, with each entry matched to a machine.
+
+        It is empty if the machine itself is not in it.
+        """
         by_pacemaker = {
             node.id: node.name for node in (membership.view.nodes if membership.view else ()) if node.name
         }
         found = []
         for listed in membership.nodelist:
-            at = (self.at(address, membership) for address in listed.addresses or (listed.name,))
-            there = self._running(listed) or next(filter(None, at), "")
-            name = by_pacemaker.get(str(listed.id)) or self._name(listed, there)
-            found.append(ClusterMember(name, there, "member", listed.id, listed.addresses))
+            by_address = (self.at(address, membership) for address in listed.addresses or (listed.name,))
+            its_machine = self._machine_running(listed) or next(filter(None, by_address), "")
+            name = by_pacemaker.get(str(listed.id)) or self._node_name(listed, its_machine)
+            found.append(ClusterMember(name, its_machine, "member", listed.id, listed.addresses))
         return tuple(found) if any(member.machine == machine for member in found) else ()
 
-    def _running(self, listed: NodelistEntry) -> str:
-        """The machine whose corosync runs as this node. Other clusters use the same ids."""
+    def _machine_running(self, listed: NodelistEntry) -> str:
+        """Return the machine whose corosync runs as this node, or "".
+
+        The name and the addresses are compared, because other clusters use the same node ids.
+        """
         for name, membership in self._known.items():
             running = membership.corosync
             if running and running.nodelist.get(running.id) == (listed.name, listed.addresses):
                 return name
         return ""
 
-    def _name(self, listed: NodelistEntry, machine: str) -> str:
-        """As Pacemaker chooses it (lib/cluster/corosync.c, pcmk__corosync_name; else uname)."""
+    def _node_name(self, listed: NodelistEntry, machine: str) -> str:
+        """Return the name that Pacemaker would give to an entry of the nodelist.
+
+        It is the entry's name or first address, unless that is an IP address (lib/cluster/corosync.c,
+        pcmk__corosync_name), and otherwise the machine's host name.
+        """
         names = [name for name in (listed.name, *listed.addresses[:1]) if name]
         if chosen := next((name for name in names if not _is_address(name)), ""):
             return chosen
         return self._lab.node(machine).hostname if machine else next(iter(names), str(listed.id))
 
     def remotes(self, roster: Roster, taken: set[str]) -> list[ClusterMember]:
-        """The remote and guest nodes; without a CIB to read, those of the lab file."""
+        """Return a cluster's remote and guest nodes, or those of the lab file if no CIB can be read.
+
+        taken: the machines that belong to a cluster already.
+        """
         if roster.reference is None:
             return list(_described_remotes(roster.lab, taken))
         membership, remotes = self._known[roster.reference], []

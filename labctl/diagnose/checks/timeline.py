@@ -66,7 +66,10 @@ def concerning(events: Sequence[LogEvent], name: str, also: Sequence[str] = ()) 
 
 
 def last_fencing(events: Sequence[LogEvent], host: str) -> tuple[LogEvent, str] | None:
-    """When a node was last fenced, and why: the decision before it, or who asked for it."""
+    """Return the event of a node's last fencing with its reason, or None if it was not fenced.
+
+    The reason names the client that requested it, or else the scheduler's decision before it.
+    """
     fenced = [event for event in events if (event.kind, event.about) == ("fenced", host)]
     if not fenced:
         return None
@@ -78,6 +81,6 @@ def last_fencing(events: Sequence[LogEvent], host: str) -> tuple[LogEvent, str] 
     is_passed_on = last.reason == "pacemaker-fenced" and decided and last.at - decided[-1].at < 300
     if last.reason and not is_passed_on:
         return last, Text("fencing was requested by {client}", client=last.reason)
-    return last, why_fenced(decided[-1].reason) if decided else Text(
-        "the cluster scheduled the fencing automatically"
-    )
+    if decided:
+        return last, why_fenced(decided[-1].reason)
+    return last, Text("the cluster scheduled the fencing automatically")

@@ -23,14 +23,17 @@ ACCEPTED: Mapping[str, type | tuple[type, ...]] = {
 
 
 def require_type(name: str, value: object, annotation: str) -> None:
-    """Raises TypeError. annotation: as it is written in the source, e.g. "str | None"."""
+    """Raise TypeError unless the value fits the annotation, written as in the source: "str | None".
+
+    An annotation with a type that is not in ACCEPTED accepts any value.
+    """
     words = annotation.split(" | ")
     if ACCEPTED.keys() >= set(words) and not any(isinstance(value, ACCEPTED[word]) for word in words):
         raise TypeError(f"{name} must be {' or '.join(words)}, not {type(value).__name__}: {value!r:.80}")
 
 
 def checked(function: Function) -> Function:
-    """The function, which now checks its arguments against their annotations."""
+    """Decorate a function so that each call checks its arguments against their annotations."""
     signature = inspect.signature(function)
 
     @functools.wraps(function)

@@ -38,6 +38,7 @@ def down_all(context: Context, *, keep: bool = False, lock_timeout: float = 0) -
 
 
 def _down(context: Context, names: Sequence[str], *, keep: bool, lock_timeout: float) -> DownResult:
+    """Remove or power off each lab. An error is raised only after all have been tried."""
     began = time.monotonic()
     end = _power_off if keep else _remove
     done: list[str] = []
@@ -75,6 +76,10 @@ def _power_off(name: str, context: Context, lock_timeout: float) -> bool:
 
 
 def _keeping_progress(name: str, *, alone: bool) -> AbstractContextManager[None]:
+    """Return a context for removing a lab, which first saves course progress that is stored in that lab.
+
+    alone: only this lab is removed, so a student whom the caller names is meant for it.
+    """
     paths = lab_paths(name)
     if not paths.course.exists():
         return nullcontext()

@@ -47,7 +47,10 @@ class _LazyMethod:
 
 
 def _method(load: Callable[[], Function]) -> Function:
-    """A function of a lab as a method, with its own signature and docstring."""
+    """Make a function that takes a lab into a method of Lab, without importing its module yet.
+
+    load: returns the function. The method gets its signature and its docstring.
+    """
     return cast("Function", _LazyMethod(load))
 
 
@@ -160,6 +163,7 @@ class Lab(LabHandle):
         return self._unless_interrupted(run_drill(self, name, **options))
 
     def _unless_interrupted(self, result: Partial) -> Partial:
+        """Return the result, or raise Cancelled or KeyboardInterrupt if the operation was interrupted."""
         if result.interrupted:  # the operation has cleaned up; Ctrl-C must still stop the caller
             with self.context.active():
                 self.context.cancel.check()

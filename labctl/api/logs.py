@@ -71,7 +71,7 @@ def logs(lab: LabHandle, node: str | None = None, *, unit: str | None = None, li
 
 @operation
 def follow(lab: LabHandle, node: str | None, *, unit: str | None = None, lines: int = 100) -> int:
-    """Print a node's journal to standard output until interrupted; the exit code."""
+    """Print a node's journal to standard output until interrupted, and return journalctl's exit code."""
     description = lab.description()
     if not node:
         raise UsageError(
@@ -87,6 +87,10 @@ def follow(lab: LabHandle, node: str | None, *, unit: str | None = None, lines: 
 
 
 def _read(lab: LabHandle, engine: Engine, name: str, journalctl: list[str] | None, lines: int) -> Log:
+    """Read a node's log from the first source that works: its journal, its journal's files, or its console.
+
+    journalctl: the command to run, or None for a machine without a journal.
+    """
     problem = None
     if journalctl:
         try:

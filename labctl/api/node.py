@@ -126,6 +126,10 @@ class Node:
         return result
 
     def _execute(self, argv: tuple[str, ...], stdin: str | bytes | None, timeout: float) -> RunResult:
+        """Run a command in the node, and kill it there if this process ends. Raises TimedOut.
+
+        A virtual machine that does not accept ssh is reached through the engine instead.
+        """
         transport = transport_of(self._lab)
         command, kill = marked(argv)
         if not transport.reaches(self._spec):
@@ -243,14 +247,14 @@ class Node:
 
 
 def _require_variables(env: object) -> None:
-    """Raises TypeError."""
+    """Raise TypeError unless `env` is None, or a mapping whose keys are valid names of variables."""
     has_names = isinstance(env, Mapping) and all(isinstance(key, str) and "=" not in key for key in env)
     if env is not None and not has_names:
         raise TypeError(f"env must map the names of variables to their values, not {env!r:.80}")
 
 
 def _in_session(argv: tuple[str, ...], user: str | None, env: Mapping[str, str] | None) -> tuple[str, ...]:
-    """The command as this user, with these variables."""
+    """Wrap a command so that it runs as this user, in their home directory, and with these variables."""
     if not user and not env:
         return argv
     as_user = ("runuser", "--user", user, "--") if user else ()

@@ -52,13 +52,17 @@ class NodeShell:
 
     @operation
     def close(self) -> int | None:
-        """The exit code if the user ended the shell; None if it was cut off or still ran."""
+        """End the shell.
+
+        Returns its exit code if the user had ended it; None if it was cut off or still ran.
+        """
         with self._exit:
             code = self._channel.close()
             self._cleanup.requested = code is None
         return None if code in CUT_OFF or self._current_boot() != self._boot else code
 
     def _current_boot(self) -> str | None:
+        """Return the node's start time, which identifies its boot, or None if it is not running."""
         with contextlib.suppress(LabError), self._lab.engine() as engine:
             machine = engine.observe().get(self._node.name)
             if machine and machine.state is State.ON:
@@ -68,7 +72,10 @@ class NodeShell:
 
 @operation
 def open_shell(lab: LabHandle, node: str, size: tuple[int, int]) -> NodeShell:
-    """size: columns and rows. Raises UsageError for an unknown node, ActionFailed if it is not running."""
+    """Open a root shell in a node. size: the terminal's columns and rows.
+
+    Raises UsageError for an unknown node, and ActionFailed if it is not running.
+    """
     return NodeShell(lab, node, size)
 
 

@@ -166,12 +166,16 @@ def inventory(lab: LabHandle) -> Inventory:
 
 @operation
 def host_variables(lab: LabHandle, node: str) -> HostVariables | None:
-    """None for a node without a forwarded ssh port."""
+    """Return a node's variables from the inventory, or None if no ssh port is forwarded to it."""
     return inventory(lab).meta.hostvars.get(lab.description().node(node).name)
 
 
 def inventory_groups(description: LabSpec, reachable: Collection[str]) -> dict[str, list[str]]:
-    """The lab file's groups, those by mode and, unless all nodes form one cluster, by cluster and by role."""
+    """Return Ansible's groups, each with its nodes. reachable: the nodes that have an ssh port.
+
+    These are the lab file's groups, and groups by mode. Unless all nodes form one cluster, there are also
+    groups by cluster and by role.
+    """
     nodes = [node for node in description.nodes if node.name in reachable]
     groups = {
         "nodes": [node.name for node in nodes],

@@ -34,7 +34,10 @@ OnLine = Callable[[str, str, bool], object]
 
 
 def transport_of(lab: LabHandle) -> Transport:
-    """Raises UsageError or ActionFailed unless the lab is running, and no exam waits to be graded."""
+    """Return the transport to the lab's nodes.
+
+    Raises UsageError or ActionFailed if the lab is not running, or a submitted exam waits to be graded.
+    """
     refuse_after_submission(lab)
     return Transport(lab.paths, lab.require_running(), lab.description())
 
@@ -46,6 +49,7 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
     refuse_after_submission(lab)
     terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))  # None if closed
     command, kill = marked(argv or ["bash", "-l"])
+    # This is the fast path: it does not load the lab's description.
     if container := record.container_named(lab.paths, node):
         return _in_container(lab, container, command, kill, terminal=terminal)
     transport = transport_of(lab)
@@ -69,6 +73,7 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
 
 
 def _in_container(lab: LabHandle, name: str, command: list[str], kill: list[str], *, terminal: bool) -> int:
+    """Run a command in a container node. kill: the command that ends it if this process ends first."""
     _require_free_space(lab)
     if not terminal:
         command = lingering(command)
@@ -80,12 +85,13 @@ def _in_container(lab: LabHandle, name: str, command: list[str], kill: list[str]
 
 
 def _require_free_space(lab: LabHandle) -> None:
-    """podman writes to the lab's directory for each command. Raises HostLacks."""
+    """Raise HostLacks if the lab's disk is full, because podman writes there for each command."""
     if is_disk_full(lab.paths.root):
         raise disk_full_error(lab.paths)
 
 
 def _through_guest_agent(lab: LabHandle, name: str, command: list[str], kill: list[str]) -> int:
+    """Run a command in a virtual machine without ssh, and print its output when it has ended."""
     lab.context.note(
         Text(
             "{node} does not accept ssh. Using its guest agent; output appears when the command ends.",
@@ -130,6 +136,7 @@ def execute_all(lab: LabHandle, argv: Sequence[str], on_line: OnLine) -> int:
 
 
 def _in_parallel(commands: Mapping[str, Sequence[str]], on_line: OnLine) -> int:
+    """Run one command per node at the same time, and return the highest exit code."""
     from concurrent.futures import as_completed
 
     from labctl.base.threads import ThreadPool

@@ -73,7 +73,7 @@ def import_cluster(
         report.warn("import.input", note)
     with blaming_the_image(sandbox):
         cib = checked(source.root, sandbox, str(file), report)
-        promotions = _settle(cib, str(file), sandbox, catalog)
+        promotions = _ensure_status(cib, str(file), sandbox, catalog)
     if family == AUTO and schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
         family = families_with("pacemaker3")[0] if sandbox.family == HOST else sandbox.family
     twin = convert(
@@ -106,8 +106,13 @@ def import_cluster(
     )
 
 
-def _settle(cib: ET.Element, name: str, sandbox: Sandbox, catalog: AgentCatalog) -> dict[str, AgentPromotion]:
-    """Give a CIB without a status the one that the audit starts from. Returns its promotion scores."""
+def _ensure_status(
+    cib: ET.Element, name: str, sandbox: Sandbox, catalog: AgentCatalog
+) -> dict[str, AgentPromotion]:
+    """If a CIB has no status section, add the one that the audit would start from, by running the scheduler.
+
+    Returns how the agents of its promotable clones set their promotion scores.
+    """
     configuration, is_placed = CibConfiguration(cib), has_status(cib)
     has_roles = any(map(configuration.is_promotable, configuration.section("resources")))
     if not configuration.nodes() or (is_placed and not has_roles):

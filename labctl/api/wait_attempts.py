@@ -36,22 +36,31 @@ class WaitAttempt:
 
     @cached_property
     def clusters(self) -> tuple[Roster, ...]:
-        """Asks one machine after another, but no more of a cluster once one of them has quorum."""
-        done: set[str] = set()
+        """The lab's clusters at this attempt.
+
+        The machines are asked in turn. Once one has quorum and a DC, the others of its cluster are skipped.
+        """
+        covered: set[str] = set()
         for node in self.description.nodes:
-            if node.name not in done and (view := self.query.view_of(node.name)) and view.has_quorum_and_dc:
+            if (
+                node.name not in covered
+                and (view := self.query.view_of(node.name))
+                and view.has_quorum_and_dc
+            ):
                 roster = roster_of(rosters_from(self.description, self.query.known), node.name)
-                done.update(roster.machines if roster else ())
+                covered.update(roster.machines if roster else ())
         return rosters_from(self.description, self.query.known)
 
     def view(self, roster: Roster, *, seen_by: str = "") -> ClusterView:
-        """The cluster's status if it is up to date: the most reliable one, or that of one machine."""
+        """Return a cluster's status, or raise NotYet if it has no DC or still lists a stopped node as online.
+
+        seen_by: take this machine's status, instead of the most reliable one.
+        """
         view = self.query.view_of(seen_by) if seen_by else roster.view
         if view is None or not view.dc:
             raise NotYet(Text("Pacemaker is not running or has not elected a DC"))
-        if stale := sorted(
-            {machine for name in view.online if (machine := roster.machine_of(name))} - self.query.on
-        ):
+        listed_online = {machine for name in view.online if (machine := roster.machine_of(name))}
+        if stale := sorted(listed_online - self.query.on):
             raise NotYet(Text("the cluster has not yet noticed that {nodes} stopped", nodes=", ".join(stale)))
         return view
 
@@ -82,7 +91,7 @@ def wait_for(
 def repeat(
     lab: LabHandle, what: str, attempt: Callable[[WaitAttempt], T], timeout: float | None
 ) -> tuple[T, float]:
-    """Repeat the attempt until it no longer raises NotYet; its result, and the seconds that took."""
+    """Repeat the attempt until it no longer raises NotYet. Returns its result, and the seconds it took."""
     lab.require_running()
     description, began = lab.description(), time.monotonic()
     with lab.engine() as engine, internal_failures.raising(lab.paths, tolerate_restarts=True):

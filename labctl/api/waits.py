@@ -116,7 +116,10 @@ def wait_for_resource(
 
 
 def _cluster_with(now: WaitAttempt, resource: str) -> tuple[Roster, ClusterView]:
-    """The cluster that has this resource, and its status; if several do, one that runs it."""
+    """Return the cluster that has this resource, with its status. Raises NotYet if none has.
+
+    If several have it, one that runs it is preferred.
+    """
     views, problem = [], None
     for roster in now.clusters:
         try:
@@ -140,6 +143,11 @@ def _cluster_with(now: WaitAttempt, resource: str) -> tuple[Roster, ClusterView]
 def _nodes_in_state(
     roster: Roster, view: ClusterView, instances: list[Resource], wanted: ResourceState
 ) -> list[str]:
+    """Return the nodes on which a resource has the wanted state. Raises NotYet with its present state.
+
+    instances: the resource itself, or the members of a group, or the instances of a clone.
+    """
+
     def reached(instance: Resource) -> bool:
         if (
             instance.pending not in ("", "Monitoring")
@@ -149,13 +157,14 @@ def _nodes_in_state(
             return False
         return instance.is_promoted if wanted == "promoted" else instance.is_settled
 
-    there = [instance for instance in instances if reached(instance)]
+    in_state = [instance for instance in instances if reached(instance)]
     if wanted == "stopped":
         done = not any(instance.active or instance.runs for instance in instances)
     elif wanted == "promoted":
-        done = bool(there)
+        done = bool(in_state)
     else:
-        done = {_primitive(instance) for instance in there} == {
+        # Every primitive must be started; of a clone, one instance is enough.
+        done = {_primitive(instance) for instance in in_state} == {
             _primitive(instance) for instance in instances
         }
     if not done:
@@ -170,7 +179,7 @@ def _nodes_in_state(
             for instance in instances
         )
         raise NotYet(", ".join(found))
-    return sorted({_name_of(roster, node) for instance in there for node in instance.nodes})
+    return sorted({_name_of(roster, node) for instance in in_state for node in instance.nodes})
 
 
 def _primitive(instance: Resource) -> str:
@@ -201,6 +210,7 @@ def _require_member(lab: LabHandle, node: NodeSpec) -> None:
 
 
 def _require_node_state(now: WaitAttempt, node: NodeSpec, wanted: NodeState) -> None:
+    """Raise NotYet unless the node has this state. A node that is up must also have started its pcsd."""
     if wanted != "offline" and node.name not in now.query.on:
         raise NotYet(Text("{node} is not running.", node=node.name))
     if wanted == "booted":
@@ -215,13 +225,14 @@ def _require_node_state(now: WaitAttempt, node: NodeSpec, wanted: NodeState) -> 
 
 
 def _membership(now: WaitAttempt, machine: str, *, confirmed: bool) -> str:
-    """A machine's state in its cluster; "offline" if it is in none.
+    """Return a machine's state in its cluster, such as "online"; "offline" if it is in none.
 
-    confirmed: by the member itself, because the others may still list one that has just rebooted.
+    confirmed: ask the member itself, because the others may still list one that has just rebooted.
     """
     roster = roster_of(now.clusters, machine)
     if roster is None or (entry := roster.entry(machine)) is None:
-        for known_cluster in now.clusters:  # which machines are remote nodes, only a running cluster can tell
+        # Only a running cluster knows its remote nodes, so let view() raise NotYet for any other.
+        for known_cluster in now.clusters:
             now.view(known_cluster)
         return "offline"
     view = now.view(roster, seen_by=machine if confirmed and entry.kind == "member" else "")
@@ -257,7 +268,7 @@ def wait_for_idle(lab: LabHandle, *, timeout: float | None = None) -> Waited:
 
     def attempt(now: WaitAttempt) -> None:
         for roster in now.clusters:
-            now.view(roster)
+            now.view(roster)  # raises NotYet if the status is out of date
             if not (roster.reference and is_idle(now.query.engine.node(roster.reference))):
                 raise NotYet(Text("cluster {name} has pending actions", name=roster.name))
 

@@ -52,14 +52,17 @@ def start(
     lab_state: Mapping[str, object] | None = None,
     say: ProgressCallback = lambda _: None,
 ) -> str:
-    """Bring the lab from any state to the start of the exercise, and record it as active. Raises LabError.
+    """Bring the lab from any state to the start of the exercise, and record it as active.
 
-    The caller must hold the lab's lock.  previous: the active exercise, if it is to be cleaned up first.
+    The caller must hold the lab's lock. Before a lab's first exercise, the lab is saved as a snapshot.
+    Returns that snapshot's name, or "" if none was created. Raises LabError.
+
+    previous: the active exercise, if it is to be cleaned up first.
     reset: restore the start state even if the lab seems to be in it.
     folders: the teacher's course directories.
-    is_new: the lab was just created in the exercise's start state. Any other is saved as a snapshot before
-    its first exercise; that snapshot's name is returned, else "".
-    student: who does the exercise; by default the caller.  lab_state: more fields of CourseProgress to set.
+    is_new: the lab was just created in the exercise's start state, so it needs no snapshot.
+    student: who does the exercise; by default the caller.
+    lab_state: more fields of CourseProgress to set.
     """
     student = student or progress.student_of(progress.of_lab(paths))
     saved = reset_for(env, paths, exercise, previous=previous, reset=reset, is_new=is_new, say=say)
@@ -86,7 +89,10 @@ def reset_for(
     is_new: bool = False,
     say: ProgressCallback,
 ) -> str:
-    """The part of start() that changes the lab. It leaves no exercise active."""
+    """Reset the lab to an exercise's start state, and run its preparation, but leave no exercise active.
+
+    This is the part of start() that changes the nodes, and has the same arguments and result.
+    """
     require(exercise, env.lab)
     state = progress.of_lab(paths)
     saved = ""
@@ -98,10 +104,11 @@ def reset_for(
     say(Text("resetting the lab for {id}", id=exercise.id))
     if previous is not None:
         run_steps(env, previous, previous.cleanup, keep_going=True)
+    # An exercise with `keep` saves its prepared lab, so that the next start only has to restore it.
     snapshot = prepared_snapshot(exercise) if exercise.keep else ""
-    prepared = bool(snapshot) and _try_restore(env, snapshot)
-    clean = state.at == exercise.start and not state.active and not reset
-    if not prepared and not is_new and not (clean and is_unchanged(env, state.rest)):
+    is_restored = bool(snapshot) and _try_restore(env, snapshot)
+    was_left_at_start = state.at == exercise.start and not state.active and not reset
+    if not is_restored and not is_new and not (was_left_at_start and is_unchanged(env, state.rest)):
         # A preparation that waits for an idle cluster also waits for the fence devices.
         env.control.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
         env.disconnect()
@@ -112,7 +119,7 @@ def reset_for(
     attempt_notes.discard(paths)
     intent.save(paths, Intent())
     _conceal(paths, exercise.conceal)  # the preparation would show the answer, too
-    if not prepared:
+    if not is_restored:
         try:
             _prepare(env, exercise, say)
         except BaseException:
@@ -122,6 +129,7 @@ def reset_for(
             _delete_outdated(env, snapshot)
             env.control.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
     intent.save(paths, Intent(frozenset(exercise.standby), frozenset(exercise.maintenance)))
+    # Grading compares with the state at the start, and counts only the commands and events after it.
     intact.record_start(env, exercise)
     shell_history.start_recording(env)
     work.record_start(env, exercise)
@@ -133,7 +141,10 @@ def reset_for(
 
 @contextlib.contextmanager
 def resuming(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Iterator[None]:
-    """Wait for a lab that has just booted. No event until the block's end counts. Raises LabError."""
+    """Wait until a lab that has just booted is ready to continue the exercise. Raises LabError.
+
+    The checks ignore the journal's events from that boot up to the end of the block.
+    """
     say(Text("waiting for the cluster to start its resources"))
     await_pcsd_everywhere(env)  # first, because polling would slow down the boot of emulated nodes
     await_stable(env, exercise)
@@ -142,6 +153,7 @@ def resuming(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Ite
 
 
 def _conceal(paths: LabPaths, conceal: bool) -> None:
+    """Set whether the lab's web page hides the state, which the learner is to find out."""
     if conceal:
         paths.concealed.parent.mkdir(exist_ok=True)
         paths.concealed.touch()
@@ -183,6 +195,7 @@ def _deactivate(paths: LabPaths) -> None:
 
 
 def _try_restore(env: ExerciseEnv, snapshot: str) -> bool:
+    """Restore a snapshot if it exists and is usable, and return whether that was done."""
     if snapshot not in env.control.snapshots():
         return False
     try:

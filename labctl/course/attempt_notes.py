@@ -20,7 +20,10 @@ FORMAT: Final = 2  # notes without `began` keep format 1, which older versions r
 
 
 class Guarantee(NamedTuple):
-    """Something that holds for the cluster, a node, or one or two resources (labctl.course.checks.intact)."""
+    """A property of the cluster that the student must not break (labctl.course.checks.intact).
+
+    name, other: the node, or the one or two resources, that it is about.
+    """
 
     aspect: str
     name: str = ""
@@ -28,10 +31,12 @@ class Guarantee(NamedTuple):
 
 
 class AttemptNotes(Frozen):
-    """hints: the indexes of those that were revealed, in that order.
+    """The notes about the current attempt at an exercise.
 
-    guarantees: at the start.  prediction: in a lesson, from the moment at which its experiment begins.
-    began: when the nodes were prepared, if the attempt has been reopened since (labctl.course.saved_attempt).
+    began: when the nodes were prepared. Set only if the attempt was reopened (labctl.course.saved_attempt).
+    hints: the indexes of the hints that were revealed, in that order.
+    guarantees: those that held at the start.
+    prediction: the learner's choice in a lesson, once its experiment has begun.
     """
 
     format: Literal[1, 2] = 1
@@ -43,7 +48,10 @@ class AttemptNotes(Frozen):
 
 
 def load(paths: LabPaths) -> AttemptNotes:
-    """Empty if there are none, or they are damaged. Raises BadFile for a newer format."""
+    """Read the notes, which are empty if the file is missing or damaged.
+
+    Raises BadFile for a newer format.
+    """
     try:
         return students.read(paths.attempt_notes, AttemptNotes, FORMAT) or AttemptNotes()
     except students.DAMAGE:

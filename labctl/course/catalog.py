@@ -84,13 +84,13 @@ class Catalog:
 
         Raises UsageError, or BadFile if it is a teacher's exercise whose file has errors.
         """
-        before, _, case = word.rpartition("/")
-        if several := [
+        without_case, _, case = word.rpartition("/")
+        if with_cases := [
             exercise
             for exercise in self.exercises
-            if exercise.cases and before in (exercise.id, exercise.name)
+            if exercise.cases and without_case in (exercise.id, exercise.name)
         ]:
-            return cases.chosen(several[0], case)
+            return cases.chosen(with_cases[0], case)
         named = [exercise for exercise in self.exercises if word in (exercise.id, exercise.name)]
         if len(named) == 1:
             return named[0]
@@ -103,10 +103,10 @@ class Catalog:
                 fix=f"labctl exercise {named[0].id}",
                 code="exercise.ambiguous_name",
             )
-        if wrong := [
+        if mistakes := [
             mistake for mistake in self.broken if Path(mistake.where.file).stem == word.rpartition("/")[2]
         ]:
-            raise bad_course(wrong)
+            raise bad_course(mistakes)
         known = [exercise.id for exercise in self.exercises]
         also = [*(exercise.name for exercise in self.exercises), *self.days, PATH]
         raise unknown(
@@ -114,7 +114,7 @@ class Catalog:
         )
 
     def find_started(self, word: str, record: CourseProgress, lab: LabSpec) -> Exercise:
-        """As find(), in the case in which the exercise was last started, and fitted to the lab."""
+        """Find an exercise as find() does, in the case that was started last, and fitted to the lab."""
         return sizes.fitted(cases.last_started(self.find(word), record), lab)
 
     def is_day(self, word: str) -> bool:
@@ -165,9 +165,10 @@ def _built_in(paths: tuple[Path, ...], variables: frozenset[str] | None) -> tupl
 def read_file(
     path: Path, course_dir: Path, variables: Collection[str] | None, *, day_dirs: bool
 ) -> tuple[Exercise | None, Item | None, list[Mistake]]:
-    """The file's exercise (None if it does not fit the model), its YAML tree, and all errors.
+    """Read an exercise file. Returns the exercise, or None if it is invalid, its YAML tree, and all errors.
 
     variables: the names that commands may use; None skips that check.
+    day_dirs: see read_all().
     """
     root, mistakes = read_tree(path, most=MAX_BYTES)
     if root is None:
@@ -197,11 +198,12 @@ def to_model(
 
 
 def whole_course(folder: Path, day: str) -> Path:
-    """A directory that is named after the day stands for its parent."""
+    """Return the course directory for a folder: its parent if it is named after the day, else itself."""
     return folder.resolve().parent if folder.resolve().name == day else folder
 
 
 def _day(root: Item) -> str:
+    """Return the day in the `id` of an exercise's YAML tree, which is not validated yet; "" without an id."""
     entry = root.value.get("id") if isinstance(root.value, Mapping) else None
     return str(entry.item.value).partition("/")[0] if entry else ""
 

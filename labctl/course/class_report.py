@@ -26,8 +26,10 @@ Export = dict[str, Any]
 
 @dataclass(frozen=True)
 class ClassResults:
-    """exports: by student.  damaged: a message for each skipped file.
+    """The merged progress of a class.
 
+    exports: one per student, by name.
+    damaged: a message for each file that was skipped.
     mixed: the hosts of each student who has exports from several; these may be different people.
     """
 
@@ -88,7 +90,10 @@ def on_this_host(course: Catalog) -> ClassResults:
 
 
 def _files_below(folder: Path, damaged: list[str]) -> Iterator[Path]:
-    """Every file below a directory, sorted, except hidden directories and files such as .DS_Store."""
+    """Yield the files below a directory, sorted, without hidden directories and files such as .DS_Store.
+
+    damaged: gets a message for each directory that cannot be read.
+    """
 
     def unreadable(error: OSError) -> None:
         damaged.append(_skipped(Path(error.filename), _reason(error)))
@@ -126,13 +131,15 @@ def _read(path: Path) -> Export:
 
 
 def _exams(document: Export) -> list[exam_record.Sitting]:
-    """Keys that a later version has added are ignored."""
+    """Parse the sittings of an export. Keys that a later version has added are ignored."""
     return [
         exam_record.Sitting.model_validate(sitting, extra="ignore") for sitting in document.get("exams", ())
     ]
 
 
 def _records(export: Export) -> dict[str, ExerciseRecord]:
+    """Parse an export's records, whose fields are divided between its keys `exercises` and `activity`."""
+
     def record(name: str, values: dict[str, Any]) -> ExerciseRecord:
         activity = export.get("activity", {}).get(name, {})
         known = {field: value for field, value in values.items() if field != "state"}
@@ -166,7 +173,10 @@ def _hosts(exports: Iterable[Export]) -> list[str]:
 
 
 def _merged(exports: Iterable[Export]) -> Export:
-    """The newest export, with the best record of each exercise: a learner may have several labs."""
+    """Merge one student's exports, which may be from several labs.
+
+    The result is the newest export, with the best record of each exercise, and with all exams.
+    """
     by_age = sorted(exports, key=lambda export: str(export["exported"]))
     best: dict[str, ExerciseRecord] = {}
     for document in by_age:

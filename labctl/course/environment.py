@@ -45,7 +45,7 @@ class LabControl(Protocol):
     def create_snapshot(self, name: str, note: str = "") -> None: ...
 
     def restore_snapshot(self, name: str, *, discard_first: bool = False) -> None:
-        """discard_first: delete the current state first if the disk cannot hold both."""
+        """Restore a snapshot. discard_first: delete the current state first if the disk cannot hold both."""
         ...
 
     def delete_snapshot(self, name: str) -> None: ...
@@ -53,8 +53,10 @@ class LabControl(Protocol):
 
 @dataclass
 class ExerciseEnv:
-    """variables: see labctl.course.files.variables.  units: the family's systemd units by logical name.
+    """A lab in which an exercise runs. It connects to the lab's engine on first use.
 
+    variables: see labctl.course.files.variables.
+    units: the family's systemd units by logical name.
     is_slow: the nodes have longer timeouts, usually because they are emulated.
     """
 
@@ -87,6 +89,7 @@ class ExerciseEnv:
         return self.engine.node(name)
 
     def fill(self, text: str, *, shell: bool = True) -> str:
+        """Insert the lab's variables into a text. shell: quote their values for a shell."""
         return fill(text, self.variables, shell=shell)
 
     def fill_text(self, text: str) -> Text:

@@ -34,7 +34,7 @@ def page(day: str, language: str) -> str:
 
 
 def diagrams(markdown: str, language: str) -> dict[str, str]:
-    """The SVG documents that a page shows, by their paths in it, with the labels of one language."""
+    """Return the SVG documents that a page shows, by their paths, with only this language's labels."""
     return {
         path: LABEL.sub(r"\1\2" if language == "ko" else r"\3", (PAGES / path).read_text(encoding="utf-8"))
         for path in re.findall(r"\]\((diagrams/[a-z-]+\.svg)\)", markdown)

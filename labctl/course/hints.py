@@ -13,14 +13,14 @@ from labctl.course.records.progress import CourseProgress
 
 
 class OpenPoint(NamedTuple):
-    """A check that has not passed, or with an empty id a task that has no check."""
+    """A check that has not passed yet, with its task's number. `check` is "" for a task without checks."""
 
     check: str
     task: int | None
 
 
 def points_of(exercise: Exercise) -> list[OpenPoint]:
-    """The checks in the order of their tasks, followed by the tasks that have none."""
+    """Return all points that a hint may be for: the checks by task, and then the tasks without checks."""
     tasks = range(1, len(exercise.tasks) + 1)
     checks = sorted(exercise.checks, key=lambda check: check.task or len(tasks) + 1)
     checked_tasks = {check.task for check in checks}
@@ -34,7 +34,10 @@ def revealed(paths: LabPaths, exercise: Exercise) -> list[int]:
 
 
 def reveal(paths: LabPaths, exercise: Exercise, points: Sequence[OpenPoint]) -> None:
-    """Record one more hint as used, if one fits. points: the most urgent first."""
+    """Reveal the unused hint that best fits the most urgent point, and record it as used.
+
+    points: the most urgent first. Nothing happens if no hint fits any of them.
+    """
 
     def with_hint(known: CourseProgress) -> CourseProgress:
         shown = _revealed(paths, exercise, known)
@@ -51,7 +54,11 @@ def reveal(paths: LabPaths, exercise: Exercise, points: Sequence[OpenPoint]) -> 
 
 
 def _for_point(hints: dict[int, Hint], point: OpenPoint) -> list[int]:
-    """The indexes of the hints that help with a point, the closest first."""
+    """Return the indexes of the hints that help with a point, the most relevant first.
+
+    A hint that names checks is more relevant the earlier it names this one. Any other hint fits if it names
+    the point's task, or no task.
+    """
     distances = {}
     for index, hint in hints.items():
         if point.check in hint.checks:
@@ -62,7 +69,11 @@ def _for_point(hints: dict[int, Hint], point: OpenPoint) -> list[int]:
 
 
 def _revealed(paths: LabPaths, exercise: Exercise, known: CourseProgress) -> list[int]:
-    """The record has their number. Without notes, as from an older version, they are the first ones."""
+    """Return the indexes of the hints that this attempt has used, in that order.
+
+    The student's record has only their number, and the notes say which they were. Without notes, as from an
+    older version, they are assumed to be the first ones.
+    """
     indexes = range(len(exercise.hints))
     noted = [index for index in attempt_notes.load(paths).hints if index in indexes]
     return list(dict.fromkeys([*noted, *indexes]))[: known.of(exercise.id).shown]

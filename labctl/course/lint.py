@@ -42,9 +42,11 @@ IGNORED: Final = (
 
 @dataclass(frozen=True)
 class Findings:
-    """exercises: those without errors.  shellcheck: whether it is installed.
+    """The result of linting exercise files.
 
-    warnings: ShellCheck's, and examples without recorded output.
+    exercises: those without errors.
+    warnings: those of ShellCheck, and examples without recorded output.
+    shellcheck: whether ShellCheck is installed.
     """
 
     exercises: list[Exercise]
@@ -62,6 +64,7 @@ class _Command:
     where: Where
 
     def finding(self, line: int, code: str, message: str) -> Mistake:
+        """Return the mistake for a line of this command, located in its script file or at its YAML key."""
         if self.where.file.endswith(script_files.SHELL):
             return Mistake(Where(self.where.file, max(1, self.where.line + line - 1)), (), code, message)
         text = Text("line {line} of the command: {message}", line=line, message=message)
@@ -97,6 +100,7 @@ def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> 
             trees[str(path)] = tree
             unrecorded += _unrecorded(worked_example.ExampleFile(path, example))
 
+    # Each distinct command is written to one file and checked once, however many exercises use it.
     uses: dict[str, list[_Command]] = {}
     for owner, tree in trees.items():
         for key_path, item in script_files.commands(tree):
@@ -122,7 +126,7 @@ def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> 
 
 
 def _example_files(paths: Sequence[Path]) -> dict[Path, Path]:
-    """Each with the directory to which its scripts are confined."""
+    """Return the worked examples among and below these paths, each with the directory for its scripts."""
     files = {path: path.parent for path in paths if catalog.is_example(path)}
     for folder in filter(Path.is_dir, paths):
         files |= dict.fromkeys(worked_example.paths_by_name(folder).values(), folder)
@@ -132,6 +136,7 @@ def _example_files(paths: Sequence[Path]) -> dict[Path, Path]:
 def _missing_examples(
     loaded: Sequence[tuple[Exercise, Item]], sources: Mapping[Path, Path]
 ) -> Iterator[Mistake]:
+    """Yield a mistake for each exercise whose `worked_example` names no existing file."""
     folders = {catalog.OWN, *sources.values()}
     days = {exercise.day for exercise, _ in loaded}
     folders |= {catalog.whole_course(folder, day) for folder in folders for day in days}
@@ -173,7 +178,7 @@ def _syntax_errors(
 
 
 def _warnings(shellcheck: str, directory: Path, files: Mapping[str, list[_Command]]) -> Iterator[Mistake]:
-    """ShellCheck's errors and warnings. Its style remarks would bury them, and change nothing in a lab."""
+    """Run ShellCheck, and yield its errors and warnings. Its many remarks about style are left out."""
     options = ["--norc", "--shell=bash", "--severity=warning", f"--exclude={','.join(IGNORED)}"]
     argv = [shellcheck, *options, "--format=json1", *files]
     result = run(argv, timeout=TIMEOUT_SECONDS, check=False, cwd=directory)

@@ -36,10 +36,11 @@ def migrate(paths: LabPaths) -> None:
 
 
 def _migrate(paths: LabPaths, named: str) -> None:
+    """Move the record in one lab's old progress file to the student `named`, or else to the lab's creator."""
     if progress.of_lab(paths).format == progress.FORMAT:
         return
     with progress.locked(paths) as old:
-        if old.format == progress.FORMAT:
+        if old.format == progress.FORMAT:  # another process was faster
             return
         student = named or _creator(paths)
         _adopt(paths.lab, old, student)
@@ -50,9 +51,10 @@ def _migrate(paths: LabPaths, named: str) -> None:
 
 @contextlib.contextmanager
 def before_removal(paths: LabPaths, *, use_named: bool) -> Iterator[None]:
-    """Save the lab's old record around a block that removes the lab; on a full disk, afterwards.
+    """Save the record in a lab's old progress file, before the block removes the lab.
 
-    use_named: the student that the caller names is meant for this lab.
+    If the disk is full, the record is saved after the block, which has freed space.
+    use_named: the record belongs to the student whom the caller names, if any.
     """
     try:
         old = students.read(paths.course, CourseProgress, progress.FORMAT)
@@ -73,7 +75,10 @@ def before_removal(paths: LabPaths, *, use_named: bool) -> Iterator[None]:
 
 
 def _adopt(lab: str, old: CourseProgress, student: str) -> None:
-    """Merge an old record into the student's, and keep a copy in case it was another person's. Idempotent."""
+    """Merge a lab's old record into the student's. It can be called again without harm.
+
+    A copy is kept, in case the record was another person's.
+    """
     if not old.exercises:
         return
     counted = {

@@ -52,7 +52,10 @@ fi
 
 
 def is_missing(env: ExerciseEnv, paths: LabPaths, *, is_running: bool) -> bool:
-    """Test the mirror without changing the lab, and keep the result."""
+    """Return whether the nodes cannot reach a package mirror. The test does not change the lab.
+
+    Its result is stored, and reused for REUSE_SECONDS.
+    """
     age = time.time() - _last_test(paths).get("at", 0)
     if 0 <= age < REUSE_SECONDS:
         return _was_missing(paths)
@@ -130,6 +133,6 @@ def _test(env: ExerciseEnv, *, is_running: bool) -> tuple[bool, str]:
 
 
 def _host_may_reach_mirror() -> bool:
-    """An estimate for a lab in which no node can make the test."""
+    """Guess from the host's settings and network whether a mirror is reachable, if no node can test it."""
     has_own_mirror = os.environ.get(VARIABLE) or os.environ.get(EL_VARIABLE)
     return bool(has_own_mirror or host_proxy()) or not why_no_outside()

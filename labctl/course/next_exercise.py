@@ -14,8 +14,9 @@ from labctl.labfile.model import LabSpec
 
 @dataclass(frozen=True)
 class NextExercise:
-    """exercise: None if the lab can run nothing more of the day.
+    """The exercise that a learner should do next.
 
+    exercise: None if the lab can run nothing more of the day.
     skipped: earlier exercises that this lab cannot run.
     """
 
@@ -38,9 +39,9 @@ def of_day(day: Iterable[Exercise], known: CourseProgress, lab: LabSpec) -> Next
 
 
 def path_ahead(course: Catalog, known: CourseProgress) -> tuple[Exercise, ...]:
-    """The path after the exercise that was passed last, followed by the part up to it.
+    """Return the beginners' path, rotated to begin after the exercise that was passed last.
 
-    So neither skipping ahead nor a new exercise at the path's beginning sends a learner back.
+    That way, neither skipping ahead nor a new exercise at the path's beginning sends a learner back.
     """
     path = course.of_day(PATH)
     passes = [(known.of(exercise.id).passed, number) for number, exercise in enumerate(path, start=1)]
@@ -49,7 +50,10 @@ def path_ahead(course: Catalog, known: CourseProgress) -> tuple[Exercise, ...]:
 
 
 def next_day(course: Catalog, known: CourseProgress, lab: LabSpec, day: str) -> str:
-    """The first day, from this one on and wrapping around, with an exercise left that the lab can run."""
+    """Return the first day with an unpassed exercise that the lab can run, or "".
+
+    The search begins at `day`, and wraps around.
+    """
     days = course.days
     here = days.index(day)
     for candidate in (*days[here:], *days[:here]):
@@ -67,24 +71,26 @@ def instead_of(course: Catalog, known: CourseProgress, lab: LabSpec, declined: E
 
 
 def following(course: Catalog, known: CourseProgress, lab: LabSpec, chosen: Exercise) -> str:
-    """The argument of `labctl exercise` to suggest next: a day or the beginners' path; "" at the end.
+    """Return what to suggest after the exercise `chosen`: a day, the beginners' path, or "" at the end.
 
     A learner who named an exercise of the path stays on it, unless they are working through its day.
     """
-    if not _fits(chosen, lab) and not all(
-        known.of(exercise.id).passed for exercise in course.of_day(chosen.day)
-    ):
+    same_day = course.of_day(chosen.day)
+    is_day_passed = all(known.of(exercise.id).passed for exercise in same_day)
+    if not _fits(chosen, lab) and not is_day_passed:
         return chosen.day  # they have a second lab, so the rest of the day is within reach
     day = next_day(course, known, lab, chosen.day)
     path = course.of_day(PATH)
-    if all(known.of(exercise.id).passed or not _fits(exercise, lab) for exercise in path):
+    is_path_done = all(known.of(exercise.id).passed or not _fits(exercise, lab) for exercise in path)
+    if is_path_done:
         return day
     if known.track:
         return PATH if known.track == PATH else day
     if chosen.path is None:
         return day
-    beyond_path = set(known.exercises).difference(exercise.id for exercise in path)
-    return day if beyond_path and _in_order(course.of_day(chosen.day), known, lab, chosen) else PATH
+    started_beyond_path = set(known.exercises).difference(exercise.id for exercise in path)
+    works_through_day = started_beyond_path and _in_order(same_day, known, lab, chosen)
+    return day if works_through_day else PATH
 
 
 def _in_order(exercises: tuple[Exercise, ...], known: CourseProgress, lab: LabSpec, chosen: Exercise) -> bool:

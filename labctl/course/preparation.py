@@ -41,8 +41,9 @@ LOOKS_VOLATILE: Final = re.compile(
 
 
 class PreparationState(Frozen):
-    """It is part of the lab's snapshots, because it describes the nodes' content.
+    """What is known about the preparation of the current attempt.
 
+    It is part of the lab's snapshots, because it describes the nodes' content.
     attempt: the start time of the attempt that it belongs to.
     solved: the checks of `at_start` that passed at their last grading.
     lost: a boot may have solved a task.
@@ -59,7 +60,10 @@ def declared_steps(exercise: Exercise) -> list[PrepareStep]:
 
 
 def suspected_steps(exercise: Exercise) -> list[PrepareStep]:
-    """The steps that look volatile, and do not say whether they are. A lesson has no task to solve."""
+    """Return the steps of the preparation that look volatile, and do not declare whether they are.
+
+    A lesson has none, because it has no task that a boot could solve.
+    """
     if exercise.experiment:
         return []
     undeclared = [step for step in exercise.prepare if step.volatile is None and step.on != (HOST,)]
@@ -71,14 +75,21 @@ def is_volatile(exercise: Exercise) -> bool:
 
 
 def record_start(paths: LabPaths) -> None:
-    """Note the attempt among the lab's content, and among its logs, which no restore replaces."""
+    """Store the new attempt's start time twice: in the lab's content, and in its logs.
+
+    A restore replaces only the content, so is_replaced() can compare the two.
+    """
     attempt = attempt_notes.beginning(paths)
     save(paths, PreparationState(attempt=attempt))
     files.write(paths.prepared, attempt)
 
 
 def is_replaced(paths: LabPaths, exercise: Exercise) -> bool:
-    """Whether the lab has other nodes than those that were prepared, although the exercise needs those."""
+    """Whether the prepared nodes were replaced since the attempt began, e.g. by an older snapshot.
+
+    It is False if that does not matter: without a preparation, in a lesson, and in an exercise about
+    snapshots.
+    """
     about_snapshots = any(step.on == (HOST,) for step in (*exercise.prepare, *exercise.solution))
     if not exercise.prepare or about_snapshots or exercise.experiment:
         return False
@@ -105,7 +116,10 @@ def _stored(paths: LabPaths, attempt: str) -> PreparationState | None:
 
 
 def solved_checks(exercise: Exercise, results: Sequence[PointResult], before: Collection[str]) -> set[str]:
-    """The checks of `at_start` that pass. One that was skipped keeps its state."""
+    """Return the checks of `at_start`, which fail when the exercise starts, that pass now.
+
+    before: those that passed earlier. They still count if they were skipped this time.
+    """
     solved = set()
     for check in exercise.at_start:
         statuses = {result.status for result in results if result.id == check}

@@ -15,7 +15,7 @@ SILENT_SECONDS = 45.0
 
 @contextlib.contextmanager
 def reminding(say: ProgressCallback) -> Iterator[ProgressCallback]:
-    """Yields a callback that passes each step to `say`, and again with its duration while it lasts."""
+    """Yield a callback that passes each step to `say`, and repeats it with its duration while it lasts."""
     step, began = "", time.monotonic()
     ended, lock = threading.Event(), threading.Lock()
 
@@ -26,6 +26,7 @@ def reminding(say: ProgressCallback) -> Iterator[ProgressCallback]:
             say(message)
 
     def remind() -> None:
+        # Wake up whenever the current step has lasted another SILENT_SECONDS.
         while not ended.wait(SILENT_SECONDS - (time.monotonic() - began) % SILENT_SECONDS):
             with lock:
                 seconds = time.monotonic() - began

@@ -18,7 +18,7 @@ from labctl.course.records.progress import CourseProgress
 
 @dataclass(frozen=True)
 class SavedAttempt:
-    """directory: has copies of the lab's files about the attempt."""
+    """An attempt that was saved with a snapshot. directory: holds copies of the lab's files about it."""
 
     directory: Path
     state: CourseProgress
@@ -32,7 +32,7 @@ def is_unfinished(known: CourseProgress) -> bool:
 
 
 def load(paths: LabPaths, directory: Path) -> SavedAttempt:
-    """Raises BadFile."""
+    """Read the attempt in a snapshot's directory of course files. Raises BadFile if it is damaged."""
     try:
         state = students.read(directory / paths.course.name, CourseProgress, progress.FORMAT)
         notes = students.read(directory / paths.attempt_notes.name, AttemptNotes, attempt_notes.FORMAT)
@@ -51,8 +51,8 @@ def load(paths: LabPaths, directory: Path) -> SavedAttempt:
 def reopen(paths: LabPaths, attempt: SavedAttempt) -> None:
     """Make the saved attempt the active one. The lab's content must be the one that was saved with it.
 
-    For the student's record the attempt starts again, so that its times only grow. Help that a later attempt
-    has used counts for this one, too.
+    In the student's record the attempt starts anew, so that the record's times never go back. Help that a
+    later attempt has used counts for this one, too.
     """
     saved, notes = attempt.state, attempt.notes
     later_hints = attempt_notes.load(paths).hints if progress.of_lab(paths).active == saved.active else ()

@@ -27,7 +27,10 @@ def start_recording(env: ExerciseEnv) -> None:
 
 
 def read(env: ExerciseEnv, since: str) -> dict[str, list[str]]:
-    """The commands by node since a time (UTC, ISO 8601), oldest first. Unresponsive nodes are omitted."""
+    """Return the commands typed in each node since a time (ISO 8601), oldest first.
+
+    Nodes without commands, and those that do not respond, are omitted.
+    """
     began = epoch(since) if since else 0.0
     return {
         name: found for name, history in _everywhere(env, READ).items() if (found := commands(history, began))
@@ -40,12 +43,8 @@ def commands(history: str, began: float = 0.0) -> list[str]:
     _, *parts = TIME.split(history)  # the first part is from shells without timestamps
     for time, command in zip(parts[::2], parts[1::2], strict=True):
         words = command.split()
-        if (
-            int(time) >= int(began)
-            and words
-            and words[0] not in IGNORED
-            and command.strip() not in found[-1:]
-        ):
+        is_repeat = command.strip() in found[-1:]
+        if int(time) >= int(began) and words and words[0] not in IGNORED and not is_repeat:
             found.append(command.strip())
     return found
 

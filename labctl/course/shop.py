@@ -71,7 +71,12 @@ class Receipt(NamedTuple):
 
 
 class ShopRecords(Frozen):
-    """now: by the nodes' clock.  receipts: of each customer.  orders: those on the shop's disk."""
+    """What the shop and its customers have written to their disks.
+
+    now: the time of reading, by the nodes' clock.
+    receipts: those of each customer.
+    orders: the numbers of the orders on the shop's disk.
+    """
 
     now: float
     receipts: tuple[tuple[Receipt, ...], ...]
@@ -79,21 +84,23 @@ class ShopRecords(Frozen):
 
     @property
     def confirmed(self) -> list[Receipt]:
-        """Oldest first."""
+        """The receipts of all customers, oldest first."""
         receipts = (receipt for customer in self.receipts for receipt in customer)
         return sorted(receipts, key=lambda receipt: receipt.at)
 
     @property
     def lost(self) -> int:
+        """The number of orders that were confirmed, but are not on the shop's disk."""
         return sum(receipt.order not in self.orders for receipt in self.confirmed)
 
     @property
     def servers(self) -> list[str]:
-        """The nodes that have confirmed orders, by their first one."""
+        """The nodes that have confirmed orders, in the order of their first confirmation."""
         return list(dict.fromkeys(receipt.node for receipt in self.confirmed))
 
     @property
     def outcome(self) -> ShopOutcome:
+        """What has become of the shop: it loses orders, has stopped, stays on its first node, or moved."""
         if self.lost:
             return "loses-orders"
         serving = {receipt.node for receipt in self.confirmed if receipt.at > self.now - RECENT_SECONDS}
@@ -102,7 +109,10 @@ class ShopRecords(Frozen):
         return "stays" if self.servers[0] in serving else "moves"
 
     def outage(self, began: float) -> ledger.Gap:
-        """The longest wait since the fault of the last customer, who is far from node1."""
+        """Return the longest wait for a receipt since the fault at the time `began`.
+
+        It is measured at the last customer, which is on the other side from node1 if the cluster is split.
+        """
         replies = (ledger.ServiceReply(receipt.order, receipt.at) for receipt in self.receipts[-1])
         return ledger.from_fault(ledger.longest_gap(replies, began, self.now), began)
 
@@ -169,7 +179,7 @@ def customers(seconds: float) -> Iterator[ExerciseStep]:
 
 
 def read(env: ExerciseEnv) -> ShopRecords:
-    """Through any node that has survived the fault. Raises ActionFailed."""
+    """Read the shop's and the customers' disks, through any node that still responds. Raises ActionFailed."""
     command = env.fill(f"{PROGRAM} read {{disk.sdb}} {' '.join(CUSTOMERS.values())}")
     for node in reversed(env.node_names):
         with contextlib.suppress(LabError):
@@ -179,7 +189,11 @@ def read(env: ExerciseEnv) -> ShopRecords:
 
 
 def view_of(records: ShopRecords, began: float | None, off: Collection[str] = ()) -> ShopView:
-    """began: the time of the fault, once it is injected.  off: the nodes without power."""
+    """Convert the records to each customer's periods of confirmed orders, lost orders and waiting.
+
+    began: the time of the fault, once it is injected.
+    off: the nodes without power.
+    """
     opened = min((receipt.at for receipt in records.confirmed), default=records.now)
     views = []
     for node, receipts in zip(CUSTOMERS, records.receipts, strict=True):
@@ -201,7 +215,12 @@ def view_of(records: ShopRecords, began: float | None, off: Collection[str] = ()
 
 
 def _periods(receipts: Sequence[Receipt], orders: Collection[int], opened: float) -> list[ShopPeriod]:
-    """One customer's receipts, joined while the same node answers without a gap, and with the same result."""
+    """Divide one customer's receipts into periods, with a waiting period for each outage.
+
+    A period lasts while the same node answers with the same result.
+    orders: those on the shop's disk.
+    opened: the time of the first order, from which the periods count.
+    """
     periods: list[ShopPeriod] = []
     for receipt in receipts:
         at = receipt.at - opened

@@ -44,7 +44,10 @@ def run_steps(
 
 
 def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[ExerciseStep]) -> None:
-    """Run steps on nodes that were just reset, where another reset is no way out. Raises LabError."""
+    """Run an exercise's preparation on nodes that were just reset. Raises LabError.
+
+    If a step fails, the error says that the student is not to blame, and does not suggest another reset.
+    """
     try:
         for number, step in enumerate(steps):
             if number:  # the step may fence a node that has not yet saved the files of the earlier ones
@@ -69,7 +72,11 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
 
 
 def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepOutput]:
-    """As run_step(). The student's work or the family may be to blame, so its error has advice for each."""
+    """Run a step of the reference solution, as run_step() does.
+
+    If it fails, either the student's changes or the nodes' family may be to blame, so its error has advice
+    for both.
+    """
     try:
         return run_step(env, exercise, step)
     except StepFailed as error:
@@ -100,6 +107,10 @@ def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[S
 
 
 def _nodes_of(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> Sequence[str]:
+    """Return the nodes on which a step runs. With `running`, only those that run that resource count.
+
+    Raises StepFailed if none does.
+    """
     candidates = exercise.targets(step.on)
     if not step.running:
         return candidates
@@ -138,6 +149,10 @@ def _on_host(env: ExerciseEnv, command: str) -> StepOutput:
 
 
 def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str) -> StepOutput:
+    """Run a step in one node, unless its `unless` succeeds, and wait as its `until` and `settle` ask.
+
+    Raises StepFailed.
+    """
     node, command = env.node(name), env.fill(step.run)
     if (
         step.unless

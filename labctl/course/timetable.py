@@ -23,7 +23,10 @@ class ScheduledDay:
 
 
 def days(course: Catalog) -> list[ScheduledDay]:
-    """Every exercise once. An optional one stays on the day of its id."""
+    """Return each day with its core exercises, which timetable.yaml lists, and its optional ones.
+
+    An exercise that is in no day's core is optional on the day that its id names.
+    """
     core = load(Path(__file__).with_suffix(".yaml"), RootModel[dict[str, list[str]]]).root
     scheduled = {name for names in core.values() for name in names}
     timetable = [

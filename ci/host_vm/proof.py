@@ -249,6 +249,7 @@ EXERCISES = " ".join(
     f"iscsi_exercise:{path.stem}" for path in sorted(ROOT.glob("labctl/course/exercises/day2/iscsi-*"))
 )
 FIRST_SESSION = "network outside resolver validate fence snapshot down"
+LIMITS = "limits_up limits_crash down"
 # A set-up lasts until the host VM stops, so its part comes last.
 APPARMOR_PARTS = {
     "userspace": f"host up:userspace:el-pam {EITHER_DRIVER} logins profiles down",
@@ -256,12 +257,12 @@ APPARMOR_PARTS = {
     " fence_without_target second_lab fence_scsi kill",
     "course": f"host nodes:lio {EXERCISES} apache down",
     "kernel": "modules host one_node refusals sysrq down",
-    "limits": "host limits_up limits_crash down",
+    "limits": f"host {LIMITS}",
     "kvm": "host kvm_up kvm_used kvm_fence kvm_snapshot down kvm_released",
     "kvm_life": "host life_up kvm_used life_snapshot life_acceptance life_cycle life_night down kvm_released",
-    "ubuntu": f"like_ubuntu host up:lio signals {FIRST_SESSION}",
+    "ubuntu": f"like_ubuntu host up:lio signals {FIRST_SESSION} {LIMITS}",
 }
-SELINUX_PARTS = {"fedora": f"like_fedora host up:userspace {FIRST_SESSION} denials"}
+SELINUX_PARTS = {"fedora": f"like_fedora host up:userspace {FIRST_SESSION} {LIMITS} denials"}
 PARTS = SELINUX_PARTS if SELINUX_ENFORCE.exists() else APPARMOR_PARTS
 
 

@@ -7,28 +7,18 @@ import json
 
 import pytest
 
-from labctl.base.run import run
-from tests.rig import conda
-from tests.rig.driver import FAMILY, FQDN, ROOT, Driver
+from tests.rig.conda import launcher_with_python
+from tests.rig.driver import FAMILY, FQDN, Driver
 
 pytestmark = pytest.mark.minutes(3)
-
-SECONDS = 900
 
 
 @pytest.mark.usefixtures("image")
 def test_a_lab_starts_fences_and_restores(tmp_path):
-    python = conda.installed("python=3.12", "pip") / "python3"
-    venv = tmp_path / "venv"
-    settings = {"LABCTL_PYTHON": str(python), "LABCTL_VENV": str(venv), "LABCTL_ACCEPTANCE": "skip"}
     driver = Driver("t-conda")
-
-    def lab(*words):
-        return run([ROOT / "lab", *words], timeout=SECONDS, env={**settings, "LABCTL_LAB": driver.name})
-
+    lab = launcher_with_python("3.12", tmp_path / "venv", driver.name, timeout=900)
     try:
         lab("up", "--family", FAMILY, "--nodes", "2")
-        assert (venv / "bin/python").resolve() == python.resolve()
         assert "labctl-disks" in driver.inside("cat", "/proc/mounts").stdout
 
         lab("exec", "node1", "--", "touch", "/root/later")

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import rattler
 
+from labctl.base.run import run
+
 PROGRAMS = Path(sys.prefix, "conda")
 
 
@@ -20,6 +22,24 @@ def installed(*specs: str) -> Path:
     prefix = PROGRAMS / hashlib.sha256(" ".join(specs).encode()).hexdigest()[:12]
     provide(specs, prefix, prefix)
     return prefix / "bin"
+
+
+def launcher_with_python(version, venv, lab, *, timeout):
+    """Return a function that runs ./lab on this lab, in a new environment with conda-forge's Python."""
+    python = installed(f"python={version}", "pip") / "python3"
+    settings = {
+        "LABCTL_PYTHON": str(python),
+        "LABCTL_VENV": str(venv),
+        "LABCTL_LAB": lab,
+        "LABCTL_ACCEPTANCE": "skip",  # the fixture `image` has run it
+    }
+
+    def launch(*words):
+        return run([Path(__file__).parents[2] / "lab", *words], timeout=timeout, env=settings)
+
+    launch("--version")
+    assert (venv / "bin/python").resolve() == python.resolve()
+    return launch
 
 
 def provide(specs, directory, prefix):

@@ -18,6 +18,7 @@ from labctl.lab.snapshots import before_up, memory
 from labctl.lab.up import apply, lab_file_cib, waits
 from labctl.lab.up.observe import ObservedLab, current_rosters, observe
 from labctl.lab.up.plan import BOOTING, ClusterSetup, Do, PlanAction, Until, limited_to_boot, plan
+from labctl.lab.up.unguarded import reporting_refused_boot
 from labctl.labfile.model import LabSpec
 from labctl.labfile.profile import Service
 from labctl.nodes.cluster.pcs import START_SECONDS, await_pcsd
@@ -60,7 +61,7 @@ def converge(
     else:
         bubble.await_podman(paths)
     # If one of labctl's own services fails meanwhile, report that instead of the errors that it causes.
-    with internal_failures.raising(paths, tolerate_restarts=True):
+    with internal_failures.raising(paths, tolerate_restarts=True), reporting_refused_boot(context.engine):
         # Allow the nodes to restore the volatile state that they saved before they were powered off.
         power_cycle.confirm_saved_state(paths, context.engine)
         if boot_only:

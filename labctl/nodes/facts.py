@@ -131,6 +131,20 @@ class StorageFacts:
 
 
 @dataclass(frozen=True)
+class MissingGuards:
+    """The paths at which a container node lacks a guard for the host.
+
+    programs: links to the script that refuses.  diversions: packages' files that are not diverted.
+    mounts: mount points.  of_boot: paths whose absence shows that the boot skips guards.
+    """
+
+    programs: tuple[str, ...] = ()
+    diversions: tuple[str, ...] = ()
+    mounts: tuple[str, ...] = ()
+    of_boot: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
 class ProbeFailure:
     """Why a node could not be probed. state: of its machine ("off", "missing", "frozen", "on"), or ""."""
 
@@ -189,6 +203,7 @@ class NodeFacts:
     hosts: Mapping[str, str] = field(default_factory=dict)  # lowercase name → address, from /etc/hosts
     connections: tuple[RemoteConnection, ...] = ()  # the CIB's remote and guest nodes
     disk_mounts: Mapping[str, list[str]] = field(default_factory=dict)  # by /dev/disk/by-id; from a stream
+    missing_guards: MissingGuards | None = MissingGuards()  # None if its image has no guards
 
     @property
     def membership(self) -> Membership:
@@ -316,7 +331,14 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         # If the CIB was not requested, the probe attaches it to a crm_mon result that has remote nodes.
         connections=parse_connections(cib or commands.get("crm_mon", {}).get("cib", "")),
         disk_mounts=dict(document.get("disk_mounts", {})),
+        missing_guards=_missing_guards(document.get("missing_guards", {})),
     )
+
+
+def _missing_guards(paths_by_kind: Mapping[str, list[str]] | None) -> MissingGuards | None:
+    if paths_by_kind is None:
+        return None
+    return MissingGuards(**{kind: tuple(paths) for kind, paths in paths_by_kind.items()})
 
 
 # The nodes of a cluster usually report the same texts.

@@ -26,6 +26,7 @@ from labctl.diagnose.checks import (
 from labctl.diagnose.checks.bmc import bmc
 from labctl.diagnose.checks.daemons import daemons
 from labctl.diagnose.checks.failed_actions import FailureCauses
+from labctl.diagnose.checks.guards import guards
 from labctl.diagnose.checks.intended import NO_INTENT, Intent
 from labctl.diagnose.checks.obstacles import Diagnoses
 from labctl.diagnose.checks.result import CheckResult, in_node, skipped
@@ -38,7 +39,7 @@ OfNode = Callable[[NodeFacts], CheckResult]
 
 OF_MACHINE = (
     "node.units", "daemons", "names.hostname", "names.resolve", "time.source", "time.agree", "disk.room",
-    "network.addresses", "network.reachable", "network.outside",
+    "network.addresses", "network.reachable", "network.outside", "node.guards",
 )  # fmt: skip
 OF_MEMBER = ("corosync.links", "corosync.members", "corosync.internal-only", "corosync.conf")
 CLUSTER_OF_NODE = (*OF_MEMBER, "pcs.hosts", "pcs.reach")
@@ -247,6 +248,7 @@ def _of_machine(
         "network.addresses": partial(network.addresses, lab, node),
         "network.reachable": partial(network.reachable, facts, lab, node),
         "network.outside": lambda answer: network.outside(lab, node, answer, no_outside),
+        "node.guards": partial(guards, node),
     }
 
 

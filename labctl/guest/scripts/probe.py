@@ -31,6 +31,11 @@ FORMAT = 1
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 MACHINE_ID = "/etc/machine-id"
 BY_ID = "/dev/disk/by-id"
+LAYER = "/usr/lib/labctl"  # images/node has its files
+PROGRAMS = f"{LAYER}/container-programs"
+MADE_AT_BOOT = "/run/labctl-kernel"  # by container-init
+DIVERTED = ("/sbin/mount.nfs", "/sbin/mount.nfs4", "/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs")
+MASK_GENERATOR = "/usr/lib/systemd/system-generators/labctl-container"
 COMMAND_TIMEOUT = 5.0
 TOTAL_TIMEOUT = 15.0  # more than all others: a part that is late makes the document invalid
 POLL = 0.002
@@ -296,6 +301,35 @@ def disks(names: Sequence[str]) -> list[dict[str, Any]]:
     return existing
 
 
+def missing_guards(mount_points: Collection[str]) -> dict[str, list[str]] | None:
+    """The paths at which a guard for the host is not in place, by kind; None if the image has no guards.
+
+    The node's own image says which guards it has, because that may be of an older release.
+    """
+    if not os.path.exists(PROGRAMS):
+        return None
+    programs = []
+    # mount(8) looks for its helpers in /sbin, which need not be a link to /usr/sbin.
+    for source, directory in ((f"{PROGRAMS}/sbin", "/sbin"), (f"{PROGRAMS}/local/sbin", "/usr/local/sbin")):
+        names = [name for name in listing(source) if _is_guard(f"{source}/{name}")]
+        programs += [f"{directory}/{name}" for name in names if not _is_guard(f"{directory}/{name}")]
+    diverted = DIVERTED if os.path.exists(f"{LAYER}/divert") else ()
+    targets = re.findall(r"^[^#\s]\S* (\S+)", text(f"{LAYER}/container-mounts"), re.MULTILINE)
+    return {
+        "programs": programs,
+        "diversions": [path for path in diverted if os.path.exists(path) and not _is_guard(path)],
+        "mounts": [target for target in targets if target not in mount_points and os.path.exists(target)],
+        "of_boot": [path for path in (MADE_AT_BOOT, MASK_GENERATOR) if not os.access(path, os.X_OK)],
+    }
+
+
+def _is_guard(path: str) -> bool:
+    try:
+        return os.readlink(path) in (f"{LAYER}/refuse", f"{LAYER}/agent-guard")
+    except OSError:
+        return False
+
+
 def marked(lines: Sequence[str], markers: Sequence[str]) -> list[str]:
     """The journal lines that contain one of the markers."""
     return [line for line in lines if any(map(line.__contains__, markers))]
@@ -344,6 +378,7 @@ def collect(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str, A
         "full": sorted(path for path, it in space.items() if path != "/" and it.f_bavail * 100 < it.f_blocks),
         "pcs_hosts": None if hosts is None else sorted(hosts),  # the tokens stay in the node
         "at_boot": at_boot(),
+        "missing_guards": missing_guards({point for point, *_ in mounts}),
         "corosync_conf": os.path.exists(COROSYNC_CONF),
         "conf": "".join(f"{line}\n" for line in text(COROSYNC_CONF).splitlines()),
         "hosts": text("/etc/hosts"),

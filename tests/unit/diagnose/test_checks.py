@@ -13,7 +13,7 @@ from labctl.diagnose.checks.obstacles import BUSY, PlacementDiagnosis
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
-from labctl.nodes.facts import NodeFacts, ProbeFailure, Unit
+from labctl.nodes.facts import MissingGuards, NodeFacts, ProbeFailure, Unit
 from labctl.pacemaker.cib.policy import ClusterPolicy, FenceDevice, LocationScore
 from labctl.pacemaker.status import ActionFailure, Resource
 from tests.fakes import recorded
@@ -158,6 +158,10 @@ def test_a_healthy_lab_passes_every_check(lab: LabSpec) -> None:
     assert all(result.message for result in results)
 
 
+def without_guards(**paths):
+    return lambda answer: replace(answer, missing_guards=MissingGuards(**paths))
+
+
 N3 = "node3.example.com"
 NODES = ("node1", "node2", "node3", "node4")
 BAN = LocationScore("cli-ban-vip-on-node3.example.com", "vip", N3, -1_000_000)
@@ -182,6 +186,10 @@ BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
     ("disk.room", "node3", lambda answer: replace(answer, disk_free=100_000_000), ("node3",)),
     ("disk.room", "node3", lambda answer: replace(answer, full=("/var",)), ("node3",)),
     ("disk.room", "node3", lambda answer: replace(answer, is_root_read_only=True), ("node3",)),
+    ("node.guards", "node3", without_guards(programs=("/sbin/mount.nfsd",)), ("node3",)),
+    ("node.guards", "node3", without_guards(diversions=("/sbin/mount.nfs",)), ("node3",)),
+    ("node.guards", "node3", without_guards(mounts=("/dev/mapper",)), ("node3",)),
+    ("node.guards", "node3", without_guards(of_boot=("/run/labctl-kernel",)), ("node3",)),
     ("network.addresses", "node3", lambda answer: replace(answer, nics={}), ("node3",)),
     ("network.addresses", "node3", with_leg(addresses=()), ("node3",)),
     ("network.addresses", "node3", with_leg(up=False), ("node3",)),

@@ -1,0 +1,40 @@
+"""Checks that a container node has the guards that protect the host's kernel."""
+
+from __future__ import annotations
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.result import CheckResult, Fix, in_order, judged, passed, skipped
+from labctl.labfile.model import NodeSpec
+from labctl.nodes.facts import NodeFacts
+
+CHECK = "node.guards"
+REFUSE, DIVERT = "/usr/lib/labctl/refuse", "/usr/lib/labctl/divert"
+MOUNT_AGAIN = ("mount", "--all", "--fstab", "/run/labctl-kernel/fstab")  # as container-init does
+RECREATE = "labctl down && labctl up"
+
+
+def guards(node: NodeSpec, facts: NodeFacts) -> CheckResult:
+    """node.guards: every guard that the node's image has is in place.
+
+    The repair does not use the script guard-host, which older images lack.
+    """
+    if node.runtime.own_kernel:
+        return passed(CHECK, node.name, Text("The node has its own kernel, so it needs no guards."))
+    missing = facts.missing_guards
+    if missing is None:
+        reason = Text(
+            "The node's image is older than the guards for the host. A new lab has them: {command}",
+            command=RECREATE,
+        )
+        return skipped(CHECK, node.name, reason)
+    paths = (*missing.programs, *missing.diversions, *missing.mounts, *missing.of_boot)
+    problems = []
+    if paths:
+        problems.append(Text("these guards for the host are missing: {paths}", paths=", ".join(paths)))
+    repairs: list[tuple[str, ...]] = [("ln", "-sfT", REFUSE, program) for program in missing.programs]
+    if missing.diversions:
+        repairs.append((DIVERT,))
+    if missing.mounts:
+        repairs.append(MOUNT_AGAIN)
+    hint = Fix(node.name, in_order(repairs)) if repairs and not missing.of_boot else RECREATE
+    return judged(CHECK, node.name, problems, good=Text("The guards for the host are in place."), hint=hint)

@@ -190,6 +190,7 @@ def _preferred(family: str) -> str:
 
 @contextmanager
 def _store(*, dry_run: bool = False) -> Iterator[ImageStore]:
+    """Yield the image store once podman is installed, and turn a full disk in the block into HostLacks."""
     if not dry_run:
         packages.install_missing(["up"])
     require_podman()

@@ -46,6 +46,7 @@ def states(_: Context) -> dict[str, bool]:
 
 
 def _info(name: str) -> LabInfo:
+    """Describe one lab for the list. A missing or unreadable record gives placeholders, and no error."""
     paths = lab_paths(name)
     try:
         version, nodes, family = record.read_summary(paths) or ("?", 0, "?")

@@ -212,6 +212,8 @@ def copy_to_all(lab: LabHandle, source: str, target: str, on_line: OnLine) -> in
 
 
 def _copy_command(transport: Transport, source: str, target: str) -> list[str]:
+    """Return the command that copies between two paths, of which at least one has the form NODE:PATH."""
+
     def location(text: str) -> CopyEndpoint:
         name, colon, path = text.partition(":")
         return (

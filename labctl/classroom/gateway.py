@@ -139,6 +139,7 @@ class Gateway:
         return (self._record.token,) if page == TEACHER else ()
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Check a request's token, and pass the request on to the teacher's page or to a student's."""
         self._reload_if_changed()
         page = scope["path_params"]["page"]
         given = _token_of(scope).encode()

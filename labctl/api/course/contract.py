@@ -42,7 +42,10 @@ class Clause:
 
 
 class Contract:
-    """baselines: the lab's fingerprint in each start state; shared by the exercises of one lab."""
+    """The steps that test one exercise in a lab.
+
+    baselines: the lab's fingerprint in each start state, which all exercises of one lab share.
+    """
 
     def __init__(self, course: Course, exercise: Exercise, baselines: dict[str, Fingerprint]) -> None:
         self._course = course
@@ -86,6 +89,7 @@ class Contract:
         self._course.start(self._exercise.word, reset=True, save=False)
 
     def _fails_at_start(self) -> None:
+        """Raise ContractBroken unless exactly the checks of `at_start` fail in the untouched lab."""
         failed, expected = _failures(self._course.check().required()), set(self._exercise.at_start)
         problems: list[str] = [
             Text("{check} is in at_start, but does not fail.", check=check)
@@ -97,9 +101,10 @@ class Contract:
             raise ContractBroken(message, details=Joined("\n", problems))
 
     def _solves_as_printed(self) -> None:
-        """On untouched nodes, the runner must do just what a person does who pastes the printed solution.
+        """Run the solution, and raise ContractBroken unless exactly its printed steps have run.
 
-        A teacher's exercise may rely on `unless`, and gets only a warning.
+        A person who pastes the printed solution into untouched nodes must get the same result. A teacher's
+        exercise may rely on `unless`, so it gets only a warning.
         """
         printed = self._course.solve(run=False).steps
         problems: list[str] = []
@@ -119,6 +124,7 @@ class Contract:
         self._course.context.warn(Joined(" ", [message, *problems]))
 
     def _passes(self, *, proofs: bool) -> None:
+        """Grade the lab, and raise ContractBroken if a check fails or, with `proofs`, is skipped."""
         grade = self._course.check(proofs=proofs).required()
         if grade.failed or (proofs and not grade.done):
             unpassed = _failures(grade) or [check for check in grade.checks if check.status == "skipped"]
@@ -130,6 +136,7 @@ class Contract:
         self._passes(proofs=alternative.proofs)
 
     def _detects(self, miss: NearMiss) -> None:
+        """Make a typical mistake, and raise ContractBroken unless its check fails with the expected words."""
         self._apply(miss)
         is_proof = any(check.id == miss.fails and isinstance(check, Proof) for check in self._exercise.checks)
         failed = _failures(self._course.check(proofs=is_proof).required())
@@ -155,12 +162,16 @@ class Contract:
         self._baselines[self._exercise.start] = self._fingerprint()
 
     def _finishes_cleanly(self) -> None:
+        """Finish the exercise, and raise ContractBroken if the lab then differs from its start state."""
         self._course.finish(save=False)
         if changes := differences(self._baselines[self._exercise.start], self._fingerprint()):
             raise ContractBroken(Text("The exercise leaves changes behind."), details=Joined("\n", changes))
 
     def _fingerprint(self) -> Fingerprint:
-        """Waits for pcsd, because a node that is still booting reports no units."""
+        """Return the lab's fingerprint once pcsd runs everywhere.
+
+        A node that still boots reports no units.
+        """
         with connected(self._course.lab) as env:
 
             def booted() -> Fingerprint | None:

@@ -29,7 +29,10 @@ COLOUR: Final = re.compile(r"\x1b\[[0-9;]*m")
 
 
 def of_exercise(exercise: Exercise, variables: Mapping[str, str]) -> results.Example | None:
-    """The commands have the reader's values; the output is the recorded one. Raises BadFile."""
+    """Return an exercise's worked example, or None if it has none. Raises BadFile.
+
+    Its commands are filled with `variables`, while their output is the recorded one.
+    """
     if not exercise.worked_example:
         return None
     file = worked_example.load(exercise.worked_example, exercise.directory)
@@ -60,6 +63,7 @@ def of_exercise(exercise: Exercise, variables: Mapping[str, str]) -> results.Exa
 def _with_output(
     exercise: Exercise, step: ExampleStep, output: Mapping[str, str], variables: Mapping[str, str]
 ) -> results.DemonstratedStep:
+    """Return a step of an example as the reader sees it. output: as recorded, by node."""
     fields = dict(convert.solution_step(exercise, step, variables))
     if step.running and output:  # the node of that run, which the earlier output names
         fields["nodes"] = list(output)
@@ -68,6 +72,7 @@ def _with_output(
 
 
 def _joined(output: Mapping[str, str]) -> str:
+    """Join the nodes' outputs into one text. If they differ, each line is prefixed with its node."""
     if len(set(output.values())) <= 1:
         return next(iter(output.values()), "")
     return "\n".join(f"{node}: {line}" for node, text in output.items() for line in text.splitlines())
@@ -108,7 +113,10 @@ def _output(env: ExerciseEnv, exercise: Exercise, step: ExampleStep) -> dict[str
 
 
 def _on_host(env: ExerciseEnv, step: ExampleStep) -> str:
-    """The command line itself runs, because the reader must see its words. The lab gets the usual name."""
+    """Run a step's `labctl` command as a program, and return its output. Raises ActionFailed.
+
+    The reader must see the command line's own words. The temporary lab's name is replaced by the default one.
+    """
     _, *arguments = shlex.split(env.fill(step.run))
     argv = programs.python_module("labctl", *arguments, "--lab", env.lab.name)
     timeout = scaled(step.timeout, env.engine)
@@ -116,7 +124,8 @@ def _on_host(env: ExerciseEnv, step: ExampleStep) -> str:
     settings = {"LABCTL_LANG": "en", "LABCTL_INVOKED_AS": "labctl", "LABCTL_STATE": str(state_root())}
     result = programs.run(argv, timeout=timeout, check=False, env=settings)
     text = result.stdout if result.ok else result.stderr
-    if result.ok == step.fails:
+    has_failed = not result.ok
+    if has_failed != step.fails:
         raise _unexpected(env, step, HOST, text)
     return text.replace(f" --lab {env.lab.name}", "").replace(env.lab.name, DEFAULT_LAB)
 

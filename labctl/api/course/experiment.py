@@ -44,7 +44,10 @@ STATES: Final = {
 
 @contextlib.contextmanager
 def exclusive(lab: LabHandle) -> Iterator[None]:
-    """A second call would take the running experiment for an interrupted one. Raises Busy."""
+    """Hold the lesson's lock during the block. Raises Busy.
+
+    Without it, a second call would take the running experiment for an interrupted one, and reset the lab.
+    """
     with contextlib.ExitStack() as stack:
         try:
             stack.enter_context(files.locked(lab.paths.logs / ".lesson.lock", Text("the lesson"), timeout=0))
@@ -58,9 +61,10 @@ def exclusive(lab: LabHandle) -> Iterator[None]:
 
 
 def run(lab: LabHandle, exercise: Exercise, experiment: Experiment, prediction: int) -> None:
-    """Store the observation in the attempt's notes. The fault stays, so that the learner can look around.
+    """Run a lesson's experiment, and store the prediction and the observation in the attempt's notes.
 
-    Raises ActionFailed if the lab does not behave as the lesson would explain it.
+    The fault stays active, so that the learner can look around. Raises ActionFailed if the lab does not
+    behave as the lesson would explain it.
     """
     with (
         lock.held(lab.name, f"labctl exercise predict{lab.flag}"),
@@ -88,6 +92,11 @@ def run(lab: LabHandle, exercise: Exercise, experiment: Experiment, prediction: 
 def _observe(
     lab: LabHandle, env: ExerciseEnv, exercise: Exercise, experiment: Experiment
 ) -> LessonObservation:
+    """Start the customers, inject the fault, and watch the shop until the lesson's outcome has occurred.
+
+    That outcome must last for `experiment.hold` seconds, and the journals must show the expected events.
+    Raises ActionFailed if this does not happen in time.
+    """
     seconds = experiment.timeout + experiment.hold
     lab.context.say(Text("customers are ordering"))
     run_steps(env, exercise, shop.customers(scaled(2 * OPENING_SECONDS + seconds, env.engine)))
@@ -98,10 +107,10 @@ def _observe(
         every=1,
     )
     options = experiment.fault.model_dump(exclude={"kind", "nodes"})
-    ahead, requested = _clock_offset(env), time.time()
+    clock_offset, requested = _clock_offset(env), time.time()
     fault = faults.inject(lab, experiment.fault.kind, *experiment.fault.nodes, **options).fault
     injections = (event for event in fault_history.read(lab.paths).events if event.about == fault.id)
-    began = next((event.at for event in injections), requested) + ahead
+    began = next((event.at for event in injections), requested) + clock_offset
     lab.context.note(Text("The fault is active: {fault}", fault=fault.arguments))
 
     deadline, state, since = Deadline(seconds, env.engine), "stays", began
@@ -126,7 +135,8 @@ def _observe(
                 if state == "moves":
                     gap = records.outage(began)
                     fault_history.append(
-                        lab.paths, MeasuredOutage(shop.RESOURCE, gap.begin - ahead, gap.end - ahead)
+                        lab.paths,
+                        MeasuredOutage(shop.RESOURCE, gap.begin - clock_offset, gap.end - clock_offset),
                     )
                 return observation
         if deadline.expired:
@@ -144,15 +154,19 @@ def _read_and_show(lab: LabHandle, env: ExerciseEnv, began: float | None) -> Sho
 
 
 def _clock_offset(env: ExerciseEnv) -> float:
-    """The seconds by which the nodes' clock is known to be ahead of the host's; 0 in containers."""
+    """Return the seconds by which the nodes' clock is certainly ahead of the host's; 0 in containers."""
     before = time.time()
-    now = shop.read(env).now
-    return now - min(max(now, before), time.time())
+    on_nodes = shop.read(env).now
+    after = time.time()
+    # The nodes have read their clock between these two times, so only the distance to that range is certain.
+    nearest_on_host = min(max(on_nodes, before), after)
+    return on_nodes - nearest_on_host
 
 
 def _events(
     env: ExerciseEnv, exercise: Exercise, experiment: Experiment, began: float
 ) -> list[ExerciseEvent]:
+    """Return the events in the journals of the nodes that still respond, since the time `began`."""
     programs = {pattern.program for pattern in experiment.events if pattern.program}
 
     def lines_of(node: str) -> list[str]:
@@ -167,7 +181,7 @@ def _events(
 
 
 def observation_of(records: ShopRecords, events: Sequence[ExerciseEvent], began: float) -> LessonObservation:
-    """began: the time of the fault."""
+    """Summarize an experiment as measurements and a timeline. began: the time of the fault."""
 
     def times(*kinds: str) -> list[float]:
         return [round(record.event.at - began, 1) for record in events if record.event.kind in kinds]
@@ -197,6 +211,10 @@ def observation_of(records: ShopRecords, events: Sequence[ExerciseEvent], began:
 def _cluster_steps(
     events: Sequence[LogEvent], records: ShopRecords, began: float
 ) -> Iterator[tuple[float, str]]:
+    """Yield the cluster's part of the timeline: the loss of quorum, fencing, and the shop's actions.
+
+    Each entry is the seconds since the fault, and a sentence.
+    """
     if inquorate := [event for event in events if event.kind == "quorum-lost"]:
         nodes = ", ".join(sorted({short(event.about) for event in inquorate}))
         yield round(inquorate[0].at - began, 1), Text("{node} lost quorum", node=nodes)
@@ -210,7 +228,10 @@ def _cluster_steps(
 
 
 def _first_answers(records: ShopRecords, began: float) -> Iterator[tuple[float, str]]:
-    """For each node that has taken up the shop: when the last customer, or else any, heard from it."""
+    """Yield a timeline entry for each node that has taken over the shop, at the time of its first answer.
+
+    The last customer's receipts are preferred, because the outage is measured there.
+    """
     for previous, node in pairwise(records.servers):
         receipts = (*records.receipts[-1], *records.confirmed)
         answered = next(receipt.at for receipt in receipts if receipt.node == node)

@@ -30,8 +30,9 @@ NO_MEMORY = "host.not_enough_memory"
 
 @dataclass(frozen=True)
 class Room:
-    """power_off: the labs that must be powered off first.
+    """What must be done to make room for a lab.
 
+    power_off: the labs that must be powered off first.
     forecast: why a new lab has virtual machines, and what they take; "" for other labs.
     """
 
@@ -40,7 +41,10 @@ class Room:
 
 
 def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.OtherLab) -> Room:
-    """What it takes to create or start a lab. Raises HostLacks if its VMs cannot run or fit in any way."""
+    """Work out which of the student's labs must be powered off before the planned lab can start.
+
+    Raises HostLacks if this host cannot run its virtual machines, or if they do not fit even then.
+    """
     if reason := needs.beyond_host(exercise):
         raise HostLacks(
             Text("Exercise {id} needs virtual machines, which this host cannot run.", id=exercise.id),
@@ -57,7 +61,9 @@ def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.Othe
         return Room()
     if plan.options and plan.options.get("mode") != "vm":
         return Room()
-    estimate = partial(_new_machines, home, plan) if plan.options else partial(_existing_lab, lab)
+    estimate = (
+        partial(_estimate_new_machines, home, plan) if plan.options else partial(_estimate_existing_lab, lab)
+    )
     running = _running_labs(home, student, but=lab.name)
     try:
         return _least_room(estimate, running)
@@ -71,7 +77,7 @@ def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.Othe
 
 
 def refusal(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, room: Room) -> HostLacks:
-    """The error for a caller that has not agreed to power off the labs of the room."""
+    """Return the error for a caller that has not agreed to power off the labs in `room.power_off`."""
     details = Text(
         "They fit if these labs are powered off: {labs}. Their disks and exercises are kept.",
         labs=", ".join(room.power_off),
@@ -88,18 +94,27 @@ def _no_capacity(exercise: Exercise, details: str, fix: str) -> HostLacks:
     return HostLacks(message, details=details, fix=fix, code="exercise.no_capacity")
 
 
-def _new_machines(home: LabHandle, plan: needs.OtherLab, freed_mib: int) -> str:
+def _estimate_new_machines(home: LabHandle, plan: needs.OtherLab, freed_mib: int) -> str:
+    """Return the forecast for a new lab of VMs.
+
+    Raises HostLacks if it does not fit, even with `freed_mib`.
+    """
     lab = LabOptions.checked(**plan.options).describe(plan.name)
     return Joined(" ", [all_limits(), forecast(lab, home.paths.root, freed_mib).text])
 
 
-def _existing_lab(lab: LabHandle, freed_mib: int) -> str:
+def _estimate_existing_lab(lab: LabHandle, freed_mib: int) -> str:
+    """Raise HostLacks if an existing lab does not fit, even with `freed_mib`. It needs no forecast."""
     memory_use.require_free_memory(lab.resolved(), lab.paths.root, freed_mib)
     return ""
 
 
 def _least_room(estimate: Callable[[int], str], running: Sequence[LabHandle]) -> Room:
-    """Count in one running lab after the other, until the estimate stops raising HostLacks."""
+    """Return how many of the running labs, taken in order, must be powered off for the new one to fit.
+
+    estimate: gets the MiB that they would free, and returns the forecast, or raises HostLacks if that is too
+    little.
+    """
     names: list[str] = []
     freed_mib = 0
     for lab in running:
@@ -127,7 +142,10 @@ def _running_labs(home: LabHandle, student: str, *, but: str) -> list[LabHandle]
 
 @contextlib.contextmanager
 def made(home: LabHandle, room: Room, lock_timeout: float) -> Iterator[None]:
-    """Power off the room's labs for the block, which starts another. If that fails, start them again."""
+    """Power off the labs in `room.power_off`, so that the block can start another.
+
+    If the block fails, they are started again.
+    """
     stopped: list[LabHandle] = []
     try:
         for name in room.power_off:

@@ -26,7 +26,7 @@ from labctl.diagnose.checks.result import CheckStatus, after_internal_failure, n
 
 def preview(lab: LabHandle, exercise: Exercise) -> Grade:
     """Grade once, without proofs or waiting. It records only which checks fail, or that none does."""
-    if refusal := _without_preparation(lab, exercise):
+    if refusal := _refusal_if_preparation_lost(lab, exercise):
         return refusal
     notes: list[str] = []
     with connected(lab) as env:
@@ -36,15 +36,18 @@ def preview(lab: LabHandle, exercise: Exercise) -> Grade:
     _record_solved(lab, exercise, checks)
     history = known.of(exercise.id)
     if _open_work(history, checks) != {"failing": history.failing, "ready": history.ready}:
-        _record(lab, exercise, lambda now: _open_work(now, checks))
+        _change_record(lab, exercise, lambda now: _open_work(now, checks))
     tasks = marks.of_checks(env, exercise, checks)
     return convert.grade(lab.name, exercise.id, checks, marks=tasks, notes=notes)
 
 
 def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
-    """A grade that could not be judged has no marks, and is not recorded."""
+    """Grade the exercise once the lab is stable, and record the grade.
+
+    A grade that could not be judged has no marks, and is not recorded.
+    """
     resuming.after_boot(lab, exercise)  # the command that started the lab may have been interrupted
-    if refusal := _without_preparation(lab, exercise):
+    if refusal := _refusal_if_preparation_lost(lab, exercise):
         return refusal
     notes: list[str] = []
     with internal_failures.watching(lab.paths) as watch, connected(lab) as env:
@@ -65,7 +68,7 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
         )
         return changes | _open_work(history.model_copy(update=changes), checks)
 
-    if not _record(lab, exercise, graded):
+    if not _change_record(lab, exercise, graded):
         lab.context.warn(
             Text(
                 "The disk is full, so this grade was not recorded. Delete large files on the nodes, or"
@@ -77,7 +80,8 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     return result
 
 
-def _without_preparation(lab: LabHandle, exercise: Exercise) -> Grade | None:
+def _refusal_if_preparation_lost(lab: LabHandle, exercise: Exercise) -> Grade | None:
+    """Return a grade without a verdict if the nodes have lost the exercise's preparation; else None."""
     loss = preparation.loss(lab.paths, exercise)
     return convert.grade(lab.name, exercise.id, [not_judged("preparation", None, loss)]) if loss else None
 
@@ -88,7 +92,7 @@ def _record_solved(lab: LabHandle, exercise: Exercise, checks: Sequence[PointRes
 
 
 def _open_work(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, object]:
-    """The fields that tell a teacher what is left to do."""
+    """Return the record's fields `failing` and `ready`, which tell a teacher what is left to do."""
     failed = {point.id: point.task for point in checks if point.failed and not point.cause}
     skipped = {point.id for point in checks if point.status is CheckStatus.SKIPPED}
     is_judged = not any(point.not_judged for point in checks)
@@ -98,7 +102,9 @@ def _open_work(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[s
     }
 
 
-def _record(lab: LabHandle, exercise: Exercise, how: Callable[[ExerciseRecord], dict[str, object]]) -> bool:
+def _change_record(
+    lab: LabHandle, exercise: Exercise, how: Callable[[ExerciseRecord], dict[str, object]]
+) -> bool:
     """Change the exercise's record. Returns False if the disk is full."""
 
     def changed(known: CourseProgress) -> CourseProgress:

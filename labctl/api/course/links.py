@@ -7,9 +7,10 @@ from labctl.base.paths import LabPaths, labs_root
 
 
 def other_names(lab: LabHandle, *, linked: bool = False) -> list[str]:
-    """The other labs of this host.
+    """Return the names of the other labs of this host.
 
-    linked: only those whose course state mentions this lab. It is not parsed: open pages ask once a second.
+    linked: only those whose course state mentions this lab. The file is searched and not parsed, because open
+    pages ask once a second.
     """
     names = []
     for directory in sorted(labs_root().glob("*/")):

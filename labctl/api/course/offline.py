@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def valid_language(name: str) -> Code:
-    """Raises UsageError for anything but "en" and "ko"."""
+    """Return the code of a language. Raises UsageError for anything but "en" and "ko"."""
     if (code := known(name)) is None:
         raise UsageError(
             Text("Unknown language {lang!r}.", lang=name),
@@ -131,6 +131,7 @@ def class_report(
 
 
 def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> results.StudentSummary:
+    """Summarize one student's progress for the class report. exercises: the ids of all that count."""
     from labctl.course.catalog import LESSONS
 
     def score(names: Sequence[str]) -> results.Score:

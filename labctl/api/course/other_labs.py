@@ -51,7 +51,10 @@ def home_of(lab: LabHandle, state: CourseProgress) -> LabHandle:
 
 
 def release(home: LabHandle, *, keep: str) -> None:
-    """Stop passing this lab's commands on to any second lab but `keep`. Their exercises stay active."""
+    """Stop passing this lab's course commands on to any second lab but `keep`.
+
+    Those labs' exercises stay active.
+    """
     for other, state in states(home):
         if state.home == home.name and other.name != keep:
             with contextlib.suppress(UsageError):  # it has just been removed
@@ -59,7 +62,11 @@ def release(home: LabHandle, *, keep: str) -> None:
 
 
 def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
-    """The labs of this host by name; None for one that is unreadable, or in use for someone else."""
+    """Return the description of each lab of this host by name, to choose a second lab from.
+
+    It is None for a lab that cannot be used: it is unreadable, holds an exam, or holds the work of another
+    student or course.
+    """
 
     def described(name: str) -> LabSpec | None:
         paths = lab_paths(name)
@@ -116,7 +123,10 @@ def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeo
 
 
 def _add_offer(error: ActionFailed, exercise: Exercise, proven: needs.OtherLab) -> None:
-    """A named family is never replaced, so the error offers a lab of a proven one."""
+    """Add the offer of a lab with a tested family to the error of a lab that did not start.
+
+    The family is not replaced automatically, because it was named.
+    """
     offer = Text(
         "The command below runs the exercise with {proven} instead, on which the course has been tested.",
         proven=proven.family_title,

@@ -75,7 +75,7 @@ def _family_of(lab: LabHandle) -> str:
 
 
 def briefing(env: ExerciseEnv, exercise: Exercise) -> results.Briefing:
-    """The exercise as the learner will find it after its start. It asks no node."""
+    """Return an exercise's texts as the learner will find them after its start, without asking a node."""
     assignment = convert.assignment(env, exercise)
     if assignment.experiment:  # the lab still holds the result of the previous lesson
         question = assignment.experiment.model_copy(update={"result": None})
@@ -88,7 +88,10 @@ def briefing(env: ExerciseEnv, exercise: Exercise) -> results.Briefing:
 
 
 def expected_environment(lab: LabHandle, options: Mapping[str, str | int]) -> ExerciseEnv:
-    """The lab that `up` will probably create with these options. `auto` may yet choose another family."""
+    """Return the environment of the lab that `up` will probably create with these options.
+
+    It serves only to fill in texts in advance. `auto` may yet choose another family.
+    """
     scenario, count = options.get("scenario"), options.get("nodes")
     spec = load_lab(
         lab.name, scenario=str(scenario) if scenario else None, nodes=int(count) if count else None
@@ -104,7 +107,10 @@ def expected_environment(lab: LabHandle, options: Mapping[str, str | int]) -> Ex
 
 @operation
 def first_briefing(lab: LabHandle, name: str, directories: Sequence[Path]) -> results.Briefing | None:
-    """The exercise that a name will start once `up` has created the lab; None if that lab cannot run it."""
+    """Return the texts of the exercise that `name` will start once `up` has created the lab.
+
+    Returns None if that lab cannot run it.
+    """
     env, record = expected_environment(lab, {}), load_record(lab)
     course = load_catalog(lab.context, directories, only=[name])
     if course.is_day(name):
@@ -139,7 +145,7 @@ def contents(context: Context) -> BookContents:
 
 
 def _sheets_by_family(exercises: Sequence[Exercise]) -> dict[str, dict[str, Sheet]]:
-    """By exercise, then by the title of each family that can run it."""
+    """Return each exercise's sheet for every family that can run it, by exercise id and by family title."""
     sheets: dict[str, dict[str, Sheet]] = {exercise.id: {} for exercise in exercises}
     for family in dict.fromkeys([fallback_family(), *auto_families()]):
         possible = [exercise for exercise in exercises if not absent_from(family, exercise)]

@@ -27,7 +27,7 @@ def load_record(lab: LabHandle, student: str = "") -> CourseProgress:
 
 
 def student_of(lab: LabHandle) -> str:
-    """Whose record the caller sees in this lab, even if the active exercise is another student's."""
+    """Return the student whose record the caller sees in this lab, even if another's exercise is active."""
     return progress.student_of(load_record(lab))
 
 
@@ -57,7 +57,10 @@ def directories_for(given: Sequence[Path], record: CourseProgress) -> Sequence[P
 
 
 def active_id(lab: LabHandle, record: CourseProgress) -> str:
-    """Raises UsageError if no exercise is active."""
+    """Return the id of the active exercise. Raises UsageError if there is none.
+
+    If the student has one in another lab, the error names that lab.
+    """
     if record.active:
         return record.active
     lab.require_exists()

@@ -50,7 +50,10 @@ def reset_steps(exercise: Exercise) -> list[str]:
 
 
 def preparation_steps(exercise: Exercise) -> list[str]:
-    """All cases of an exercise have the same steps, so that these do not tell them apart."""
+    """Return the step "prepare" if the exercise has a preparation.
+
+    An exercise with cases always gets it, so that the steps do not reveal which case was chosen.
+    """
     return ["prepare"] if exercise.prepare or exercise.experiment or exercise.cases else []
 
 
@@ -80,7 +83,7 @@ class StartReport:
         self._publish(self._briefing)
 
     def follow(self, event: events.Event) -> None:
-        """Pass an event on to the caller, after the step that it opens."""
+        """Pass an event on to the caller. If its message opens another step, report that step first."""
         if isinstance(event, events.Progress) and self._briefing:
             step = STEP_OPENINGS.get(getattr(event.message, "template", ""))
             with self._advancing:
@@ -96,7 +99,10 @@ class StartReport:
         return self._entered[-1] if self._entered else ""
 
     def _advance_to(self, step: str) -> bool:
-        """Returns False for a step that is past or not planned, such as a boot while a lab is created."""
+        """Enter a step, and return whether it was entered.
+
+        A step that is past or not planned is ignored, such as a boot while a lab is created.
+        """
         order = list(STEP_TITLES)
         if self._reached and order.index(step) <= order.index(self._reached):
             return False
@@ -124,6 +130,7 @@ class StartReport:
         return steps
 
     def _publish(self, briefing: results.Briefing) -> None:
+        """Send the steps with their states to the caller, and write them to the notice for the web pages."""
         steps = self._steps()
         title = next(step.title for step in steps if step.state == "current")
         self._home.context.emit(results.ResetAdvanced(title, tuple(steps)))

@@ -49,17 +49,18 @@ def dump(_context: Context, name: str) -> bytes:
 
 @operation
 def merge(_context: Context, name: str, dumped: bytes, *, is_source: bool) -> None:
-    """Combine the record with one from another host. No pass is lost.
+    """Merge a student's record from another host into this host's. No pass is lost. Raises BadFile.
 
-    is_source: the student works on that host, so its entry is kept if both changed in the same second.
-    Otherwise they work on this one, whose labs then learn of the hints and solutions used.
-    Raises BadFile.
+    is_source: the student works on that other host, so its entry wins if both changed in the same second.
+    Otherwise they work on this host, whose labs are then updated with the hints and solutions used.
     """
     other = student.received(dumped)
     student.change(
         student.valid_name(name), lambda current: current.synchronized(other, other_wins=is_source)
     )
-    for paths in () if is_source else map(lab_paths, labs()):
+    if is_source:
+        return
+    for paths in map(lab_paths, labs()):
         if paths.course.exists():
             progress.catch_up(paths, name)
 
@@ -77,13 +78,16 @@ def delete(_context: Context, name: str) -> bool:
 
 
 def revision_of(*paths: Path) -> str:
-    """Every write replaces the file, so its inode or its time differs afterwards."""
+    """Return a value that changes whenever one of these files is written or deleted.
 
-    def one(path: Path) -> str:
+    Every write replaces the file, so its inode or its time differs afterwards.
+    """
+
+    def revision_of_file(path: Path) -> str:
         try:
             status = path.stat()
         except FileNotFoundError:
             return "none"
         return f"{status.st_ino:x}.{status.st_mtime_ns:x}"
 
-    return "-".join(map(one, paths))
+    return "-".join(map(revision_of_file, paths))

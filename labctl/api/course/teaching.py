@@ -89,7 +89,7 @@ class Handout(Result):
 
 
 def course_timetable(*, courses: Iterable[Path | str] = (), context: Context | None = None) -> Timetable:
-    """courses: directories with a teacher's exercises, which are listed as optional."""
+    """Return the timetable. courses: directories with a teacher's exercises, which are listed as optional."""
     course = load_catalog(context or current(), [*map(Path, courses)])
     return Timetable(
         minutes_per_day=timetable.MINUTES_PER_DAY,
@@ -114,7 +114,10 @@ def handout(
     courses: Iterable[Path | str] = (),
     context: Context | None = None,
 ) -> Handout:
-    """names: exercises, days of the timetable or "path"; by default all days. Raises UsageError."""
+    """Return exercises for printing. Raises UsageError.
+
+    names: exercises, days of the timetable or "path"; by default all days.
+    """
     course = load_catalog(context or current(), [*map(Path, courses)])
     groups = {day.id: (*day.core, *day.optional) for day in timetable.days(course)}
     names = names or list(groups)
@@ -128,7 +131,10 @@ def handout(
 def handout_of(
     exercises: Sequence[Exercise], family: str, *, answers: bool, with_examples: bool = False
 ) -> Handout:
-    """Each exercise has the nodes of the lab that labctl offers for it. Raises UsageError for a family."""
+    """Return these exercises for printing, each filled in for the lab that labctl offers for it.
+
+    Raises UsageError for an unknown family.
+    """
     family = load_family(family.lower()).name
     scenarios = {scenario_of(exercise) for exercise in exercises}
     variables = {scenario: printed_variables(family, scenario or None) for scenario in scenarios}
@@ -153,7 +159,10 @@ def unmet_needs(lab: LabSpec, courses: Iterable[Path | str] = ()) -> list[Exerci
 
 
 def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> ExerciseOutline | None:
-    """None if there is no such exercise. lab: provides the addresses and names."""
+    """Return an exercise's title and what its checks expect, or None if there is no such exercise.
+
+    lab: provides the addresses and names for the texts.
+    """
     course = load_catalog(current(), [*map(Path, courses)], only=[name])
     if name not in course.ids:
         return None
@@ -167,7 +176,7 @@ def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> Exer
 
 
 def require_known(name: str, courses: Iterable[Path | str] = ()) -> None:
-    """Raises UsageError unless this is an exercise, a day or "path"."""
+    """Raise UsageError unless the name is that of an exercise, a day or "path"."""
     course = load_catalog(current(), [*map(Path, courses)], only=[name])
     if not course.is_day(name):
         course.find(name)
@@ -187,10 +196,12 @@ def _entry(exercise: Exercise) -> TimetableEntry:
 
 
 def _with_cases(exercise: Exercise, variables: Mapping[str, str]) -> dict[str, str]:
+    """Add placeholders for the variables of an exercise's cases, since no case is chosen on paper."""
     return {**variables, "case.name": "CASE", "case.names": ", ".join(sorted(exercise.cases))}
 
 
 def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool, with_examples: bool) -> Sheet:
+    """Return an exercise for printing, with these variables inserted into its texts and commands."""
     variables = {**_with_cases(exercise, variables), "cluster.size": str(len(exercise.nodes))}
 
     def text(words: str) -> Text:
@@ -200,7 +211,7 @@ def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool, w
         return convert.printed_steps(exercise, source, variables)
 
     lesson, modes = convert.lesson(exercise, text), ("any", "vm" if needs_vms(exercise) else "container")
-    key = Answers(
+    answer_key = Answers(
         hints=[text(hint.text) for hint in exercise.hints],
         solution=steps(exercise.solution),
         cases={name: steps(case.solution) for name, case in exercise.cases.items() if case.solution},
@@ -221,5 +232,5 @@ def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool, w
         links=list(exercise.links),
         has_example=bool(exercise.worked_example),
         example=examples.of_exercise(exercise, variables) if with_examples else None,
-        answers=key if answers else None,
+        answers=answer_key if answers else None,
     )

@@ -44,6 +44,7 @@ class LabChoice(LabOptions):
         return load_lab(DEFAULT_LAB)
 
     def options_for(self, exercise: Exercise) -> dict[str, Any]:
+        """Return the options of `up` for this exercise's lab: the user's, plus those that it needs."""
         given = self.model_dump(exclude_defaults=True)
         needed = needs.options_for(exercise, self._default_lab)
         if self.mode == "vm":
@@ -67,9 +68,11 @@ class LabChoice(LabOptions):
 
 
 class ExerciseTester:
-    """A context manager that removes its lab on exit.
+    """Tests exercises in a temporary lab. As a context manager, it removes that lab on exit.
 
-    journals: the directory for them.  directories: a teacher's exercises.  prefix: of the lab's name.
+    journals: the directory in which the nodes' journals are saved.
+    directories: a teacher's course directories.
+    prefix: the beginning of the lab's name.
     """
 
     def __init__(
@@ -155,7 +158,10 @@ class ExerciseTester:
         return result if error is None else _failed(result, error)
 
     def _example_clauses(self, exercise: Exercise, *, record: bool) -> list[Clause]:
-        """An example that several exercises share is tested with the first of them."""
+        """Return the step that runs the exercise's worked example, if it has one that has not run yet.
+
+        An example that several exercises share is tested with the first of them.
+        """
         name = exercise.worked_example
         if name is None or (name in self._examples and not record):
             return []
@@ -164,6 +170,7 @@ class ExerciseTester:
         return [Clause("example", Text("running the worked example {name}", name=name), run)]
 
     def _verify(self, exercise: Exercise, clause: Clause, steps: list[TestedStep]) -> LabError | None:
+        """Run one step of a test, append its result to `steps`, and return its error, if any."""
         self.context.stage(exercise.word)
         self.context.say(clause.title)
         began, failure = time.monotonic(), None
@@ -179,7 +186,10 @@ class ExerciseTester:
         return failure
 
     def _save_journals(self, exercise: Exercise) -> str | None:
-        """Called after each exercise, because the next one resets the nodes."""
+        """Save the nodes' journals before the next exercise resets them.
+
+        Returns the file, or None on failure.
+        """
         path = self._journals / f"{exercise.word.replace('/', '-')}.log"
         try:
             sections = logs(self._lab, lines=JOURNAL_LINES).logs

@@ -97,7 +97,7 @@ def select(names: Sequence[str], directories: Sequence[Path] = ()) -> list[Exerc
 
 
 def _to_record(exercises: Sequence[Exercise], *, only_added: bool) -> list[Exercise]:
-    """One exercise for each example. only_added: leave the built-in examples alone."""
+    """Select one exercise for each worked example. only_added: leave out the built-in examples."""
     by_example: dict[str, Exercise] = {}
     for exercise in exercises:
         name, directory = exercise.worked_example, exercise.directory
@@ -114,7 +114,7 @@ def _to_record(exercises: Sequence[Exercise], *, only_added: bool) -> list[Exerc
 
 
 def _by_lab(exercises: Sequence[Exercise], choice: LabChoice) -> list[Exercise]:
-    """Exercises that can share a lab follow each other. Virtual machines are slowest, and come last."""
+    """Sort exercises so that those which can share a lab follow each other. The slow VMs come last."""
     labs = {exercise.word: choice.options_for(exercise) for exercise in exercises}
     order = list(labs.values())
     return sorted(

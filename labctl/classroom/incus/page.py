@@ -48,6 +48,10 @@ class InstancePage:
         self._closed = False
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Relay an HTTP request or a WebSocket to the agent.
+
+        Answers 503 if that is unreachable or too busy.
+        """
         is_socket = scope["type"] == "websocket"
         request = PageRequest(
             method=scope.get("method", "GET"),

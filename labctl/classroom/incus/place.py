@@ -262,6 +262,7 @@ class OnIncus(ClassBackend):
         period = self._incus.settings.copy_minutes * 60
 
         def tidy_student(student: Student) -> None:
+            """Do both for one student. A failure is logged, and postpones the next copy by a period."""
             instances = self._instances.of(student, found)
             observed = _observation(student, instances, {})
             last_attempt = max(observed.copied or 0, self._failed_copies.get(student.id, 0))

@@ -13,7 +13,10 @@ Fingerprint = dict[str, dict[str, Any]]
 
 
 def fingerprint(facts: Facts) -> Fingerprint:
-    """By node: names, units, addresses, time sources, cluster and mounts, but no times or boot ids."""
+    """Return the facts of each node that stay the same unless somebody changes it.
+
+    These are names, units, addresses, time sources, cluster and mounts, but no times or boot ids.
+    """
     return {
         name: _of_node(fact) if isinstance(fact, NodeFacts) else {"silent": True}
         for name, fact in facts.items()
@@ -21,6 +24,7 @@ def fingerprint(facts: Facts) -> Fingerprint:
 
 
 def _of_node(fact: NodeFacts) -> dict[str, Any]:
+    """Return one node's fingerprint. Its lists are sorted, so that two fingerprints can be compared."""
     view, corosync = fact.cluster, fact.corosync
     return {
         "hostname": fact.hostname,
@@ -42,7 +46,10 @@ def _of_node(fact: NodeFacts) -> dict[str, Any]:
 
 
 def _unit(fact: NodeFacts, name: str, unit: Unit) -> str:
-    """A unit that starts late counts as active while it is starting, so callers need not wait for it."""
+    """Return a unit's state and enablement as one string.
+
+    A unit that starts late counts as active while it is starting, so that callers need not wait for it.
+    """
     coming = f"{name}.service" in LATE_UNITS.intersection(fact.jobs)
     return f"{'active' if coming else unit.active}, {unit.enabled}"
 

@@ -31,9 +31,10 @@ def try_port(
     *,
     timeout_factor: float = 1.0,
 ) -> tuple[str, str]:
-    """Returns ("open", ""), ("closed", the socket's error) or ("untried", the reason). Never raises.
+    """Test whether the source can reach a port of the target. Never raises.
 
-    A port without a service is open if the firewall lets the source through. timeout_factor: the lab's.
+    Returns ("open", ""), ("closed", the socket's error) or ("untried", the reason). A port without a service
+    counts as open if the firewall lets the source through.
     """
 
     def run(node: NodeAccess, *words: object) -> str:

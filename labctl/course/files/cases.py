@@ -55,7 +55,10 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
 
 
 def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
-    """Translate a key path of Exercise.in_case() into the key path of the value in its file."""
+    """Translate a key path in the result of Exercise.in_case() to the place of that value in the file.
+
+    A list there has the common items first, and then those of the case.
+    """
     key, *rest = at
     if key == "aim" and (aim := exercise.cases[case].aim) and VARIABLE.search(f"{aim.en} {aim.ko}"):
         return (KEY, case, *at)
@@ -98,11 +101,12 @@ def is_active(exercise: Exercise, known: CourseProgress) -> bool:
     """Whether this exercise is active, and in the requested case if it names one."""
     if known.active != exercise.id or known.of(exercise.id).finished:
         return False
+    # An exercise that names another case than the last one keeps that case, and so differs.
     return last_started(exercise, known).case == known.cases.get(exercise.id, "")
 
 
 def to_start(exercise: Exercise, known: CourseProgress) -> Exercise:
-    """The exercise in the requested case, else in the active one, else in the next one."""
+    """Return the exercise in the case to start: the requested one, else the active one, else the next one."""
     if not exercise.cases:
         return exercise
     if exercise.case:

@@ -1,7 +1,7 @@
-"""The programs that a shell script of an exercise calls.
+"""Finds the programs that a shell script of an exercise calls.
 
-This is not a shell parser, and it errs on one side only: a program inside quotes, a here-document or another
-program's arguments is not found. A false find would make a healthy image fail its acceptance test.
+This is not a shell parser. It misses a program inside quotes, a here-document or another program's arguments.
+That is the safe error: a false match would make a healthy image fail its acceptance test.
 """
 
 from __future__ import annotations

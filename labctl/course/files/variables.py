@@ -22,9 +22,10 @@ VARIABLE: Final = re.compile(r"\{(?<!\$\{)([a-z][a-z0-9_]*(?:\.[a-z][a-z0-9_]*)+
 def of_lab(
     lab: LabSpec, family: Mapping[str, Mapping[str, str]], machine: Mapping[str, str] = MappingProxyType({})
 ) -> dict[str, str]:
-    """All variables by name.
+    """Return the values of all of a lab's variables, by name.
 
-    family: the family's "unit", "path" and "value" tables.  machine: further ones, such as `disk.sdb`.
+    family: the family's "unit", "path" and "value" tables.
+    machine: further variables, such as `disk.sdb`.
     """
     found = {
         "cluster.name": lab.cluster.name,

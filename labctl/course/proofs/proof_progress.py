@@ -52,7 +52,7 @@ def run_script(node: NodeAccess, script: str, say: ProgressCallback, *, timeout:
 
 
 class _StepFile:
-    """The messages of one run of a script."""
+    """The file in a node to which one run of a script appends its progress messages."""
 
     def __init__(self, node: NodeAccess, say: ProgressCallback) -> None:
         self.path = f"{DIRECTORY}/labctl-progress-{secrets.token_hex(4)}"
@@ -68,6 +68,7 @@ class _StepFile:
         self._report_new(["sh", "-c", 'cat "$1"; rm -f "$1"', "sh", self.path])
 
     def _report_new(self, read: list[str]) -> None:
+        """Read the file with the command `read`, and report the messages that are new."""
         with contextlib.suppress(LabError):  # the script may have cut off its own node
             messages = MESSAGE.findall(self._node.run(read, timeout=READ_SECONDS, check=False).stdout)
             for english, korean in messages[self._reported :]:

@@ -17,7 +17,10 @@ from labctl.pacemaker.scheduler.what_if import ban
 
 
 def stranded(runner: CommandRunner, address: str, node: str) -> str:
-    """The problem if the address has no other node than the one that runs it, or "". Raises LabError."""
+    """Ask the scheduler whether the service's address could run anywhere without the node that has it now.
+
+    Returns the problem if it could not, or else "". Raises LabError.
+    """
     if simulate(runner, live_cib(runner), [f"--node-down={node}"]).where.get(address):
         return ""
     nowhere = Text("{resource} would run nowhere", resource=address)
@@ -27,9 +30,10 @@ def stranded(runner: CommandRunner, address: str, node: str) -> str:
 def untied(
     runner: CommandRunner, cib: ET.Element, address: str, node: str, names: Sequence[str]
 ) -> Iterator[str]:
-    """Yield a problem for each part that the address does not follow. Raises LabError.
+    """Yield a problem for each part of a service without which its address would still run. Raises LabError.
 
-    address: the id of its resource, which runs on `node`.  names: of the parts; none means its group.
+    address: the id of the address's resource, which runs on `node`.
+    names: the parts; by default the other members of the address's group.
     """
     parts = _group_of(cib, address) if not names else []
     for name in names:
@@ -77,7 +81,10 @@ def _group_of(cib: ET.Element, resource: str) -> list[str]:
 
 
 def _clone_or_itself(cib: ET.Element, resource: str) -> str:
-    """A location constraint must name a clone, not a resource in it (Pacemaker Explained, "Clones")."""
+    """Return the id of the resource's clone, or its own id if it is not cloned.
+
+    A location constraint must name the clone, and not a resource in it (Pacemaker Explained, "Clones").
+    """
     configuration = CibConfiguration(cib)
     outermost = configuration.lineage(configuration.resources()[resource])[-1]
     return outermost.get("id", "") if outermost.tag in CLONES else resource

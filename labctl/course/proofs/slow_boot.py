@@ -32,11 +32,12 @@ UNIT_SECONDS: Final = {"h": 3600.0, "min": 60.0, "s": 1.0, "ms": 0.001}
 
 @dataclass(frozen=True)
 class WatchedBoot:
-    """A boot during a proof.
+    """What was seen of a node's boot during a proof.
 
-    age: seconds from its start until the proof gave up.  has_advanced: since then.
+    age: the seconds from its start until the proof gave up.
+    has_advanced: it has made progress since then.
     has_errors: a job has timed out, or a unit has failed that had not before the proof.
-    duration, longest_unit: seconds; 0 while it is unfinished.
+    duration, longest_unit: the seconds of the whole boot and of its slowest unit; 0 while it is unfinished.
     """
 
     age: float
@@ -46,7 +47,10 @@ class WatchedBoot:
     longest_unit: float = 0.0
 
     def is_slow(self, usual_seconds: float) -> bool:
-        """Whether it took unusually long, and left the proof too little time. usual_seconds: for a boot."""
+        """Whether the boot was healthy, but so slow that it left the proof too little time.
+
+        usual_seconds: how long a boot may normally take in this lab.
+        """
         if self.has_errors or self.age <= usual_seconds:
             return False
         if not self.duration:
@@ -57,9 +61,13 @@ class WatchedBoot:
 
 
 def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: ProgressCallback) -> str:
-    """The evidence that a node booted too slowly, or "". since: a value of monotonic()."""
-    init_has_exited, usual_seconds = monotonic(), scaled(NODE_STARTS, env.engine)
-    if init_has_exited - since <= usual_seconds:
+    """If a node has booted too slowly for the proof that has just failed, return a clause that says so.
+
+    Returns "" otherwise.
+    since: monotonic() when the proof began to disturb the lab.
+    """
+    gave_up_at, usual_seconds = monotonic(), scaled(NODE_STARTS, env.engine)
+    if gave_up_at - since <= usual_seconds:
         return ""
     facts = gather_facts(env, before.answered)
     is_changing = bool(unsettled(replace(before, facts=facts), ()))
@@ -68,6 +76,7 @@ def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Progre
         return seen.uptime < monotonic() - since
 
     def evidence(name: str) -> str:
+        """Watch a node that may still be booting, and return a clause if its boot is slow; else ""."""
         first = facts[name]
         is_recent = isinstance(first, NodeFacts) and has_rebooted(first)
         if not (_is_silent(first) or (is_recent and (is_changing or _is_booting(first)))):
@@ -76,7 +85,7 @@ def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Progre
         if not (isinstance(last, NodeFacts) and has_rebooted(last)):
             return ""
         try:
-            boot = _watched(env, name, before.answered[name], first, last, init_has_exited=init_has_exited)
+            boot = _watched(env, name, before.answered[name], first, last, gave_up_at=gave_up_at)
         except LabError:
             return ""
         text = Text(
@@ -117,14 +126,18 @@ def _watched(
     first: NodeFacts | ProbeFailure,
     last: NodeFacts,
     *,
-    init_has_exited: float,
+    gave_up_at: float,
 ) -> WatchedBoot:
-    """The node's facts: before the proof, when it gave up, and now. Raises LabError."""
+    """Measure a node's boot with systemd's tools. Raises LabError.
+
+    before, first, last: its facts before the proof, when the proof gave up, and now.
+    gave_up_at: monotonic() when the proof gave up.
+    """
 
     def output(*argv: str) -> str:
         return env.node(name).run(argv, timeout=COMMAND_SECONDS).stdout.strip().partition("\n")[0]
 
-    age = last.uptime - (monotonic() - init_has_exited)
+    age = last.uptime - (monotonic() - gave_up_at)
     has_advanced = not isinstance(first, NodeFacts) or set(last.jobs) < set(first.jobs)
     has_errors = not set(last.failed_units) <= set(before.failed_units) or bool(output(*TIMED_OUT_JOBS))
     if last.boot not in ("running", "degraded"):

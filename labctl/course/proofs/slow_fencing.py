@@ -44,8 +44,9 @@ PENDING_SECONDS: Final = 1.5 * STONITH_SECONDS
 
 @dataclass(frozen=True)
 class LabFenceDevices:
-    """targets: the node of each device that is as labctl created it, by the device's id.
+    """The fence devices that are still as labctl created them.
 
+    targets: the node that each of them fences, by the device's id.
     share_agent: another device has the same agent, so an error of the agent may be that device's.
     """
 
@@ -54,6 +55,7 @@ class LabFenceDevices:
 
     @classmethod
     def of(cls, observed: ExerciseFacts) -> LabFenceDevices:
+        """Find the devices that have the lab's id, agent and options, and at least the lab's timeout."""
         lab = observed.lab
         by_id = {fence_device(node): node for node in lab.nodes}
         lab_timeout = seconds(lab.cluster.properties.get("stonith-timeout"), STONITH_SECONDS)
@@ -78,7 +80,7 @@ class LabFenceDevices:
         return cls(targets, share_agent)
 
     def delayed(self, journal: Iterable[str]) -> Iterator[str]:
-        """The devices that have failed an attempt according to one node's log, whatever happened later."""
+        """Yield the devices that have failed an attempt in one node's log, even if a retry worked."""
         has_agent_failed = False
         for line in read_messages("", journal, [FENCER]):
             match event_of(FENCER, line.reason):
@@ -92,7 +94,11 @@ class LabFenceDevices:
 
 
 def slow_fencing(env: ExerciseEnv, before: ExerciseFacts, since: float, say: ProgressCallback) -> str:
-    """The evidence that the lab's fencing was too slow, or "". since: a value of monotonic()."""
+    """If one of the lab's own fence devices was too slow but works now, return a clause that says so.
+
+    Returns "" otherwise.
+    since: monotonic() when the proof began to disturb the lab.
+    """
     devices = LabFenceDevices.of(before)
     if not devices.targets:
         return ""
@@ -112,7 +118,10 @@ def slow_fencing(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Pro
 
 
 def _await_fence_actions(env: ExerciseEnv, members: Collection[str], say: ProgressCallback) -> None:
-    """A proof may give up before Pacemaker does, which logs an attempt only at its end."""
+    """Wait until no fence action is pending.
+
+    A proof may give up before Pacemaker does, which logs an attempt only at its end.
+    """
 
     def busy() -> str:
         seen = views(env.lab, gather_facts(env, members)).values()
@@ -123,7 +132,10 @@ def _await_fence_actions(env: ExerciseEnv, members: Collection[str], say: Progre
 
 
 def _fencer_log(env: ExerciseEnv, node: str, since: float) -> list[str]:
-    """The start is given as an age, because a virtual machine has its own clock."""
+    """Return a node's lines of pacemaker-fenced since this monotonic() time; none if it does not answer.
+
+    journalctl gets the time as an age, because a virtual machine has its own clock.
+    """
     age = f"--since=-{monotonic() - since:.0f}s"
     argv = ["journalctl", "--no-pager", "--quiet", "--output=short-unix", f"--identifier={FENCER}", age]
     with contextlib.suppress(LabError):  # it may be the node that was fenced

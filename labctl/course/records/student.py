@@ -227,7 +227,10 @@ def _lock_of(path: Path) -> Path:
 
 
 def read(path: Path, model: type[Model], newest: int) -> Model | None:
-    """None if the file is missing. Raises one of DAMAGE, or BadFile for a format above `newest`."""
+    """Read a JSON file into a model, or return None if the file is missing.
+
+    Raises one of DAMAGE for a damaged file, and BadFile for a format above `newest`.
+    """
     try:
         raw = json.loads(path.read_text(encoding="utf-8"))
     except FileNotFoundError:

@@ -22,6 +22,7 @@ IPMI_PORT: Final = "623"
 
 
 def of_fencing(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
+    """Assess a cluster's quorum policy and fencing options, and whether each of its nodes can be fenced."""
     view, found = roster.view, setup(roster, observed.facts)
     if view is None or found is None:
         return
@@ -49,7 +50,10 @@ def of_fencing(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
 
 
 def _is_broken(lab: LabSpec, view: ClusterView, fencer: FencerModel, device: str) -> bool:
-    """The fencer also uses a device that is not started, so that alone is no fault."""
+    """Whether a fence device cannot work: it has a wrong password, too short a timeout, or has failed.
+
+    A device that is merely not started is not broken, because the fencer uses it anyway.
+    """
     options = fencer.devices[device].options
     password = options.get("password", options.get("passwd", lab.fencing.password))
     if fencer.agents[device] == "fence_ipmilan" and password != lab.fencing.password:
@@ -61,7 +65,10 @@ def _is_broken(lab: LabSpec, view: ClusterView, fencer: FencerModel, device: str
 
 
 def _false_success(lab: LabSpec, fencer: FencerModel, member: ClusterMember) -> str:
-    """Why a device may report success while the node keeps running. No other device is tried after that."""
+    """Return why a device would report success while the node keeps running, or "".
+
+    That is worse than a failure, because no other device is tried after it.
+    """
     port = str(lab.node(member.machine).bmc_port)
     for device in sorted(set(fencer.candidates(member.name)) & set(fencer.enabled_for(member.name))):
         options = fencer.devices[device].options

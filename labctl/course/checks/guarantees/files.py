@@ -28,7 +28,7 @@ grep '^\s*InitiatorName=' /etc/iscsi/initiatorname.iscsi || true
 
 
 def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roster]) -> Iterator[Assessment]:
-    """Raises LabError."""
+    """Assess each node's agents, shared disks, initiator name and corosync key. Raises LabError."""
     programs = {
         name: sorted(set(_programs(roster_of(clusters, name), name, facts)))
         for name, facts in observed.answered.items()
@@ -44,6 +44,7 @@ def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roste
             text = Text("{program} on {name} is missing or not executable", program=program, name=name)
             yield Guarantee("agents", name, program), text if program in answer else ""
         if disks := int(answer.get("disks", 0)):
+            # There is one guarantee per disk, so that the last one is missing later if any disk is lost.
             yield from ((Guarantee("disks", name, str(count + 1)), "") for count in range(disks))
             right = observed.lab.node(name).initiator
             text = Text(
@@ -58,7 +59,7 @@ def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roste
 
 
 def _programs(roster: Roster | None, machine: str, facts: NodeFacts) -> Iterator[str]:
-    """The agents of the enabled resources and fence devices from which the node is not banned."""
+    """Yield the programs that a node needs: the agents of the enabled resources that may run on it."""
     if not (roster and roster.view and facts.configuration):
         return
     banned = {

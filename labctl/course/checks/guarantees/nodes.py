@@ -24,6 +24,7 @@ SERVICES: Final = ("pcsd", "ssh", "chrony", "firewalld", "qnetd", "qdevice", "sb
 
 
 def of_machines(observed: ExerciseFacts) -> Iterator[Assessment]:
+    """Assess whether each machine responds, and its addresses, names and basic services."""
     lab = observed.lab
     for name in observed.facts:
         yield Guarantee("responds", name), silent(observed, name)
@@ -37,10 +38,12 @@ def of_machines(observed: ExerciseFacts) -> Iterator[Assessment]:
 
 
 def _of_check(aspect: str, node: str, result: CheckResult) -> Assessment:
+    """Turn the result of one of `validate`'s checks into the assessment of a node's guarantee."""
     return Guarantee(aspect, node), Joined(": ", [node, result.problems[0].text]) if result.failed else ""
 
 
 def _services(node: str, facts: NodeFacts, units: Mapping[str, str]) -> Iterator[Assessment]:
+    """Assess whether each of SERVICES runs and is enabled, and whether the cluster starts at boot."""
     for service in SERVICES:
         if unit := facts.unit(units.get(service, service).removesuffix(".service")):
             works = unit.enabled in nodes.ENABLED and (facts.runs(unit.name) or facts.is_starting(unit.name))
@@ -54,6 +57,7 @@ def _services(node: str, facts: NodeFacts, units: Mapping[str, str]) -> Iterator
 
 
 def of_members(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
+    """Assess whether a cluster's nodes are online, and their pcs tokens, corosync.conf and links."""
     for member in roster.view.nodes if roster.view else ():
         name = roster.machine_of(member.name) or short(member.name)
         state = trouble(member)
@@ -80,7 +84,7 @@ def of_members(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
 
 
 def of_keys(digests: Mapping[str, str]) -> Iterator[Assessment]:
-    """digests: of corosync's authkey, for each member of one cluster."""
+    """Assess whether each member has the same corosync authkey as most others. digests: by member."""
     for usual, _ in Counter(digests.values()).most_common(1):
         peers = ", ".join(name for name in digests if digests[name] == usual)
         for name, digest in digests.items():

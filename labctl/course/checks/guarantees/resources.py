@@ -32,6 +32,7 @@ SEPARABLE: Final = Text("{name} no longer has to run with {other}")
 
 
 def _running(view: ClusterView, cib: CibConfiguration) -> Iterator[tuple[str, Resource, ET.Element]]:
+    """Yield the id, the status and the CIB element of each running instance, except fence devices."""
     elements = cib.resources()
     for resource in view.resources:
         name = primitive_of(resource.id)
@@ -40,6 +41,11 @@ def _running(view: ClusterView, cib: CibConfiguration) -> Iterator[tuple[str, Re
 
 
 def of_primitives(view: ClusterView, cib: CibConfiguration) -> Iterator[Assessment]:
+    """Assess the running resources: that they run, and are managed, monitored and protected by fencing.
+
+    Guarantees such as "running" never have a problem here. They are lost by being absent from a later
+    assessment.
+    """
     in_maintenance = {node.name for node in view.nodes if node.maintenance}
     instances: Counter[str] = Counter()
     for name, resource, element in _running(view, cib):
@@ -73,6 +79,7 @@ def _monitors(cib: CibConfiguration, primitive: ET.Element) -> Iterator[CibOptio
 
 
 def _unmonitored(name: str, monitors: list[CibOptions]) -> str:
+    """Return why the cluster would not notice or repair the resource's failure in time, or ""."""
     if not monitors:
         return Text(
             "{resource} has no monitor operation, so the cluster would not notice its failure", resource=name
@@ -108,9 +115,12 @@ def _short_timeout(
 
 
 def of_placement(runner: CommandRunner, view: ClusterView, live: ET.Element) -> Iterator[Assessment]:
-    """Asks the scheduler whether a resource survives a standby of its node, and a year. Raises LabError."""
+    """Assess whether each resource would still run with its node in standby, and a year from now.
+
+    The scheduler is asked about a changed copy of the CIB for each case. Raises LabError.
+    """
     cib = CibConfiguration(live)
-    cases: dict[str, ET.Element] = {}  # by the node in standby
+    cases: dict[str, ET.Element] = {}  # by the node in standby; "" is the case of the later date
     questions: list[tuple[Guarantee, str, str]] = []
     for name, resource, element in _running(view, cib):
         if not resource.managed or resource.disabled or not resource.is_settled:
@@ -145,11 +155,16 @@ def _with_standby(live: ET.Element, node: str) -> ET.Element:
 
 
 def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
-    """From mandatory constraints and groups, also through other resources. A colocation has no direction."""
+    """Assess which resources must start in order, run together, or run apart.
+
+    That follows from mandatory constraints and from groups, also through other resources. The direction of a
+    colocation is ignored.
+    """
     policy, resources = configuration_of(cib, ()), cib.resources()
     members = {name: cib.members(element) for name, element in resources.items()}
 
     def linked(links: Iterable[Dependency]) -> set[tuple[str, str]]:
+        """Return the pairs of primitives that these constraints connect."""
         return {
             pair
             for link in links
@@ -157,6 +172,7 @@ def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
         }
 
     def grouped(option: str = "") -> set[tuple[str, str]]:
+        """Return the pairs (later, earlier) of each group's members, unless it has this meta option off."""
         return {
             pair
             for name, element in resources.items()
@@ -178,6 +194,7 @@ def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
 
 
 def _transitive(pairs: set[tuple[str, str]]) -> set[tuple[str, str]]:
+    """Return the transitive closure: with (a, b) and (b, c), it also has (a, c)."""
     closure = set(pairs)
     for middle in {name for name, _ in pairs}:
         before = [name for name, other in closure if other == middle]

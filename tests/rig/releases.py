@@ -35,6 +35,7 @@ RELEASES = (
     Release("80cd56b", "0.4.0"),
     Release("64dbd4c", "0.5.0"),
     Release("268a64c", "0.6.0"),
+    Release("87223c0", "0.6.1"),
 )
 PREVIOUS = RELEASES[-1]
 

@@ -103,7 +103,7 @@ def test_doctor_names_the_program_that_does_not_fit(name: str, with_unfit: Unfit
 
 
 def doctor_with(statement, directory):
-    """Run `doctor` with a statement that breaks each of its Python processes. Returns the findings' states."""
+    """Return the states of `doctor`'s findings when a statement breaks each of its Python processes."""
     imports = "from labctl.base import files, syscalls; from labctl.nodes.engine import node_disk"
     (directory / "sitecustomize.py").write_text(f"{imports}\n{statement}\n")
     result = labctl("doctor", "--json", check=False, env={"PYTHONPATH": str(directory)})

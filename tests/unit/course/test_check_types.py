@@ -56,9 +56,9 @@ EXAMPLES = [
     "type: cib, xpath: //primitive, count: 0, effective: true, found: {en: none}",
     (
         "type: scheduler, down: [node1, node2], down_count: 1, stopped: web, failed: vip, moved: vip,"
-        " forget: resource-stickiness, where: {'{vip.web}': somewhere}, may: {vip: node1}, never: {vip: [node4]},"
-        " prefers: {vip: node2}, watched: vip, every: {vip: 10}, restarts: vip, steps: [vip stop],"
-        " scores: {vip: {node1: 100, node2: -INFINITY}}, found: {en: none}"
+        " forget: resource-stickiness, where: {'{vip.web}': somewhere}, may: {vip: node1},"
+        " never: {vip: [node4]}, prefers: {vip: node2}, watched: vip, every: {vip: 10}, restarts: vip,"
+        " steps: [vip stop], scores: {vip: {node1: 100, node2: -INFINITY}}, found: {en: none}"
     ),
     (
         "type: command, run: 'echo {vip.web}', rc: null, equals: a, contains: a, lacks: b, matches: 'a+',"

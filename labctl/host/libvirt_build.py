@@ -65,7 +65,7 @@ def _compile_into(directory: Path) -> None:
     """Replace the directory by a new build. An interrupted build leaves only files that the next removes."""
     work = directory.with_name(".partial")
     shutil.rmtree(work, ignore_errors=True)
-    pip = [work / "venv/bin/python", "-P", "-m", "pip", "install", "--no-input", "--no-cache-dir"]
+    pip = [str(work / "venv/bin/python"), "-P", "-m", "pip", "install", "--no-input", "--no-cache-dir"]
     try:
         run(python_module("venv", str(work / "venv")), timeout=BUILD_SECONDS)
         run([*pip, "--target", work / "result", REQUIREMENT], timeout=BUILD_SECONDS, env=HOST_COMPILER)

@@ -13,11 +13,8 @@ from labctl.base.errors import BadFile, LabError, raise_if_unreadable
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 
-FORMAT = 2
-FORMAT_WITHOUT_CLUSTER = 3  # as format 2, with cluster.enabled
-FORMAT_WITH_MTU_OR_GROUPS = 4  # as format 3, with a network's mtu or a node's groups
-FORMAT_WITH_LIMITS = 5  # as format 4, with a container's disk or memory limit
-FORMAT_WITH_PROFILES = 6  # as format 5, with a node's family or base image
+# Each format after 2 has added keys, whose fields name it (labctl.labfile.key_rules.stored_since).
+NEWEST_FORMAT = 6
 
 
 def read_summary(paths: LabPaths) -> tuple[str, int, str] | None:
@@ -26,7 +23,7 @@ def read_summary(paths: LabPaths) -> tuple[str, int, str] | None:
     if raw is None:
         return None
     try:
-        if raw["format"] >= FORMAT:  # format 2 and later have the lab's whole description
+        if raw["format"] > 1:  # format 2 and later have the lab's whole description
             lab = raw["lab"]
             node_count = len(lab["nodes"])
         else:  # format 1 has only the options of `up`, in which "nodes" is a number
@@ -69,8 +66,7 @@ def read(path: Path, lab: str) -> dict[str, Any] | None:
     except (OSError, ValueError) as error:
         raise_if_unreadable(path, error)
         raise damaged(path, lab, error) from None
-    # FORMAT_WITH_PROFILES is the newest format that this version knows.
-    if not isinstance(raw, dict) or raw.get("format") not in range(1, FORMAT_WITH_PROFILES + 1):
+    if not isinstance(raw, dict) or raw.get("format") not in range(1, NEWEST_FORMAT + 1):
         version = raw.get("version", "?") if isinstance(raw, dict) else "?"
         raise BadFile(
             Text("Lab {lab} was created by labctl {version}.", lab=lab, version=version),

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from operator import not_
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any
 
 from pydantic import Field
 
@@ -17,13 +17,18 @@ from labctl.base import files
 from labctl.base.errors import Busy
 from labctl.base.paths import LabPaths
 from labctl.lab import lock, migrate_v1, record
-from labctl.lab.up.changes import LabChanges, merged
+from labctl.lab.up.changes import RULES, LabChanges, merged
 from labctl.lab.up.options import LabOptions
 from labctl.lab.up.plan import Until
 from labctl.labfile.family import AUTO
+from labctl.labfile.key_rules import FIRST_FORMAT, oldest_format
 from labctl.labfile.model import LabSpec
 from labctl.labfile.sections import Frozen
 from labctl.nodes.engine.domain import Hardware
+
+# record.py cannot import the models, so it repeats the number.
+if max(rules.format for rules in RULES.values()) > record.NEWEST_FORMAT:
+    raise TypeError("a key of the lab file has a format above labctl.lab.record.NEWEST_FORMAT")
 
 
 class ResolvedLab(Frozen):
@@ -37,7 +42,7 @@ class ResolvedLab(Frozen):
     changes: the changes that `up` has found in the file. They are not stored.
     """
 
-    format: Literal[2, 3, 4, 5, 6] = 2
+    format: int = Field(default=FIRST_FORMAT, ge=FIRST_FORMAT, le=record.NEWEST_FORMAT)
     version: str = labctl.__version__
     options: LabOptions
     described: LabSpec
@@ -90,7 +95,7 @@ def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
     if raw is None:
         return None
     try:
-        if raw["format"] >= record.FORMAT:  # only format 1 needs a conversion
+        if raw["format"] >= FIRST_FORMAT:  # only format 1 needs a conversion
             return ResolvedLab.model_validate(raw)
         converted = ResolvedLab.model_validate(migrate_v1.converted(raw, path.parent, paths.lab))
     except (ValueError, TypeError, KeyError) as error:
@@ -110,22 +115,14 @@ def known(paths: LabPaths) -> ResolvedLab:
 
 
 def save(paths: LabPaths, resolved: ResolvedLab) -> None:
-    """Write the state file atomically, readable only by root because it contains passwords."""
-    file_format = max(_oldest_format(resolved.lab), _oldest_format(resolved.described))
+    """Write the state file atomically, readable only by root because it contains passwords.
+
+    It gets the oldest format that can hold the lab, so that older versions can open it.
+    """
+    file_format = max(oldest_format(resolved.lab), oldest_format(resolved.described))
     stored = resolved.model_copy(update={"format": file_format})
     files.write(paths.record, stored.model_dump_json(indent=1) + "\n", mode=0o600)
     (paths.root / migrate_v1.MACHINES).unlink(missing_ok=True)
-
-
-def _oldest_format(lab: LabSpec) -> int:
-    """Return the oldest format of lab.json that can hold this lab, so that older versions can open it."""
-    if any(node.family or node.base_image for node in lab.nodes):
-        return record.FORMAT_WITH_PROFILES
-    if any(node.disk_mib is not None or node.memory_limit_mib for node in lab.nodes):
-        return record.FORMAT_WITH_LIMITS
-    if any(network.mtu for network in lab.networks) or any(node.groups for node in lab.nodes):
-        return record.FORMAT_WITH_MTU_OR_GROUPS
-    return record.FORMAT if lab.cluster.enabled else record.FORMAT_WITHOUT_CLUSTER
 
 
 def _save_converted(paths: LabPaths, raw: dict[str, Any], converted: ResolvedLab) -> None:

@@ -272,13 +272,13 @@ def _node_spec(name: str, index: int, service: ServiceForm, lab: LabSections, co
         PortForward(host_ip=IPv4Address(port.host_ip or LOCAL), host_ports=port.host_ports, port=port.target)
         for port in service.ports
     ]
-    return NodeSpec(
+    # A key of the service's x-lab goes into the node's field of the same name, unless it is converted below.
+    fields = {key: value for key, value in settings if key in NodeSpec.model_fields}
+    fields.update(
         name=name,
         hostname=service.hostname,
         index=index,
-        mode=settings.mode,
         interfaces=tuple(sorted(nics, key=lambda nic: nic.name)),
-        aliases=settings.aliases,
         ports=tuple(ports),
         initiator=lab.storage.initiator.replace("{node}", name.lower()),
         bmc_port=lab.fencing.first_port + index - 1,
@@ -286,14 +286,9 @@ def _node_spec(name: str, index: int, service: ServiceForm, lab: LabSections, co
         cpus=settings.cpus or lab.vm.cpus,
         # The volumes, environment, sysctls, packages and custom image, with their paths resolved.
         extras=context.extras(name, service, lab.packages),
-        role=settings.role,
         cluster="" if settings.cluster == lab.cluster.name else settings.cluster,  # "": the main cluster
-        node_name=settings.node_name,
-        node_id=settings.node_id,
-        votes=settings.votes,
         family="" if settings.family == AUTO else settings.family,  # "": the lab's image family
-        base_image=settings.base_image,
-        groups=settings.groups,
         disk_mib=lab.disk if settings.disk is None else settings.disk,
         memory_limit_mib=settings.memory,  # for a container; memory_mib and cpus are for a VM
     )
+    return NodeSpec(**fields)

@@ -1,6 +1,7 @@
 """The frozen model of a lab: nodes, networks, cluster, storage and fencing.
 
-Sizes are whole MiB, addresses are ipaddress objects, sequences are tuples.
+Sizes are whole MiB, addresses are ipaddress objects, sequences are tuples. labctl.labfile.key_rules describes
+the rules in the annotations.
 """
 
 from __future__ import annotations
@@ -9,7 +10,6 @@ import hashlib
 import json
 from collections.abc import Mapping
 from ipaddress import IPv4Address
-from operator import not_
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -19,8 +19,18 @@ from labctl.base.errors import UsageError, unknown
 from labctl.base.text import Text
 from labctl.labfile.family import AUTO, Family, load_family
 from labctl.labfile.family import Name as FamilyName
+from labctl.labfile.key_rules import (
+    ADDRESSING,
+    NEW_LAB,
+    RECORD_ONLY,
+    RECREATES_NODE,
+    Component,
+    InFile,
+    reconfigures,
+    stored_since,
+)
 from labctl.labfile.profile import RUNTIMES, Runtime, Service, services_after
-from labctl.labfile.sections import Frozen, LabSections, Mode, Role, Time
+from labctl.labfile.sections import OF_BMC, Frozen, LabSections, Mode, Role, Time
 from labctl.labfile.values import Address, HostName, InterfaceName, Iqn, NodeName, Port, Subnet
 
 MOST_NODES_WITH_DEFAULTS = 6
@@ -34,7 +44,7 @@ class Network(Frozen):
     subnet: Subnet
     gateway: Address | None
     internal: bool
-    mtu: int | None = Field(default=None, exclude_if=not_)  # stored only if it is set
+    mtu: int | None = stored_since(4, default=None)
 
     @property
     def bridge(self) -> IPv4Address:
@@ -77,10 +87,10 @@ class Extras(Frozen):
     volumes: tuple[Volume, ...] = ()
     environment: Mapping[str, str] = Field(default_factory=dict)
     sysctls: Mapping[str, str] = Field(default_factory=dict)
-    packages: tuple[str, ...] = ()
+    packages: Annotated[tuple[str, ...], InFile("x-lab.packages")] = ()
     image: str = ""
     build: str = ""
-    context: str = ""
+    context: Annotated[str, InFile("build")] = ""
 
     @property
     def needs_image(self) -> bool:
@@ -105,29 +115,31 @@ class NodeSpec(Frozen):
     memory_limit_mib: the most memory that a container may use. memory_mib and cpus apply only to a VM.
     """
 
-    name: NodeName
-    hostname: HostName
-    index: Annotated[int, Field(ge=1)]
-    mode: Mode
-    interfaces: tuple[Interface, ...]
-    aliases: tuple[NodeName, ...]
-    ports: tuple[PortForward, ...]
-    initiator: Iqn
-    bmc_port: Port
-    memory_mib: int
-    cpus: int
-    extras: Extras = Extras()
-    role: Role = "member"
-    cluster: str = ""
-    node_name: str = ""
-    node_id: int | None = None
-    votes: int = 1
-    groups: tuple[str, ...] = Field(default=(), exclude_if=not_)
-    family: str = Field(default="", exclude_if=not_)
-    base_image: str = Field(default="", exclude_if=not_)
-    suite: str = Field(default="", exclude_if=not_)
-    disk_mib: int | None = Field(default=None, exclude_if=lambda size: size is None)
-    memory_limit_mib: int | None = Field(default=None, exclude_if=not_)
+    name: Annotated[NodeName, NEW_LAB]
+    hostname: Annotated[HostName, NEW_LAB, ADDRESSING]
+    index: Annotated[int, Field(ge=1), NEW_LAB, ADDRESSING]
+    mode: Annotated[Mode, NEW_LAB, InFile("x-lab.mode")]
+    interfaces: Annotated[tuple[Interface, ...], RECREATES_NODE, ADDRESSING, InFile("networks")]
+    aliases: Annotated[tuple[NodeName, ...], reconfigures(Component.HOSTS), InFile("x-lab.aliases")]
+    ports: Annotated[tuple[PortForward, ...], reconfigures(Component.DAEMON)]
+    initiator: Annotated[Iqn, NEW_LAB]
+    bmc_port: Annotated[Port, OF_BMC, ADDRESSING]
+    memory_mib: Annotated[int, RECORD_ONLY, InFile("x-lab.memory")]
+    cpus: Annotated[int, RECORD_ONLY, InFile("x-lab.cpus")]
+    extras: Annotated[Extras, RECREATES_NODE] = Extras()
+    role: Annotated[Role, NEW_LAB, InFile("x-lab.role")] = "member"
+    cluster: Annotated[str, NEW_LAB, InFile("x-lab.cluster")] = ""
+    node_name: Annotated[str, NEW_LAB, InFile("x-lab.node_name")] = ""
+    node_id: Annotated[int | None, NEW_LAB, InFile("x-lab.node_id")] = None
+    votes: Annotated[int, NEW_LAB, InFile("x-lab.votes")] = 1
+    groups: Annotated[tuple[str, ...], RECORD_ONLY, InFile("x-lab.groups")] = stored_since(4, default=())
+    family: Annotated[str, RECREATES_NODE, InFile("x-lab.family")] = stored_since(6, default="")
+    base_image: Annotated[str, RECREATES_NODE, InFile("x-lab.base_image")] = stored_since(6, default="")
+    suite: Annotated[str, NEW_LAB] = stored_since(6, default="")
+    disk_mib: Annotated[int | None, RECREATES_NODE, InFile("x-lab.disk")] = stored_since(5, default=None)
+    memory_limit_mib: Annotated[int | None, reconfigures(Component.DAEMON), InFile("x-lab.memory")] = (
+        stored_since(5, default=None)
+    )
 
     @property
     def runtime(self) -> Runtime:
@@ -207,15 +219,18 @@ class LabSpec(LabSections):
 
     source: the main file from which it was read.
     nodes: all nodes, with the members first.
+    cib_text: the content of the file cluster.cib.
     """
 
-    name: str
+    name: Annotated[str, NEW_LAB]
     # Any well-formed name: a stored lab must load, for `down`, even if its family's directory is gone.
-    family: FamilyName = AUTO
-    source: Path | None
+    family: Annotated[FamilyName, NEW_LAB] = AUTO
+    source: Annotated[Path | None, RECORD_ONLY]
     nodes: tuple[NodeSpec, ...]
-    networks: tuple[Network, ...]
-    cib_text: str = Field(default="", repr=False)  # the content of cluster.cib
+    networks: Annotated[tuple[Network, ...], NEW_LAB, ADDRESSING]
+    cib_text: Annotated[str, reconfigures(Component.CIB), InFile("cluster.cib")] = Field(
+        default="", repr=False
+    )
     # Set only in a cluster's view, whose nodes are the members; never stored.
     remotes_of_view: tuple[NodeSpec, ...] = Field(default=(), exclude=True, repr=False)
 

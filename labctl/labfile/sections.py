@@ -2,7 +2,7 @@
 
 The same classes validate the file and are stored in the model. Sizes are whole MiB. Every key has a default.
 Defaults that depend on the rest of the file are placeholders until labctl.labfile.parser.complete chooses
-them.
+them. labctl.labfile.key_rules describes the rules in the annotations.
 """
 
 from __future__ import annotations
@@ -14,6 +14,14 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field, model_validat
 
 from labctl.base.text import Text
 from labctl.labfile.family import AUTO, families
+from labctl.labfile.key_rules import (
+    ADDRESSING,
+    NEW_LAB,
+    RECORD_ONLY,
+    Component,
+    reconfigures,
+    stored_since,
+)
 from labctl.labfile.values import (
     UNSET_ADDRESS,
     Address,
@@ -41,6 +49,10 @@ from labctl.labfile.values import (
 MIN_NODES = 2
 MAX_NODES = 16
 
+IN_COROSYNC_CONF = reconfigures(Component.COROSYNC)
+# The lab's daemon serves the BMCs, and the cluster's fence devices log in to them.
+OF_BMC = reconfigures(Component.DAEMON, Component.DEVICES)
+
 
 Mode = Annotated[Literal["container", "vm"], AnyCase]
 Role = Annotated[Literal["member", "remote", "qnetd", "arbitrator", "client"], AnyCase]
@@ -56,6 +68,9 @@ TotemOption = Literal[
     "token_retransmits_before_loss_const", "fail_recv_const", "seqno_unchanged_const", "miss_count_const",
     "max_messages", "window_size", "max_network_delay", "heartbeat_failures_allowed",
 ]  # fmt: skip
+TotemValue = Annotated[int, Field(strict=True, ge=0, lt=2**32)]
+TokenMs = Annotated[int, Field(strict=True, ge=100, le=600_000)]
+TokenCoefficientMs = Annotated[int, Field(strict=True, ge=0, le=60_000)]
 
 
 def _known_family(name: str) -> str:
@@ -123,21 +138,22 @@ class ClusterSpec(Section):
     cib: a file with the cluster's configuration, which replaces the one that labctl generates.
     """
 
-    # Stored only if it is false, so that older versions read every other lab.
-    enabled: Flag = Field(default=True, exclude_if=lambda enabled: enabled)
-    name: MainClusterName = placeholder("")
-    links: Annotated[tuple[str, ...], Field(min_length=1, max_length=8)] = placeholder(())
-    properties: Mapping[PropertyName, Property] = Field(default_factory=dict)
-    dc_deadtime: Duration = "2s"
-    token_ms: Annotated[int, Field(strict=True, ge=100, le=600_000)] | None = None
-    token_coefficient_ms: Annotated[int, Field(strict=True, ge=0, le=60_000)] | None = None
-    op_timeout: Duration | None = None
-    quorum: Mapping[QuorumOption, QuorumValue] = Field(default_factory=dict)
-    quorum_device: QuorumDevice | None = None
-    totem: Mapping[TotemOption, Annotated[int, Field(strict=True, ge=0, lt=2**32)]] = Field(
+    enabled: Annotated[Flag, RECORD_ONLY] = stored_since(3, default=True)
+    name: Annotated[MainClusterName, NEW_LAB] = placeholder("")
+    links: Annotated[tuple[str, ...], Field(min_length=1, max_length=8), IN_COROSYNC_CONF, ADDRESSING] = (
+        placeholder(())
+    )
+    properties: Annotated[Mapping[PropertyName, Property], reconfigures(Component.PROPERTIES)] = Field(
         default_factory=dict
     )
-    cib: HostPath = ""
+    dc_deadtime: Annotated[Duration, reconfigures(Component.PROPERTIES)] = "2s"
+    token_ms: Annotated[TokenMs | None, IN_COROSYNC_CONF] = None
+    token_coefficient_ms: Annotated[TokenCoefficientMs | None, IN_COROSYNC_CONF] = None
+    op_timeout: Annotated[Duration | None, reconfigures(Component.DEFAULTS)] = None
+    quorum: Annotated[Mapping[QuorumOption, QuorumValue], NEW_LAB] = Field(default_factory=dict)
+    quorum_device: Annotated[QuorumDevice | None, NEW_LAB] = None
+    totem: Annotated[Mapping[TotemOption, TotemValue], IN_COROSYNC_CONF] = Field(default_factory=dict)
+    cib: Annotated[HostPath, RECORD_ONLY] = ""
 
     @property
     def min_nodes(self) -> int:
@@ -158,12 +174,12 @@ class FencingSpec(Section):
     monitor: the interval of the fence devices' monitor operation; 60s by default.
     """
 
-    enabled: Flag = True
-    network: str = placeholder("")
-    user: BmcUser = "centos"
-    password: BmcPassword = "centos"  # noqa: S105
-    first_port: Port = 7751
-    monitor: Duration | None = None
+    enabled: Annotated[Flag, reconfigures(Component.PROPERTIES, Component.DEVICES)] = True
+    network: Annotated[str, OF_BMC, ADDRESSING] = placeholder("")
+    user: Annotated[BmcUser, OF_BMC] = "centos"
+    password: Annotated[BmcPassword, OF_BMC] = "centos"  # noqa: S105
+    first_port: Annotated[Port, OF_BMC] = 7751
+    monitor: Annotated[Duration | None, reconfigures(Component.DEVICES)] = None
 
 
 class Vips(Section):
@@ -202,19 +218,19 @@ class Storage(Section):
     initiator: the template of the nodes' initiator names, which must contain {node}.
     """
 
-    driver: StorageDriver = "auto"
-    target: Iqn = "iqn.2023-02.com.example:blocks"
-    network: str = placeholder("")
-    address: Address = placeholder(UNSET_ADDRESS)
-    disks: Annotated[tuple[DiskSpec, ...], Field(min_length=1)] = Field(default_factory=_disks)
-    initiator: IqnTemplate = "iqn.2023-02.com.example:{node}.init"
-    chap: ChapSpec | None = None
+    driver: Annotated[StorageDriver, NEW_LAB] = "auto"
+    target: Annotated[Iqn, NEW_LAB] = "iqn.2023-02.com.example:blocks"
+    network: Annotated[str, NEW_LAB, ADDRESSING] = placeholder("")
+    address: Annotated[Address, NEW_LAB, ADDRESSING] = placeholder(UNSET_ADDRESS)
+    disks: Annotated[tuple[DiskSpec, ...], Field(min_length=1), RECORD_ONLY] = Field(default_factory=_disks)
+    initiator: Annotated[IqnTemplate, NEW_LAB] = "iqn.2023-02.com.example:{node}.init"
+    chap: Annotated[ChapSpec | None, RECORD_ONLY] = None
 
 
 class Time(Section):
     """The node that serves time to the others."""
 
-    server: str = placeholder("")
+    server: Annotated[str, reconfigures(Component.TIME)] = placeholder("")
 
 
 class Vm(Section):
@@ -240,14 +256,16 @@ class LabSections(Section):
     """
 
     family: Family = "auto"
-    packages: tuple[PackageName, ...] = ()
-    isolated: Flag = False
+    packages: Annotated[tuple[PackageName, ...], RECORD_ONLY] = ()
+    isolated: Annotated[Flag, NEW_LAB] = False
     disk: DiskSize | None = Field(default=None, exclude=True)
     cluster: ClusterSpec = Field(default_factory=ClusterSpec)
-    credentials: Credentials = Field(default_factory=Credentials)
+    credentials: Annotated[Credentials, reconfigures(Component.PASSWORDS)] = Field(
+        default_factory=Credentials
+    )
     fencing: FencingSpec = Field(default_factory=FencingSpec)
-    vips: Vips = Field(default_factory=Vips)
+    vips: Annotated[Vips, RECORD_ONLY, ADDRESSING] = Field(default_factory=Vips)
     storage: Storage = Field(default_factory=Storage)
     time: Time = Field(default_factory=Time)
-    vm: Vm = Field(default_factory=Vm)
-    scale: Scale = Field(default_factory=Scale)
+    vm: Annotated[Vm, RECORD_ONLY] = Field(default_factory=Vm)
+    scale: Annotated[Scale, RECORD_ONLY] = Field(default_factory=Scale)

@@ -10,9 +10,10 @@ from labctl.bubble import daemon
 from labctl.lab.bubble import prepare
 from labctl.lab.up import lab_file_cib
 from labctl.lab.up.apply import UpContext, together
-from labctl.lab.up.changes import OF_CLUSTER, Component, LabChanges
+from labctl.lab.up.changes import OF_CLUSTER, LabChanges, keys_of
 from labctl.lab.up.heal import member, write_fence_devices
 from labctl.lab.up.plan import Do, PlanAction, Until
+from labctl.labfile.key_rules import Component
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.profile import Service
 from labctl.nodes.cluster.cib import cluster_properties, fence_monitor
@@ -65,7 +66,7 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
                     keys=", ".join(keys),
                 )
             )
-            unapplied |= _corosync_keys(before, context.lab)
+            unapplied |= keys_of(part, before) | keys_of(part, context.lab)
         elif part is Component.CIB:
             lab_file_cib.reload(context)
         elif part in OF_CLUSTER:
@@ -74,12 +75,6 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
         else:
             _UPDATERS[part](context, before)
     return unapplied
-
-
-def _corosync_keys(before: LabSpec, now: LabSpec) -> set[str]:
-    """Return the keys of either description that are applied by rewriting corosync.conf."""
-    totem_keys = {f"cluster.totem.{name}" for name in (*before.cluster.totem, *now.cluster.totem)}
-    return {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms", *totem_keys}
 
 
 def _existing_clusters(context: UpContext, before: LabSpec) -> list[tuple[UpContext, LabSpec]]:

@@ -1,69 +1,25 @@
 """Classifies the differences between a lab and its changed lab file. Pure: no I/O.
 
 Most changes are applied to the running lab (labctl.lab.up.amend), and some by recreating nodes
-(labctl.lab.up.plan). The rest require a new lab; they are not applied, and every `up` reports them.
+(labctl.lab.up.plan). The rest require a new lab; they are not applied, and every `up` reports them. Each key
+declares which of these applies (labctl.labfile.key_rules).
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from enum import StrEnum
 from typing import Any, Final
 
+from labctl.labfile.key_rules import NEW_LAB, Component, KeyRules, OnChange, declared_rules
 from labctl.labfile.model import LabSpec
-
-
-class Component(StrEnum):
-    """A part of a running lab that can be reconfigured, in the order in which changes are applied."""
-
-    HOSTS = "hosts"
-    PASSWORDS = "passwords"
-    TIME = "time"
-    DAEMON = "daemon"  # forwarded ports, BMCs, memory limits
-    COROSYNC = "corosync"
-    CIB = "cib"
-    PROPERTIES = "properties"
-    DEFAULTS = "defaults"
-    DEVICES = "devices"
-    RECORD = "record"  # nothing to reconfigure: the plan applies it, or commands read it from lab.json
-
 
 # These components belong to a cluster. If none exists yet, its first configuration will include the changes.
 OF_CLUSTER: Final = frozenset(
     {Component.COROSYNC, Component.CIB, Component.PROPERTIES, Component.DEFAULTS, Component.DEVICES}
 )
 
-# Each rule is a pattern for keys of the description, and the components that depend on them. Changing a key
-# that matches no rule requires a new lab.
-_RULES: Final = (
-    (r"nodes\.[^.]+\.aliases", (Component.HOSTS,)),
-    (r"nodes\.[^.]+\.(ports|memory_limit_mib)", (Component.DAEMON,)),
-    (r"nodes\.[^.]+\.bmc_port", (Component.DAEMON, Component.DEVICES)),
-    (
-        r"nodes\.[^.]+\.((interfaces|extras)\..*|disk_mib|family|base_image)",
-        (),
-    ),  # the plan recreates the node
-    (r"nodes\.[^.]+\.(memory_mib|cpus|groups)", (Component.RECORD,)),
-    (r"credentials\..*", (Component.PASSWORDS,)),
-    (r"time\.server", (Component.TIME,)),
-    (r"cluster\.(links|token_ms|token_coefficient_ms|totem\..*)", (Component.COROSYNC,)),
-    (r"cib_text", (Component.CIB,)),
-    (r"cluster\.(cib|enabled)", (Component.RECORD,)),
-    (r"cluster\.(dc_deadtime|properties.*)", (Component.PROPERTIES,)),
-    (r"cluster\.op_timeout", (Component.DEFAULTS,)),
-    (r"fencing\.enabled", (Component.PROPERTIES, Component.DEVICES)),
-    (r"fencing\.monitor", (Component.DEVICES,)),
-    (r"fencing\..*", (Component.DAEMON, Component.DEVICES)),
-    (r"packages|(vips|scale|vm)\..*|storage\.(disks|chap).*", (Component.RECORD,)),
-)
-# The keys that define networks and addresses. Either all of their changes are applied or none, because
-# addresses must fit their networks.
-_ADDRESS_KEYS: Final = re.compile(
-    r"networks\..*|nodes\.[^.]+\.(hostname|index|bmc_port|interfaces\..*)|vips\..*|cluster\.links|fencing\.network"
-    r"|storage\.(address|network)"
-)
+RULES: Final = declared_rules(LabSpec)
 
 
 @dataclass(frozen=True)
@@ -108,7 +64,7 @@ def compare(
         if key in held:
             continue
         reported = reported_key(key)
-        for component in _components_of(key) or ():
+        for component in _on_change(key).components:
             keys_by_component[component] = _with_key(keys_by_component.get(component, ()), reported)
         if key.startswith("nodes."):
             name = _node_of(key)
@@ -139,8 +95,8 @@ def _keys_requiring_new_lab(
         added_or_removed = _names(before) ^ _names(now)
         held |= {key for key in changed_keys if _node_of(key) in added_or_removed}
     # Addresses must fit their networks, so either all of these keys are applied or none.
-    if any(_ADDRESS_KEYS.fullmatch(key) for key in held):
-        held |= {key for key in changed_keys if _ADDRESS_KEYS.fullmatch(key)}
+    if any(_rules_of(key).is_addressing for key in held):
+        held |= {key for key in changed_keys if _rules_of(key).is_addressing}
     return held
 
 
@@ -148,9 +104,24 @@ def _with_key(keys: tuple[str, ...], key: str) -> tuple[str, ...]:
     return keys if key in keys else (*keys, key)
 
 
-def _components_of(key: str) -> tuple[Component, ...] | None:
-    """Return the components that depend on a key; None if changing it requires a new lab."""
-    return next((parts for pattern, parts in _RULES if re.fullmatch(pattern, key)), None)
+def _rules_of(key: str) -> KeyRules:
+    """Return the rules of a dotted key. The entries of a mapping, such as cluster.totem, have its rules."""
+    path: tuple[str, ...] = ()
+    rules = KeyRules()
+    for segment in key.split("."):
+        is_entry_name = (*path, "*", "name") in RULES  # e.g. node2 in nodes.node2.cpus
+        path = (*path, "*" if is_entry_name else segment)
+        rules = RULES.get(path, rules)
+    return rules
+
+
+def _on_change(key: str) -> OnChange:
+    return _rules_of(key).on_change or NEW_LAB
+
+
+def keys_of(component: Component, lab: LabSpec) -> set[str]:
+    """Return the dotted keys of a description whose change reconfigures this component."""
+    return {key for key, _ in _leaves(_tree(lab)) if component in _on_change(key).components}
 
 
 def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool) -> bool:
@@ -172,8 +143,7 @@ def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole
         return networks.isdisjoint([*before.cluster.links, *now.cluster.links])
     if key == "cluster.links":  # host names resolve to the addresses on the first link
         return before.cluster.links[0] == now.cluster.links[0]
-    # Any other key can change if _RULES says how to apply it.
-    return _components_of(key) is not None
+    return not _on_change(key).needs_new_lab
 
 
 def _node_of(key: str) -> str:
@@ -189,17 +159,6 @@ def _value(lab: LabSpec, key: str) -> str:
     return lab.family if key == "family" else lab.storage.driver
 
 
-_NODE_KEYS_IN_FILE: Final = {
-    "interfaces": "networks",
-    "context": "build",
-    **{key: f"x-lab.{key}" for key in ("aliases", "cluster", "cpus", "mode", "packages", "role")},
-    **{key: f"x-lab.{key}" for key in ("base_image", "family", "groups", "node_id", "node_name", "votes")},
-    "memory_mib": "x-lab.memory",
-    "memory_limit_mib": "x-lab.memory",
-    "disk_mib": "x-lab.disk",
-}
-
-
 def file_key(key: str) -> str:
     """Translate a dotted key of LabSpec to the key that the user writes in the lab file.
 
@@ -207,14 +166,15 @@ def file_key(key: str) -> str:
     services.node1.x-lab.memory.
     """
     section, _, rest = key.partition(".")
+    in_file = _rules_of(key).in_file
     if section == "nodes":
         node, _, node_key = rest.partition(".")
         # The model groups some of a service's keys under `extras`, which the file does not have.
         setting = node_key.removeprefix("extras.").partition(".")[0]
-        return f"services.{node}.{_NODE_KEYS_IN_FILE.get(setting, setting)}"
+        return f"services.{node}.{in_file or setting}"
     if section == "networks":
         return ".".join(key.split(".")[:2])  # networks.NAME, without the setting
-    return "x-lab.cluster.cib" if key == "cib_text" else f"x-lab.{key}"
+    return f"x-lab.{in_file or key}"
 
 
 # -- descriptions as trees ---------------------------------------------------------------------

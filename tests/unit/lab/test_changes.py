@@ -12,10 +12,11 @@ from labctl.bubble.listeners import fitting
 from labctl.bubble.settings import BubbleForward
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.up import amend
-from labctl.lab.up.changes import Component, compare, differences
+from labctl.lab.up.changes import compare, differences
 from labctl.lab.up.options import LabOptions, settled
 from labctl.lab.up.plan import Do, Until
 from labctl.lab.up.request import UpRequest, asked_for
+from labctl.labfile.key_rules import Component
 from labctl.nodes.cluster import secrets
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.engine.base import File

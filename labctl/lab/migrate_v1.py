@@ -6,8 +6,8 @@ import json
 from pathlib import Path
 from typing import Any
 
+from labctl.lab.up.host_fit import fitted
 from labctl.lab.up.options import LabOptions, settled
-from labctl.lab.up.vms import fitted
 
 MACHINES = "machines.json"  # the hardware of the VMs
 

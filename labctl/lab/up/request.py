@@ -10,7 +10,7 @@ from labctl.base.errors import UsageError
 from labctl.base.paths import lab_flag
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.up import defaults, vms
+from labctl.lab.up import defaults, host_fit, vms
 from labctl.lab.up.changes import LabChanges, compare
 from labctl.lab.up.options import LabOptions, UpOptions, settled
 from labctl.lab.up.plan import Until
@@ -91,7 +91,7 @@ def _new_lab(request: UpRequest, options: LabOptions, described: LabSpec) -> Res
     timeout_factor = configured_timeout_factor()
     # fitted() adapts the cluster's timeouts to a slow host. For VMs, vms.choose() does that later, because it
     # may measure a higher timeout factor.
-    lab = described if described.has_vms else vms.fitted(described, timeout_factor, given={})
+    lab = described if described.has_vms else host_fit.fitted(described, timeout_factor, given={})
     return ResolvedLab(
         options=options, described=described, lab=lab, until=until, container_pace=timeout_factor
     )
@@ -182,7 +182,7 @@ def _with_original_choices(described: LabSpec, before: ResolvedLab, *, count: in
         node.name for node in described.nodes if old_sizes.get(node.name) == (node.memory_mib, node.cpus)
     }
     sizes = {name: size for name, size in vms.sizes(before.lab).items() if name in unchanged}
-    return vms.fitted(lab, before.timeout_factor, sizes)
+    return host_fit.fitted(lab, before.timeout_factor, sizes)
 
 
 def mode_of(lab: LabSpec) -> str:

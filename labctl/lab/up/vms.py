@@ -5,19 +5,19 @@ They are fixed from then on: less free memory or a newer base disk must not caus
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from labctl.base.advice import or_recreate
 from labctl.base.errors import HostLacks, LabError, add_details
 from labctl.base.text import ProgressCallback, Text
+from labctl.lab import resolved
+from labctl.lab.up.host_fit import fitted
 from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.engine.domain import Hardware
-from labctl.nodes.engine.timeout_factor import EMULATED, ClusterTimeouts, measured_timeouts
+from labctl.nodes.engine.timeout_factor import measured_timeouts
 from labctl.nodes.storage.base import NONE, TARGET
-from labctl.pacemaker.cib.elements import DEFAULT_TIMEOUT
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from labctl.image.vm import VmImage
     from labctl.nodes.engine.hypervisor import Hypervisor
 
-FENCE_MONITOR_SECONDS = 60
 # See kernel-parameters.txt. QEMU translates a program's code again for each address at which it is loaded, so
 # addresses are not randomized. The next four arguments disable hardening and accounting that cost time in
 # each allocation or system call. The VM has no mouse to probe, and nothing to resume from.
@@ -142,41 +141,6 @@ def sizes(lab: LabSpec) -> dict[str, tuple[int, int]]:
     return {node.name: (node.memory_mib, node.cpus) for node in nodes(lab)}
 
 
-def fitted(lab: LabSpec, factor: float, given: Mapping[str, tuple[int, int]]) -> LabSpec:
-    """Return the lab with these VM sizes, and with cluster timeouts and a load-threshold that suit `factor`.
-
-    factor: the multiplier for timeouts on a slow host. Up to EMULATED, the cluster's defaults are kept.
-    Values from the lab file always take precedence.
-    given: the memory (MiB) and number of CPUs by node. Nodes that it omits keep their size.
-    """
-    sized_nodes = []
-    for node in lab.nodes:
-        if node.name in given:
-            memory_mib, cpus = given[node.name]
-            sized_nodes.append(node.model_copy(update={"memory_mib": memory_mib, "cpus": cpus}))
-        else:
-            sized_nodes.append(node)
-    lab = lab.model_copy(update={"nodes": tuple(sized_nodes)})
-    if factor <= EMULATED:
-        return lab
-    # The nodes are as slow as emulated VMs, so the cluster needs longer timeouts.
-    timeouts = ClusterTimeouts(factor)
-    tuning = {"stonith-timeout": f"{timeouts.stonith_seconds}s"}
-    if not lab.has_containers:  # containers read the host's load, and have a far higher threshold already
-        tuning["load-threshold"] = timeouts.load_threshold
-    cluster = lab.cluster.model_copy(
-        update={
-            "token_ms": lab.cluster.token_ms or timeouts.token_ms,
-            "op_timeout": lab.cluster.op_timeout or f"{timeouts.operation_seconds(DEFAULT_TIMEOUT)}s",
-            "properties": {**tuning, **lab.cluster.properties},
-        }
-    )
-    # Each monitor of a fence device runs Python and ipmitool, which takes seconds of an emulated CPU.
-    monitor = lab.fencing.monitor or f"{timeouts.operation_seconds(FENCE_MONITOR_SECONDS)}s"
-    fencing = lab.fencing.model_copy(update={"monitor": monitor})
-    return lab.model_copy(update={"cluster": cluster, "fencing": fencing})
-
-
 def require_disk(lab: str, hardware: Hardware | None) -> None:
     """Raise HostLacks if the VMs' base disk no longer exists."""
     if hardware and not hardware.disk.exists():
@@ -204,8 +168,6 @@ def require_accelerator(lab: str, hardware: Hardware, hypervisor: Hypervisor) ->
 
 def uses_kvm(paths: LabPaths) -> bool:
     """Whether the lab has VMs that use KVM; False if its record is missing or damaged."""
-    from labctl.lab import resolved
-
     try:
         hardware = resolved.known(paths).machines
     except LabError:

@@ -13,7 +13,7 @@ from labctl.base.paths import LabPaths
 from labctl.host import acceleration, capacity, vm_needs
 from labctl.image import vm
 from labctl.lab.progress import UpProgress
-from labctl.lab.up import node_images, resolve, vms
+from labctl.lab.up import host_fit, node_images, resolve, vms
 from labctl.lab.up.options import UpOptions
 from labctl.lab.up.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
@@ -55,7 +55,7 @@ def test_a_host_without_room_is_told_before_anything_is_built(
 
 
 def test_only_machines_that_are_off_need_memory(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
-    lab = vms.fitted(load_lab("x", nodes=2).with_mode("vm"), 1.0, SIZES)
+    lab = host_fit.fitted(load_lab("x", nodes=2).with_mode("vm"), 1.0, SIZES)
     a_host(monkeypatch, 2800)
     engine = FakeEngine(on=["node1"])
     with raises_code("host.not_enough_memory", HostLacks, naming="start node2, target:"):
@@ -69,7 +69,7 @@ def test_only_machines_that_are_off_need_memory(paths: LabPaths, monkeypatch: py
 
 def test_sizes_and_time_outs_follow_from_the_host() -> None:
     lab = load_lab("x", nodes=2).with_mode("vm")
-    fitted = vms.fitted(lab, HARDWARE.pace, SIZES)
+    fitted = host_fit.fitted(lab, HARDWARE.pace, SIZES)
     assert [(node.memory_mib, node.cpus) for node in fitted.nodes] == [(1024, 1), (1024, 1)]
     assert fitted.cluster.token_ms == 10_000
     assert fitted.cluster.op_timeout == "200s"
@@ -78,7 +78,7 @@ def test_sizes_and_time_outs_follow_from_the_host() -> None:
 
 
 def test_a_timeout_factor_does_not_lower_the_load_threshold_of_containers() -> None:
-    slow = vms.fitted(load_lab("x", nodes=2), 3.0, {})
+    slow = host_fit.fitted(load_lab("x", nodes=2), 3.0, {})
     assert slow.cluster.op_timeout
     assert cluster_properties(slow)["load-threshold"] == LOAD_THRESHOLD
 
@@ -89,15 +89,15 @@ def test_what_the_labs_file_says_stays() -> None:
     settings = {"token_ms": 5000, "op_timeout": "7s", "properties": properties}
     fencing = lab.fencing.model_copy(update={"monitor": "5min"})
     lab = lab.model_copy(update={"cluster": lab.cluster.model_copy(update=settings), "fencing": fencing})
-    cluster = vms.fitted(lab, HARDWARE.pace, SIZES).cluster
-    assert vms.fitted(lab, HARDWARE.pace, SIZES).fencing == fencing
+    cluster = host_fit.fitted(lab, HARDWARE.pace, SIZES).cluster
+    assert host_fit.fitted(lab, HARDWARE.pace, SIZES).fencing == fencing
     assert (cluster.token_ms, cluster.op_timeout) == (5000, "7s")
     assert cluster.properties == properties
 
 
 def test_under_kvm_the_cluster_keeps_its_own_time_outs() -> None:
     lab = load_lab("x", nodes=2).with_mode("vm")
-    fast = vms.fitted(lab, 1.0, SIZES)
+    fast = host_fit.fitted(lab, 1.0, SIZES)
     assert (fast.cluster, fast.fencing) == (lab.cluster, lab.fencing)
 
 

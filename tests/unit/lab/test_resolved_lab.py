@@ -16,7 +16,7 @@ from labctl.course.records import progress
 from labctl.lab import lock, migrate_v1, record, resolved
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import restore, snapshot
-from labctl.lab.up import vms
+from labctl.lab.up import host_fit
 from labctl.lab.up.changes import differences
 from labctl.lab.up.options import LabOptions, UpOptions, settled
 from labctl.lab.up.plan import Until
@@ -44,7 +44,7 @@ def of(options: LabOptions, **more: object) -> ResolvedLab:
 def virtual(**changes: object) -> ResolvedLab:
     """The same of emulated machines, which got less memory than they were to have."""
     made = of(LabOptions(mode="vm", nodes=2), machines=HARDWARE)
-    lab = vms.fitted(made.lab, HARDWARE.pace, {"node1": (1280, 1), "node2": (1280, 1)})
+    lab = host_fit.fitted(made.lab, HARDWARE.pace, {"node1": (1280, 1), "node2": (1280, 1)})
     return made.model_copy(update={"lab": lab, **changes})
 
 

@@ -73,7 +73,7 @@ def test_every_key_names_the_format_that_added_it():
     ],
 )
 @pytest.mark.parametrize("field", ["described", "lab"])
-def test_a_lab_is_stored_in_the_oldest_format_that_holds_it(paths, tmp_path, override, number, key, field):
+def test_a_lab_is_stored_in_the_oldest_format_that_holds_it(paths, tmp_path, *, override, number, key, field):
     file = tmp_path / "override.yaml"
     file.write_text(override)
     default = LabOptions().describe("x")

@@ -9,7 +9,9 @@ from urllib.parse import urlsplit
 from pydantic import Field, TypeAdapter, model_validator
 
 from labctl.api.common.result import Result
-from labctl.api.course.following import start_anywhere
+from labctl.api.course import saving
+from labctl.api.course.following import start_anywhere, work_at_risk_of_start
+from labctl.api.course.results import SavedWork
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
@@ -18,7 +20,7 @@ from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.web.protocol import Incoming
 
-# It cannot be taken for an option, in the command that is shown or in one that labctl runs.
+# A word must not begin with a dash: the command that is shown, or one that labctl runs, would see an option.
 Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
 Line = Annotated[str, Field(max_length=500, pattern=r"^[^\x00-\x1f]*$")]
 ServiceUrl = Annotated[str, Field(max_length=200, pattern=r"^http://[0-9.]+(:[0-9]{1,5})?(/[\w./~%?=&-]*)?$")]
@@ -53,8 +55,12 @@ class PageAction(Incoming):
         return self.action.split(".")
 
     def run(self, lab: Lab, course: Course, /) -> Result:
-        """course: that of the server's own lab, in the context of `lab`."""
+        """Carry out the action. course: that of the server's own lab, in the context of `lab`."""
         raise NotImplementedError
+
+    def work_at_risk(self, _lab: Lab, _course: Course, /) -> SavedWork | None:
+        """Return the saved work that run() would delete to make room for the current work."""
+        return None
 
 
 def _options(**values: object) -> list[str]:
@@ -84,7 +90,7 @@ class Validate(PageAction):
 
 
 class AuditRequest(PageAction):
-    """There are no options that name a file of the host."""
+    """An audit of the running lab. The page must not read the host's files, so no option names one."""
 
     action: Literal["audit"]
     depth: Literal[1, 2] | None = None
@@ -171,6 +177,9 @@ class RestoreSnapshot(PageAction):
     def run(self, lab: Lab, _: Course) -> Result:
         return lab.restore_snapshot(self.name, save=self.save)
 
+    def work_at_risk(self, lab: Lab, _: Course) -> SavedWork | None:
+        return saving.work_at_risk(lab, self.name) if self.save else None
+
 
 class DeleteSnapshot(PageAction):
     action: Literal["snapshot.delete"]
@@ -184,7 +193,7 @@ class DeleteSnapshot(PageAction):
 
 
 class DrillRequest(PageAction):
-    """There is no `probe`, which is a command on the host. url: the service's page, for curl to request."""
+    """A drill. The page must not run commands on the host, so it gives a `url` for curl, not a `probe`."""
 
     action: Literal["drill"]
     name: Literal["failover", "split-brain", "cts", "random"]
@@ -233,7 +242,7 @@ def _require_in_lab(url: str, lab: Lab) -> None:
 
 
 class ExerciseAction(PageAction):
-    """save: if there is no space for that, the action fails, and the page asks."""
+    """The start of an exercise. save: fail if the current work cannot be saved, so that the page can ask."""
 
     name: Word | None = None
     reset: bool = False
@@ -243,6 +252,11 @@ class ExerciseAction(PageAction):
     def words(self) -> list[str]:
         options = _options(reset=self.reset, continue_=self.resume, no_save=not self.save)
         return ["exercise", *filter(None, [self.name]), *options]
+
+    def work_at_risk(self, _: Lab, course: Course) -> SavedWork | None:
+        if not self.save:
+            return None
+        return work_at_risk_of_start(course, self.name, reset=self.reset, resume=self.resume)
 
 
 class StartRequest(ExerciseAction):
@@ -313,9 +327,12 @@ class FinishExercise(PageAction):
     def run(self, _: Lab, course: Course) -> Result:
         return course.finish(save=self.save)
 
+    def work_at_risk(self, lab: Lab, course: Course) -> SavedWork | None:
+        return saving.work_at_risk(Lab(course.active_lab(), lab.context)) if self.save else None
+
 
 class StartExam(PageAction):
-    """There is no `file`, which is one of the host."""
+    """The start of the built-in exam. The page must not read the host's files, so it cannot name another."""
 
     action: Literal["exam.start"]
     seed: int | None = None
@@ -330,6 +347,9 @@ class StartExam(PageAction):
     def run(self, lab: Lab, course: Course) -> Result:
         exam = lab.exam(course.directories)
         return exam.start(seed=self.seed, minutes=self.minutes, reset=self.reset, save=self.save)
+
+    def work_at_risk(self, lab: Lab, _: Course) -> SavedWork | None:
+        return saving.work_at_risk(lab) if self.save else None
 
 
 class SubmitExam(PageAction):

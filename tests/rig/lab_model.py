@@ -44,6 +44,7 @@ class State:
     """attempt: the open one.  finished: it has earned its exercise's first pass.
 
     outdated: the saves whose exercise has been passed since.  rescued: what `up` must have saved.
+    as_started: the content at the attempt's start, until the lab boots or gets a snapshot.
     """
 
     content: Content = Content()
@@ -54,6 +55,7 @@ class State:
     passed: frozenset[str] = frozenset()
     outdated: frozenset[str] = frozenset()
     rescued: Content | None = None
+    as_started: Content | None = None
 
     def with_content(self, **changes) -> State:
         return replace(self, content=replace(self.content, **changes))
@@ -107,6 +109,8 @@ def crash(state):
 def boot(state):
     """The preparation returns, unless a grade has shown its repair."""
     content = state.content
+    if not state.running:
+        state = replace(state, as_started=None)
     if state.attempt and content.attempt != state.attempt:
         state = state.with_content(fault=True, repaired=False, attempt=state.attempt)
     elif state.attempt and content.unsaved:
@@ -125,7 +129,7 @@ def up(state, edition):
 
 
 def create_snapshot(state, name):
-    yield state.with_snapshot(name, state.copy)
+    yield replace(state.with_snapshot(name, state.copy), as_started=None)
 
 
 def delete_snapshot(state, name):
@@ -143,20 +147,22 @@ def returned(state):
 
 def with_work_saved(state):
     """Unfinished work becomes a snapshot, as after an orderly power-off."""
-    if not state.attempt or state.finished:
+    is_untouched = state.running and state.content == state.as_started
+    if not state.attempt or state.finished or is_untouched:
         return state
     number = int(state.saves[-1][0].removeprefix(SAVED)) + 1 if state.saves else 1
     return state.with_snapshot(f"{SAVED}{number}", graded(state).content)
 
 
-def pruned(before, state):
+def pruned(before, state, restored=None):
     """The stages of a command that has led from `before` to `state`, and then deletes the surplus saves."""
     yield state
     while len(state.saves) > KEPT_SAVES and with_work_saved(before) != before:
         names, exercises = zip(*state.saves, strict=True)
         repeated = [name for index, name in enumerate(names) if exercises[index] in exercises[index + 1 :]]
         older = [name for name in repeated if name not in names[-PROTECTED_SAVES:]]
-        [state] = delete_snapshot(state, (older or names)[0])
+        obsolete = [name for name in names if name in state.outdated] or {restored} & set(names)
+        [state] = delete_snapshot(state, next(iter(obsolete or older or names)))
         yield state
 
 
@@ -166,8 +172,8 @@ def restore_snapshot(state, name):
     restored = replace(with_work_saved(state), content=content, running=False)
     if name.startswith(SAVED):
         restored = replace(restored, attempt=content.attempt, finished=False)
-    yield from pruned(state, restored)
-    yield from pruned(state, boot(restored))
+    yield from pruned(state, restored, name)
+    yield from pruned(state, boot(restored), name)
 
 
 def reset(state, content, attempt):
@@ -178,7 +184,7 @@ def reset(state, content, attempt):
         yield replace(state, content=replace(content, attempt=None), running=True)
         yield replace(state, content=content, running=True)
     done = replace(with_work_saved(state), content=content, attempt=attempt, finished=False, running=True)
-    yield from pruned(state, done)
+    yield from pruned(state, replace(done, as_started=content))
 
 
 def start_exercise(state, attempt):

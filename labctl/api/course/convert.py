@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -28,9 +28,17 @@ KOREAN_HEADING = re.compile(r"^[^(]*\((.*(?:[가-힣]|[A-Z]{4}).*)\)$")
 
 
 def exercise_list(
-    lab: str, course: catalog.Catalog, record: CourseProgress, description: LabSpec | None
+    lab: str,
+    course: catalog.Catalog,
+    record: CourseProgress,
+    description: LabSpec | None,
+    saved: Collection[str] = (),
 ) -> results.ExerciseList:
-    """record: that of the lab with the active exercise.  description: None if the lab does not exist."""
+    """List the course's exercises with the student's progress.
+
+    record: that of the lab with the active exercise.  description: None if the lab does not exist.
+    saved: the ids of the exercises with saved work.
+    """
 
     def info(exercise: Exercise) -> results.ExerciseInfo:
         history = record.of(exercise.id)
@@ -42,6 +50,7 @@ def exercise_list(
             solved=history.solved,
             needs=needs.unmet(exercise, description) if description else "",
             unsupported=needs.beyond_host(exercise) or None,
+            saved=(exercise.id in saved and exercise.id != record.active) or None,
             machines=needs.needs_vms(exercise),
             path=exercise.path,
             stage=exercise.stage if exercise.path else None,
@@ -114,7 +123,7 @@ def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) ->
 
 
 def _example_command(env: ExerciseEnv, exercise: Exercise) -> str | None:
-    """It runs without root, and so cannot find the lab's family by itself."""
+    """Return the command that prints the worked example. It runs without root, so it needs the family."""
     if not exercise.worked_example:
         return None
     words = ["labctl", "exercise", "show", exercise.id, "--example"]

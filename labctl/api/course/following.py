@@ -12,7 +12,7 @@ from labctl.api.common.exam_rules import refuse_during_exam
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import Result
 from labctl.api.course import other_labs, selection, start_report, starting
-from labctl.api.course.results import LabOffer, Started
+from labctl.api.course.results import LabOffer, SavedWork, Started
 from labctl.api.course.session import Course
 from labctl.base import files
 from labctl.base.times import epoch
@@ -32,7 +32,7 @@ class AttemptState(Result):
 
 @operation
 def attempt_state(home: LabHandle) -> AttemptState:
-    """It reads only a few small files. The lab need not exist."""
+    """Return the state of the active attempt, from a few small files. The lab need not exist."""
     lab = other_labs.working_lab(home)
     record = selection.load_record(lab)
     history = record.of(record.active)
@@ -93,6 +93,16 @@ def lab_change(
     choice = starting.choose(course.lab, course.directories, name, reset=reset)
     second = starting.offer(choice, reset=reset, other_lab=other_lab)
     return second or starting.restart_offer(choice, reset=reset)
+
+
+@operation
+def work_at_risk_of_start(
+    course: Course, name: str | None, *, reset: bool, resume: bool, other_lab: str | None = None
+) -> SavedWork | None:
+    """Return the saved work that Course.start() would delete to make room for the current work."""
+    refuse_during_exam(course.lab)
+    choice = starting.choose(course.lab, course.directories, name, reset=reset)
+    return starting.work_at_risk(choice, other_lab, reset=reset, resume=resume)
 
 
 @operation

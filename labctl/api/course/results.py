@@ -38,6 +38,7 @@ class ExerciseInfo(Result):
     solved: bool = Field(description="Whether the learner ran or read the reference solution.")
     needs: EnglishMessage = Field(description="What the lab lacks for this exercise; empty if nothing.")
     unsupported: Message | None = optional(description="Why no lab on this host can run it.")
+    saved: bool | None = optional(description="True if unfinished work on it can be continued; else missing.")
     machines: bool = internal(False)  # it needs virtual machines
     path: int | None = Field(description="Rank on the beginners' path.")
     minutes: int | None
@@ -160,7 +161,7 @@ class SavedWork(Result):
     """Unfinished work on an exercise that another command has replaced."""
 
     lab: str
-    exercise: str
+    exercise: str = Field(description="Its id; empty for an exam.")
     snapshot: str
     created: str = Field(description="When it was saved; UTC, ISO 8601.")
 

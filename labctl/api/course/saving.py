@@ -13,9 +13,12 @@ from collections.abc import Iterator
 from labctl.api.common import resuming
 from labctl.api.common.exam_rules import in_exam
 from labctl.api.common.full_disk import NO_SPACE
-from labctl.api.common.handle import LabHandle
+from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course import other_labs
+from labctl.api.course.results import SavedWork
 from labctl.api.course.selection import load_record
+from labctl.api.course.unfinished import surplus_saves
+from labctl.api.course.untouched import is_untouched
 from labctl.api.up import continue_course
 from labctl.base import files
 from labctl.base.deadline import Deadline
@@ -29,7 +32,7 @@ from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import saved_work, snapshot, undo
 from labctl.lab.snapshots.copying import format_size
 from labctl.lab.snapshots.restore import Restored, restore
-from labctl.lab.snapshots.saved_work import WorkLabel
+from labctl.lab.snapshots.saved_work import SurplusSave, WorkLabel
 from labctl.lab.up.bring_up import bring_up_locked
 from labctl.lab.up.request import UpRequest
 
@@ -46,24 +49,47 @@ def locked(lab: LabHandle, command: str, lock_timeout: float) -> Iterator[None]:
         yield
 
 
+@operation
+def work_at_risk(lab: LabHandle, restored: str = "") -> SavedWork | None:
+    """Return the saved work that would be lost if a command saved the lab's current work. Changes nothing.
+
+    Front ends ask the student with it. restored: the snapshot that the command restores, if any.
+    """
+    if not lab.exists or len(saved_work.labels(lab.paths)) < saved_work.KEPT:
+        return None
+    upcoming = _label_of_current_work(lab)
+    for save in surplus_saves(lab, restored=restored, upcoming=upcoming) if upcoming else ():
+        if save.is_only_copy:
+            label = save.label
+            return SavedWork(lab=lab.name, exercise=label.exercise, snapshot=save.name, created=label.created)
+    return None
+
+
+def _label_of_current_work(lab: LabHandle) -> WorkLabel | None:
+    """Return the label under which the lab's content would be saved, or None if it holds no work."""
+    if in_exam(lab):
+        return WorkLabel(exercise="", created=record.now())
+    known = load_record(lab)
+    if not saved_attempt.is_unfinished(known) or is_untouched(lab, known):
+        return None
+    case = known.cases.get(known.active, "")
+    return WorkLabel(exercise=known.active, case=case, student=known.student, created=record.now())
+
+
 class Replacement:
-    """One replacement of the lab's content, by the block of running(), within locked().
+    """Saves the student's work while the block of running() replaces the lab's content. Use it in locked().
 
     If the block fails, the exercise or exam that was open returns with its work.
-    label: of the unfinished work that is to be saved.  saved: that snapshot's name, after commit().
+    restored: the snapshot that the block restores, if the student has chosen one.
+    label: describes the work to save; None if there is none.  saved: its snapshot's name, after commit().
     """
 
-    def __init__(self, lab: LabHandle, save: bool | None) -> None:
-        known = load_record(lab)
-        self._lab, self._was_running, self._active = lab, lab.running, known.active
-        self.label: WorkLabel | None = None
+    def __init__(self, lab: LabHandle, save: bool | None, restored: str = "") -> None:
+        self._lab, self._was_running, self._active = lab, lab.running, load_record(lab).active
+        self._restored = restored
+        self.label = None if save is False else _label_of_current_work(lab)
         self.saved: str | None = None
-        if save is not False and in_exam(lab):
-            self.label = WorkLabel(exercise="", created=record.now())
-        elif save is not False and saved_attempt.is_unfinished(known):
-            case, student = known.cases.get(known.active, ""), known.student
-            self.label = WorkLabel(exercise=known.active, case=case, student=student, created=record.now())
-        # Finished work is kept only until the block ends, and is no reason to refuse.
+        # Content without a label is kept only for a rollback, so a full disk is no reason to refuse.
         self._transaction = undo.ContentTransaction(lab.paths, None if save and not self.label else save)
 
     @contextlib.contextmanager
@@ -110,14 +136,14 @@ class Replacement:
                 pool.cancel()
 
     def commit(self) -> None:
-        """From here on, a failure no longer brings the replaced content back."""
+        """Turn the replaced work into a snapshot. After that, a failure no longer brings it back."""
         paths = self._lab.paths
         if self.label and undo.has_content(paths):
             self.saved = saved_work.commit(paths, self.label)
         undo.discard(paths)
 
     def _roll_back(self, error: BaseException) -> None:
-        """After an error the lab runs again, but Ctrl-C does not wait for a boot."""
+        """Put the previous work back. After an error the lab is also booted; Ctrl-C must end at once."""
         lab = self._lab
         was_open = undo.is_open(lab.paths)
         is_replaced = undo.roll_back(lab.paths)
@@ -163,8 +189,19 @@ class Replacement:
                 command=f"labctl snapshot restore {self.saved}{lab.flag}",
             )
         )
-        for name in saved_work.prune(lab.paths):
-            lab.context.note(Text("Deleted the older saved work {name}.", name=name))
+        for save in surplus_saves(lab, restored=self._restored):
+            snapshot.remove(lab.paths, save.name)
+            report = lab.context.warn if save.is_only_copy else lab.context.note
+            report(_deletion_notice(save))
+
+
+def _deletion_notice(save: SurplusSave) -> Text:
+    return Text(
+        "Deleted the older saved work on {subject} ({name}), because a lab keeps only {count} such snapshots.",
+        subject=save.label.exercise or Text("an exam"),
+        name=save.name,
+        count=saved_work.KEPT,
+    )
 
 
 def restore_in_course(
@@ -183,7 +220,7 @@ def restore_in_course(
         else None
     )
     in_course = bool(attempt or in_exam(lab) or load_record(lab).active)
-    replacement = Replacement(lab, save)
+    replacement = Replacement(lab, save, restored=name)
 
     def commit() -> None:
         if attempt:

@@ -49,10 +49,13 @@ class Course:
     @operation
     def exercises(self) -> results.ExerciseList:
         """List all exercises with the student's progress. The lab need not exist."""
+        from labctl.api.course.unfinished import saved_exercises  # slow to import
+
         course = selection.load_catalog(self.context, self.directories)
         record = selection.load_record(other_labs.working_lab(self.lab), selection.student_of(self.lab))
         description = self.lab.description() if self.lab.exists else None
-        return convert.exercise_list(self.lab.name, course, record, description)
+        saved = saved_exercises(self.lab, course.exercises, description)
+        return convert.exercise_list(self.lab.name, course, record, description, saved)
 
     @operation
     def active_lab(self) -> str:

@@ -27,7 +27,7 @@ from labctl.lab.up import defaults
 
 @dataclass(frozen=True)
 class Choice:
-    """What a name stands for.
+    """The exercise that the argument of `labctl exercise` selects, and the labs that are involved.
 
     lab: the home lab, or the second lab if the exercise is active there.
     exercise: None if the lab can run nothing more of the day.
@@ -212,13 +212,28 @@ def _refuse(choice: Choice, exercise: Exercise) -> None:
 
 
 def saved_work(choice: Choice, other_lab: str | None) -> results.SavedWork | None:
-    """The work from which start() can continue the exercise, also in the second lab that it would offer."""
+    """Return the work from which start() can continue, also in the second lab that it would offer."""
     from labctl.api.course.unfinished import to_continue  # slow to import
 
     if exercise := choice.elsewhere:
         second = LabHandle(choice.plan(exercise, other_lab).name, choice.home.context)
         return to_continue(second, exercise, choice.student)
     return to_continue(choice.lab, choice.exercise, choice.student) if choice.exercise else None
+
+
+def work_at_risk(
+    choice: Choice, other_lab: str | None, *, reset: bool, resume: bool
+) -> results.SavedWork | None:
+    """Return the saved work that start() would delete to make room for the current work."""
+    from labctl.api.course import saving  # slow to import
+
+    lab, exercise = choice.lab, choice.exercise
+    if elsewhere := choice.elsewhere:
+        lab, exercise = LabHandle(choice.plan(elsewhere, other_lab).name, choice.home.context), elsewhere
+    if exercise is None or _resumes(lab, exercise, reset=reset):
+        return None
+    continued = saved_work(choice, other_lab) if resume else None
+    return saving.work_at_risk(lab, continued.snapshot if continued else "")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -381,7 +396,7 @@ def _to_clear(choice: Choice) -> set[str]:
 
 
 def _link(choice: Choice, exercise: Exercise, lab: LabHandle, record: CourseProgress) -> dict[str, object]:
-    """The fields of the lab's state that say how the student got there."""
+    """Return the fields of CourseProgress that record the track followed, and a second lab's home lab."""
     link: dict[str, object] = {
         "track": choice.track or (record.track if exercise.id == record.active else "")
     }

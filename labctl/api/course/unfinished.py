@@ -3,24 +3,27 @@
 from __future__ import annotations
 
 import logging
+from collections.abc import Iterable
 
 from labctl.api.common.exam_rules import in_exam
 from labctl.api.common.handle import LabHandle, operation
-from labctl.api.course import results, selection
+from labctl.api.course import other_labs, results, selection
 from labctl.base.errors import LabError
 from labctl.base.text import Text
+from labctl.course import needs
 from labctl.course.files.exercise import Exercise
 from labctl.course.records import student as students
 from labctl.course.saved_attempt import is_unfinished
-from labctl.lab.snapshots import saved_work
-from labctl.lab.snapshots.saved_work import WorkLabel
+from labctl.lab.snapshots import saved_work, snapshot
+from labctl.lab.snapshots.saved_work import SurplusSave, WorkLabel
+from labctl.labfile.model import LabSpec
 
 log = logging.getLogger(__name__)
 
 
 @operation
 def unfinished_work(lab: LabHandle) -> list[str]:
-    """A sentence for each exercise or exam that `down` would delete. A damaged lab raises no error."""
+    """Return a sentence for each exercise or exam that `down` would delete, even in a damaged lab."""
     sentences: list[str] = [Text("An exam is open in lab {lab}.", lab=lab.name)] if in_exam(lab) else []
     try:
         exercises = _unfinished_exercises(lab)
@@ -34,7 +37,7 @@ def unfinished_work(lab: LabHandle) -> list[str]:
 
 
 def _unfinished_exercises(lab: LabHandle) -> list[str]:
-    """Their ids, the active one first. Raises UsageError, BadFile."""
+    """Return the ids of the unfinished exercises, the active one first. Raises UsageError, BadFile."""
     record = selection.load_record(lab)
     active = [record.active] if is_unfinished(record) else []
     saved = [label.exercise for label in _unpassed(lab).values()]
@@ -42,22 +45,58 @@ def _unfinished_exercises(lab: LabHandle) -> list[str]:
 
 
 def to_continue(lab: LabHandle, exercise: Exercise, student: str) -> results.SavedWork | None:
-    """The student's latest saved work on an exercise, unless that is active."""
+    """Return the student's latest saved work on an exercise, unless that exercise is active."""
     record = selection.load_record(lab, student)
     if record.active == exercise.id and record.belongs_to(student):
         return None
     for name, label in reversed(_unpassed(lab).items()):
         is_wanted = label.exercise == exercise.id and exercise.case in ("", label.case)
-        if is_wanted and students.key(label.student) == students.key(student):
+        if is_wanted and _belongs_to(label, student):
             return results.SavedWork(lab=lab.name, exercise=exercise.id, snapshot=name, created=label.created)
     return None
 
 
+def saved_exercises(home: LabHandle, exercises: Iterable[Exercise], description: LabSpec | None) -> set[str]:
+    """Return the ids of the exercises that the student can continue from saved work.
+
+    description: of the home lab, if it exists. An exercise that this lab cannot run is saved in a second lab.
+    """
+    student = selection.student_of(home)
+
+    def saved_in(lab: LabHandle) -> set[str]:
+        return {label.exercise for label in _unpassed(lab).values() if _belongs_to(label, student)}
+
+    saved = saved_in(home)
+    elsewhere = {exercise.id for exercise in exercises if description and needs.unmet(exercise, description)}
+    for other, state in other_labs.states(home):
+        if state.belongs_to(student):
+            saved |= saved_in(other) & elsewhere
+    return saved
+
+
+def surplus_saves(lab: LabHandle, *, restored: str, upcoming: WorkLabel | None = None) -> list[SurplusSave]:
+    """Return the saved work that exceeds the lab's limit.
+
+    restored: the snapshot to which the lab returns, or "". The lab itself then holds that work.
+    upcoming: the label of work that is about to be saved, and so needs a place as well.
+    """
+    saved = saved_work.labels(lab.paths)
+    obsolete = [name for name, label in saved.items() if _is_passed_since(label)]
+    if upcoming:
+        saved[snapshot.next_numbered(lab.paths, saved_work.PREFIX)] = upcoming
+    return saved_work.surplus(saved, [*obsolete, restored])
+
+
+def _belongs_to(label: WorkLabel, student: str) -> bool:
+    return students.key(label.student) == students.key(student)
+
+
 def _unpassed(lab: LabHandle) -> dict[str, WorkLabel]:
-    """The saved work on exercises that its student has not passed since, oldest first."""
-    unpassed = {}
-    for name, label in saved_work.labels(lab.paths).items():
-        history = students.load(label.student).exercises.get(label.exercise) if label.exercise else None
-        if label.exercise and (history is None or history.passed < label.created):
-            unpassed[name] = label
-    return unpassed
+    """Return the saved work on exercises that its student has not passed since, oldest first."""
+    labels = saved_work.labels(lab.paths)
+    return {name: label for name, label in labels.items() if label.exercise and not _is_passed_since(label)}
+
+
+def _is_passed_since(label: WorkLabel) -> bool:
+    history = students.load(label.student).exercises.get(label.exercise) if label.exercise else None
+    return history is not None and history.passed >= label.created

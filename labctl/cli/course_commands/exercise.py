@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl.api.common.handle import valid_lab_name
-from labctl.base.errors import BAD_FILE, OK, BadFile, LabError
+from labctl.base.errors import BAD_FILE, FAILED, OK, BadFile, LabError
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Joined, Text
 from labctl.cli.course_commands import exercise_show, exercise_test, lesson, second_lab
 from labctl.cli.output import console, course_output
 from labctl.cli.output.course_output import RESULTS
 from labctl.cli.output.start_output import StartOutput
-from labctl.cli.output.work_questions import NoSaveOption, replacing_work, wants_to_continue
+from labctl.cli.output.work_questions import NoSaveOption, may_displace, replacing_work, wants_to_continue
 from labctl.cli.parsing.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import (
@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from labctl.api.course.results import ExerciseInfo, ExerciseList, Started
 
 MARKS = {"done": "✔", "open": "▶", "todo": " "}
+HAS_SAVED_WORK = Text("  (saved work)")
 ResetOption = Annotated[
     bool,
     typer.Option(
@@ -140,13 +141,15 @@ def _print_days(result: ExerciseList) -> None:
                 remarks.append(Text("  (needs virtual machines)"))
             if exercise.solved and exercise.state == "done":
                 remarks.append(Text("  (used the solution)"))
+            if exercise.saved:
+                remarks.append(HAS_SAVED_WORK)
             console.labelled(
                 f"  {MARKS[exercise.state]} {exercise.id:24} ", Joined("", [exercise.title, *remarks])
             )
 
 
 def _print_path(result: ExerciseList) -> None:
-    """Printed last, so that it stays on the screen below the long list."""
+    """Print the beginners' path. It comes last, so that it stays on the screen below the long list."""
     exercises = result.beginners_path
     hours = round(sum(exercise.minutes or 0 for exercise in exercises) / 60)
     console.line("")
@@ -164,7 +167,8 @@ def _print_path(result: ExerciseList) -> None:
             console.heading(Joined("  ", ["", stage.title, _count_done(stage.exercises)]))
         minutes = Text("{minutes:3} min", minutes=exercise.minutes) if exercise.minutes else " " * 7
         prefix = f"{number:4} {MARKS[exercise.state]} {exercise.id:{width}} "
-        console.labelled(Joined("", [prefix, minutes, "  "]), exercise.title)
+        title = Joined("", [exercise.title, HAS_SAVED_WORK]) if exercise.saved else exercise.title
+        console.labelled(Joined("", [prefix, minutes, "  "]), title)
 
 
 def start(
@@ -218,6 +222,13 @@ def start(
     if can_ask and not (agreed or reset or resume):
         work = session.with_context(on_event=None).saved_work(name, other_lab=second)
         resume = work is not None and wants_to_continue(work)
+
+    if can_ask and not (agreed or no_save):
+        from labctl.api.course.following import work_at_risk_of_start
+
+        quiet = session.with_context(on_event=None)
+        if not may_displace(work_at_risk_of_start(quiet, name, reset=reset, resume=resume, other_lab=second)):
+            raise typer.Exit(FAILED)
 
     def start_exercise(save: bool | None) -> Started:
         with nullcontext(console.show_event) if as_json else output.following() as on_event:

@@ -1,6 +1,6 @@
 """The questions about unfinished work: before it is lost, and when it can be continued.
 
-None is asked without a terminal. Scripts may have one, so the frequent questions end after a minute.
+They are asked only on a terminal. A script may have one, so the frequent questions end after a minute.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated, TypeVar
 import typer
 
 from labctl.base.errors import LabError
+from labctl.base.paths import lab_flag
 from labctl.base.text import Text
 from labctl.base.times import epoch
 from labctl.cli.output import console
@@ -39,6 +40,15 @@ def may_restart_exam(lab: str) -> bool:
     return not in_exam(LabHandle(lab)) or console.confirm(question, default=False)
 
 
+def may_start_exam(lab: str, *, reset: bool) -> bool:
+    """As may_replace_work_in(). Without `reset`, an open exam only continues, and replaces nothing."""
+    from labctl.api.common.exam_rules import in_exam
+    from labctl.api.common.handle import LabHandle, require_root
+
+    require_root()
+    return (in_exam(LabHandle(lab)) and not reset) or may_replace_work_in(lab)
+
+
 def unfinished_in(labs: Iterable[str]) -> list[str]:
     """A sentence for each exercise or exam that the removal of these labs would delete."""
     from labctl.api.common.handle import LabHandle
@@ -48,7 +58,10 @@ def unfinished_in(labs: Iterable[str]) -> list[str]:
 
 
 def may_remove(unfinished: Sequence[str], keep_command: str) -> bool:
-    """unfinished: as from unfinished_in().  keep_command: only powers off."""
+    """Ask whether labs may be removed with their unfinished work.
+
+    unfinished: as from unfinished_in().  keep_command: the alternative, which only powers them off.
+    """
     if not unfinished:
         return True
     for sentence in unfinished:
@@ -57,6 +70,11 @@ def may_remove(unfinished: Sequence[str], keep_command: str) -> bool:
         "`{keep}` would keep this work. Without an answer in a minute, it is deleted. Delete it?",
         keep=keep_command,
     )
+    return _may_delete(question)
+
+
+def _may_delete(question: str) -> bool:
+    """Enter declines. No answer agrees, because the terminal may belong to a script."""
     is_agreed = console.confirm_within(question, ANSWER_SECONDS, default=False)
     if is_agreed is False:
         console.note(Text("Nothing was changed."))
@@ -68,9 +86,44 @@ def wants_to_continue(work: SavedWork) -> bool:
         "Your unfinished work on {id} was saved at {time}. Without an answer in a minute, the exercise starts"
         " from the beginning. Continue that work?",
         id=work.exercise,
-        time=time.strftime("%Y-%m-%d %H:%M", time.localtime(epoch(work.created))),
+        time=_time_of(work),
     )
     return bool(console.confirm_within(question, ANSWER_SECONDS, default=True))
+
+
+def may_displace(work: SavedWork | None) -> bool:
+    """Ask whether older saved work may be deleted to make room for the current work. None needs no question."""
+    if work is None:
+        return True
+    console.warning(
+        Text(
+            "Lab {lab} cannot keep more unfinished work. To save the current work, your work on {subject} from"
+            " {time} must be deleted. Instead, you can add --no-save, or delete another `unfinished-` snapshot"
+            " that `{list}` shows.",
+            lab=work.lab,
+            subject=work.exercise or Text("an exam"),
+            time=_time_of(work),
+            list=f"labctl snapshot list{lab_flag(work.lab)}",
+        )
+    )
+    return _may_delete(Text("Without an answer in a minute, it is deleted. Delete it?"))
+
+
+def may_replace_work_in(lab: str, *, restored: str = "") -> bool:
+    """As may_displace(), for a command that replaces the content of this lab."""
+    from labctl.api.common.handle import LabHandle, require_root
+
+    require_root()
+    handle = LabHandle(lab)
+    if not handle.paths.course.exists():  # a lab without a course need not load it
+        return True
+    from labctl.api.course.saving import work_at_risk
+
+    return may_displace(work_at_risk(handle, restored))
+
+
+def _time_of(work: SavedWork) -> str:
+    return time.strftime("%Y-%m-%d %H:%M", time.localtime(epoch(work.created)))
 
 
 def replacing_work(command: Callable[[bool | None], T], *, no_save: bool, can_ask: bool) -> T:

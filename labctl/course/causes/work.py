@@ -167,7 +167,17 @@ def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
     """Record the nodes' files. A node that does not answer merely gives no evidence later."""
     paths = Vocabulary(exercise, env.variables).paths
     request = {"record": True, "paths": paths, "background": env.is_slow}  # emulated nodes need seconds
-    in_parallel(lambda name: _run(env.node(name), request), exercise.nodes)
+    in_parallel(lambda name: _run(env.node(name), request), env.node_names)
+
+
+def first_change(env: ExerciseEnv) -> str:
+    """Describe one change on any node since record_start(), for the log. Returns "" if there is none."""
+
+    def change_on(name: str) -> str:
+        change = _run(env.node(name), {"first_change": True}).get("first_change", "it does not answer")
+        return f"{name}: {change}" if change else ""
+
+    return next(filter(None, in_parallel(change_on, env.node_names)), "")
 
 
 def read_work(

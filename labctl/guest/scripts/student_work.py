@@ -2,7 +2,7 @@
 
 Argument: JSON with "paths", those that the exercise names, and "record": true for the start, possibly in the
 "background". A report's request may have "cib" (return the start's CIB), "since" (the journal from that time)
-and "units" (their logs).
+and "units" (their logs). With "first_change": true, the answer only names one difference from the start.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ CIB_FILE = "/var/lib/pacemaker/cib/cib.xml"
 HISTORY_FILE = "/root/.bash_history"
 RUNNING_UNITS = "/run/systemd/units"  # has a link for each unit from its start (src/core/unit.c in systemd)
 SEARCHED = ("/etc", "/root", "/home", "/srv", "/opt", "/usr/local", "/usr/lib/ocf/resource.d")
+SCRATCH = ("/tmp", "/var/tmp", "/mnt", "/var/www")  # noqa: S108 - work in them explains no failed check
 MAX_DEPTH, NAMED_DEPTH = 6, 2  # below SEARCHED, and below a directory that the exercise names
 MAX_ENTRIES, MAX_FILE_BYTES, MAX_CHANGES, MAX_LINES, MAX_LINE_LENGTH = 20_000, 65_536, 300, 200, 1000
 # A directory with more new files is a program's data, in which only the settings are read.
@@ -31,14 +32,18 @@ MOST_WRITTEN_BY_HAND, SETTINGS_SUFFIXES = 15, (".conf", ".cnf")
 # Programs write these by themselves, or they are large and never part of a task.
 IGNORED = re.compile(
     r"^/(?:dev|proc|sys)(?:/|$)|^/etc/(?:ssl|pki|rc\w\.d|alternatives|selinux|mtab|adjtime|lvm/(?:archive|backup))\b"
+    r"|^/usr/local/lib/labctl(?:/|$)|/__pycache__(?:/|$)"
     r"|/\.(?:cache|local|targetcli|\w+_history|lesshst|viminfo|pwd\.lock)$|/known_hosts|(?:~|-|\.sw\w|\.bak|\.old)$"
 )
 # Only their names are compared: they have secrets, logs, or the software of packages.
 UNREAD = re.compile(r"shadow$|\.log$|^/(?:run|var/log|var/mail|usr/(?!local))")
 # A stat() hangs if the server or the cluster of such a file system is gone.
 BLOCKING_TYPES = ("nfs", "nfs4", "gfs2", "ocfs2", "cifs", "autofs")
+# These start on demand or late in a boot. The journal is not among them, so a reboot counts as a change.
+STARTS_BY_ITSELF = re.compile(r"labctl-|pcsd|dbus|user[@-]|systemd-(?!journald)")
 PROGRAM_DIRECTORY = re.compile(r"/etc/[^/.]+")
 SETTING = re.compile(r"([A-Za-z][\w.-]*)\s*[=: \t]\s*(\S.*)")
+CONFIGURATION = re.compile(r"<configuration>.*</configuration>", re.DOTALL)  # without the CIB's counters
 JOURNAL = ("journalctl", "--no-pager", "--quiet", "--output=short-unix")
 JOURNAL_SECONDS = 20
 
@@ -48,6 +53,8 @@ def main(request: Mapping[str, Any]) -> None:
         if request.get("background"):
             detach()
         record(request["paths"])
+    elif request.get("first_change"):
+        print(json.dumps({"first_change": next(changes_since_start(), "")}))
     else:
         print(json.dumps(report(request)))
 
@@ -67,21 +74,18 @@ def record(paths: Sequence[str]) -> None:
     for path, status in entries(paths).items():
         files[path] = [signature(status), *(checksum(line) for line in lines_of(path, status))]
     with open(START_FILE, "w", encoding="utf-8") as file:
-        json.dump({"format": FORMAT, "cib": read(CIB_FILE), "files": files}, file)
+        json.dump({"format": FORMAT, "cib": read(CIB_FILE), "paths": list(paths), "files": files}, file)
 
 
 def report(request: Mapping[str, Any]) -> dict[str, Any]:
-    """The changes are missing if the start was not recorded."""
+    """Return the requested logs, and the student's changes if the start was recorded."""
     answer: dict[str, Any] = {"journal": [], "units": {}}
     if request.get("since"):
         answer["journal"] = journal("--lines=300", f"--since=@{request['since']:.3f}")
     for unit in request.get("units", ()):
         answer["units"][unit] = journal("--lines=30", f"--unit={unit}")
-    try:
-        start = json.loads(read(START_FILE))
-    except ValueError:
-        return answer
-    if start.get("format") != FORMAT:
+    start = recorded_start()
+    if not start:
         return answer
     current = entries(request["paths"])
     changes = changed_files(start["files"], current)
@@ -98,6 +102,51 @@ def report(request: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
+def recorded_start() -> dict[str, Any]:
+    """Return what record() has stored; {} if that is missing or has another format."""
+    try:
+        start = json.loads(read(START_FILE))
+    except ValueError:
+        return {}
+    return dict(start) if start.get("format") == FORMAT else {}
+
+
+def changes_since_start() -> Iterator[str]:
+    """Yield a description of each sign that somebody has worked on this node.
+
+    Unlike report(), it also counts deleted files, changed comments and temporary files.
+    """
+    start = recorded_start()
+    if "paths" not in start:  # older versions did not store them
+        yield "the start was not recorded"
+        return
+    began = os.stat(START_FILE).st_mtime
+    if os.path.exists(HISTORY_FILE) and os.stat(HISTORY_FILE).st_mtime > began:
+        yield "a command was typed"
+    if CONFIGURATION.findall(start["cib"]) != CONFIGURATION.findall(read(CIB_FILE)):
+        yield "the CIB has changed"
+    for service, started in service_starts().items():
+        if started > began and not STARTS_BY_ITSELF.match(service):
+            yield f"{service} was started"
+    current = entries(start["paths"])
+    for path in sorted({*start["files"], *current} - {START_FILE}):
+        if path not in current or path not in start["files"]:
+            yield f"{path} was created or deleted"
+        elif not is_unchanged(start["files"][path][0], current[path]):
+            yield f"{path} has changed"
+    for directory in SCRATCH:
+        for path, status in files_below([(directory, NAMED_DEPTH)]).items():
+            if status.st_mtime > began and not stat.S_ISDIR(status.st_mode):
+                yield f"{path} has changed"
+
+
+def is_unchanged(old_signature: str, status: os.stat_result) -> bool:
+    """Compare a file with its signature. A directory's time also changes with each file that is ignored."""
+    if stat.S_ISDIR(status.st_mode):
+        return old_signature.startswith(f"{access(status)} ")
+    return old_signature == signature(status)
+
+
 def mounts() -> Iterator[list[str]]:
     """Yield the mount point and the type of each file system (proc_pid_mounts(5))."""
     return (line.split()[1:3] for line in read("/proc/self/mounts").splitlines())
@@ -105,7 +154,6 @@ def mounts() -> Iterator[list[str]]:
 
 def entries(paths: Sequence[str]) -> dict[str, os.stat_result]:
     """The files in SEARCHED, those below the named paths, and those beside these and their parents."""
-    blocking = tuple(f"{point}/" for point, kind in mounts() if kind in BLOCKING_TYPES)
     depths = dict.fromkeys(SEARCHED, MAX_DEPTH)
     for path in paths:
         depths.setdefault(path, NAMED_DEPTH)
@@ -114,6 +162,13 @@ def entries(paths: Sequence[str]) -> dict[str, os.stat_result]:
         while parent != "/":
             parent = os.path.dirname(parent)
             depths.setdefault(parent, 1)
+    searched = tuple(f"{root}/" for root in SEARCHED)
+    return files_below([(root, depth) for root, depth in depths.items() if not root.startswith(searched)])
+
+
+def files_below(roots: Sequence[tuple[str, int]]) -> dict[str, os.stat_result]:
+    """Return the status of each file, by path. roots: each directory with the depth to which it is read."""
+    blocking = tuple(f"{point}/" for point, kind in mounts() if kind in BLOCKING_TYPES)
     found: dict[str, os.stat_result] = {}
 
     def is_skipped(path: str) -> bool:
@@ -129,9 +184,8 @@ def entries(paths: Sequence[str]) -> dict[str, os.stat_result]:
                 if depth > 1 and stat.S_ISDIR(status.st_mode):
                     walk(path, depth - 1)
 
-    searched = tuple(f"{root}/" for root in SEARCHED)
-    for directory, depth in depths.items():
-        if not directory.startswith(searched) and not is_skipped(directory):
+    for directory, depth in roots:
+        if not is_skipped(directory):
             walk(directory, depth)
     return found
 

@@ -6,9 +6,9 @@ Such a snapshot is the directory of a transaction (undo.py) under a new name, so
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from pydantic import ValidationError
 
@@ -21,7 +21,7 @@ from labctl.labfile.sections import Frozen
 PREFIX = "unfinished-"
 LABEL = "work.json"
 KEPT = 5
-PROTECTED = 3  # this many of the newest are always kept, even if they belong to the same exercise
+PROTECTED = 3  # this many of the newest are not deleted in favour of newer work on the same exercise
 
 
 class WorkLabel(Frozen):
@@ -72,29 +72,36 @@ def commit(paths: LabPaths, label: WorkLabel) -> str:
     return name
 
 
-def prune(paths: LabPaths) -> list[str]:
-    """Delete snapshots of students' unfinished work until KEPT remain, and return the deleted names.
+class SurplusSave(NamedTuple):
+    """A snapshot of unfinished work that exceeds the limit.
 
-    The caller must hold the lab's lock.
+    is_only_copy: its student has neither passed the exercise since, nor any newer work on it.
     """
-    saved, deleted = labels(paths), []
-    while len(saved) > KEPT:
-        subjects = [(label.student, label.exercise) for label in saved.values()]
-        # Prefer old work of which the same student has a newer snapshot.
-        name = list(saved)[_least_needed(subjects)]
-        snapshot.remove(paths, name)
-        deleted.append(name)
-        del saved[name]
-    return deleted
+
+    name: str
+    label: WorkLabel
+    is_only_copy: bool
 
 
-def _least_needed(subjects: Sequence[tuple[str, str]]) -> int:
-    """Return the index of the saved work to delete. subjects: each one's (student, exercise), oldest first.
+def surplus(saved: Mapping[str, WorkLabel], obsolete: Sequence[str]) -> list[SurplusSave]:
+    """Choose the snapshots to delete so that KEPT remain, the least valuable first.
 
-    It prefers the oldest one whose subject also has a newer snapshot, so that repeated resets of one exercise
-    do not displace the work on others. The newest PROTECTED are never chosen; the fallback is the oldest.
+    saved: as from labels().  obsolete: the names of those that the student no longer needs.
     """
-    for index, subject in enumerate(subjects[:-PROTECTED]):
-        if subject in subjects[index + 1 :]:
-            return index
-    return 0
+    remaining, chosen = dict(saved), []
+    while len(remaining) > KEPT:
+        expendable = [name for name in obsolete if name in remaining] or _superseded(remaining)
+        name = (expendable or list(remaining))[0]
+        chosen.append(SurplusSave(name, remaining.pop(name), is_only_copy=not expendable))
+    return chosen
+
+
+def _superseded(saved: Mapping[str, WorkLabel]) -> list[str]:
+    """Return the snapshots whose student has a newer one of the same exercise, oldest first.
+
+    They are deleted early, so that repeated resets of one exercise do not displace the work on others. The
+    newest PROTECTED are not among them, because a student may want to undo a recent reset.
+    """
+    names = list(saved)
+    subjects = [(label.student, label.exercise) for label in saved.values()]
+    return [name for index, name in enumerate(names[:-PROTECTED]) if subjects[index] in subjects[index + 1 :]]

@@ -90,13 +90,27 @@ def test_a_terminal_offers_to_continue_and_a_script_starts_again(lab, work):
     assert document(lab, "finish")["saved"] != saved
     assert "continued" not in document(lab, "exercise", EXERCISE)
     assert not work()
+    lab.on("node1", "touch", "/root/other-work")
     restored = labctl(lab, "snapshot", "restore", saved)
     assert "labctl snapshot restore unfinished-" in restored.stderr
     assert work()
 
 
+@pytest.mark.parametrize(
+    ("command", "is_saved"),
+    [("true", False), ("cat /etc/hosts", False), ("rm /etc/issue", True), ("touch /tmp/a", True), (UNBLOCK, True)],
+)
+def test_only_an_attempt_with_a_change_is_saved(lab, command, is_saved):
+    labctl(lab, "exercise", EXERCISE, "--reset", "--no-save")
+    lab.on("node1", "sh", "-c", command)
+    if not is_saved:
+        labctl(lab, "check", check=False)
+    assert ("saved" in document(lab, "exercise", OTHER)) is is_saved
+
+
 def test_the_page_offers_to_continue(lab, work, tab):
     labctl(lab, "exercise", OTHER)
+    lab.on("node1", "touch", "/root/other-work")
     with serving(lab.name, env=lab.env) as client:
         tab.open(client.url)
         tab.go("course")

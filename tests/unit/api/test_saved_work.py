@@ -13,6 +13,7 @@ from labctl import Context, Lab
 from labctl.api.common import exercise_env
 from labctl.api.common.handle import LabHandle
 from labctl.api.course import saving, selection, starting
+from labctl.api.course.following import work_at_risk_of_start
 from labctl.api.course.unfinished import unfinished_work
 from labctl.base import events
 from labctl.base.errors import FAILED, OK, ActionFailed, Busy, HostLacks
@@ -140,6 +141,40 @@ def test_resets_of_one_exercise_displace_no_other_work(course, paths):
     assert mine in snapshot.names(paths)
 
 
+@pytest.fixture
+def at_the_limit(course):
+    """FIRST is the oldest of five saved exercises, and a sixth one is open."""
+    for name in (SECOND, *MORE[:-1]):
+        course.start(name)
+
+
+def saved_exercises(course):
+    return [exercise.id for exercise in course.exercises().exercises if exercise.saved]
+
+
+@pytest.mark.usefixtures("at_the_limit")
+def test_a_script_is_told_whose_work_was_deleted(course, seen):
+    assert saved_exercises(course) == [FIRST, SECOND, *MORE[:3]]
+    assert saving.work_at_risk(course.lab).exercise == FIRST
+    course.start(MORE[-1])
+    assert saved_exercises(course) == [SECOND, *MORE[:4]]
+    [warning] = [event.message for event in seen if isinstance(event, events.Warned)]
+    assert FIRST in warning
+
+
+@pytest.mark.usefixtures("at_the_limit")
+@pytest.mark.parametrize("reason", ["passed", "continued"])
+def test_work_that_is_no_longer_needed_is_deleted_first(course, paths, seen, reason):
+    if reason == "passed":
+        record_pass(paths, MORE[1])
+    target = MORE[-1] if reason == "passed" else MORE[1]
+    assert work_at_risk_of_start(course, target, reset=False, resume=True) is None
+    course.start(target, resume=True)
+    kept = [label.exercise for label in saved_work.labels(paths).values()]
+    assert kept == [FIRST, SECOND, MORE[0], *MORE[2:4]]
+    assert not any(isinstance(event, events.Warned) for event in seen)
+
+
 def test_the_snapshots_of_saved_work_stay_until_its_exercise_starts_again(course, tmp_path, paths):
     file = tmp_path / "course" / f"{FIRST}.yaml"
     cleanup = {"cleanup": [{"on": "host", "run": "labctl snapshot delete mine"}]}
@@ -244,6 +279,27 @@ def test_without_space_a_terminal_asks(course, monkeypatch, line):
     with typing(monkeypatch, "y\n"):
         assert run(line.split()) == OK
     assert state(course)[1] != "work"
+
+
+@pytest.mark.usefixtures("at_the_limit")
+@pytest.mark.parametrize("line", [f"exercise {MORE[-1]}", "finish", "snapshot restore fresh-nodes"])
+def test_a_terminal_asks_before_saved_work_is_deleted(course, monkeypatch, capsys, line):
+    before = state(course)
+    with typing(monkeypatch, "\n"):
+        assert run(line.split()) == FAILED
+    assert FIRST in capsys.readouterr().err
+    assert (state(course), FIRST in saved_exercises(course)) == (before, True)
+    with typing(monkeypatch, "y\n"):
+        assert run(line.split()) == OK
+    assert FIRST not in saved_exercises(course)
+
+
+@pytest.mark.usefixtures("at_the_limit")
+def test_nothing_is_at_risk_if_nothing_is_saved(course, monkeypatch):
+    assert work_at_risk_of_start(course, MORE[-2], reset=False, resume=False) is None  # it is active
+    with typing(monkeypatch, "\n"):
+        assert run(["exercise", MORE[-1], "--no-save"]) == OK
+    assert FIRST in saved_exercises(course)
 
 
 @pytest.mark.parametrize(("keys", "content"), [("\n", "work"), ("n\n", FIRST), ("", FIRST)])

@@ -1,8 +1,8 @@
 // Asking before an action, and showing the command that does the same.
-import { t } from "../state/language.js";
+import { language, t } from "../state/language.js";
 import { run } from "../state/operations.js";
 import { useQuery } from "../state/query.js";
-import { ofLab } from "../state/server.js";
+import { ofLab, request } from "../state/server.js";
 import { state, update } from "../state/store.js";
 import { closeDialog, showDialog } from "../state/views.js";
 import { Command } from "../ui/command.js";
@@ -27,6 +27,31 @@ export function CommandPreview({ action }) {
 }
 
 const NO_SPACE = ["exercise.cannot_save", "snapshot.no_space", "snapshot.disk_full"];
+
+export const savedTime = ({ created }) =>
+  new Date(created).toLocaleString(language(), { dateStyle: "medium", timeStyle: "short" });
+
+/** Runs an action that saves the current work, but asks first if older work must make room for it. */
+async function runUnlessWorkIsLost(action, onStart) {
+  let work;
+  try {
+    work = await request("POST", ofLab("work-at-risk"), { body: action });
+  } catch ({ problem }) {
+    update({ toast: { problem } });
+    return null;
+  }
+  if (!work) return runSaving(action, onStart);
+  const chosen = await choose(action, {
+    title: t("Delete older saved work?"),
+    text: t(
+      "The lab cannot keep more unfinished work. To save the current work, your work on {subject} from {time} must be deleted.",
+      { subject: work.exercise || t("the exam"), time: savedTime(work) },
+    ),
+    verb: t("Delete the older work"),
+    instead: { verb: t("Discard the current work"), action: { ...action, save: false } },
+  });
+  return chosen && runSaving(chosen, onStart);
+}
 
 async function runSaving(action, onStart) {
   const result = await run(action, onStart);
@@ -58,13 +83,19 @@ async function runSaving(action, onStart) {
  * Runs the action if the user agrees. Resolves as run() does, or to null if the user declines.
  * title, text, verb: the question, the consequence, and the button.  onStart: as for run().
  * details: an element below the text.  instead: the verb and the action of a second button.
- * saves: the action saves unfinished work; if there is no space for that, a second question follows.
+ * saves: the action saves unfinished work; if there is no room for that, a second question follows.
  */
-export function confirm(action, { title, text, details, verb, instead, kind = "danger", saves, onStart }) {
+export async function confirm(action, { saves, onStart, ...question }) {
+  const chosen = await choose(action, question);
+  return chosen && (saves ? runUnlessWorkIsLost : run)(chosen, onStart);
+}
+
+/** Shows the dialog of confirm(). Resolves to the action of the button that the user selects, or to null. */
+function choose(action, { title, text, details, verb, instead, kind = "danger" }) {
   return new Promise((resolve) => {
     function answer(chosen) {
       closeDialog();
-      resolve(chosen && (saves ? runSaving : run)(chosen, onStart));
+      resolve(chosen);
     }
     showDialog(() => {
       const footer = html`

@@ -170,6 +170,10 @@ function Entry({ exercise }) {
         <br />
         <span class="small muted">${facts.filter(Boolean).join(" · ")}</span>
       </span>
+      ${exercise.saved &&
+      html`
+        <${Badge} tone="info" data-saved>${t("saved work")}<//>
+      `}
       ${exercise.needs &&
       html`
         <${Badge} title=${exercise.unsupported || exercise.needs}>${labBadge(exercise)}<//>

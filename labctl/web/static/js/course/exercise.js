@@ -181,13 +181,7 @@ function Exercise({ exercise, listing, isReading }) {
       html`
         <${ExampleOffer} />
       `}
-      <${Tasks} exercise=${exercise} graded=${check?.result.marks} checking=${Boolean(checking)}>
-        ${check &&
-        !check.result.done &&
-        html`
-          <${NotPassed} operation=${check} />
-        `}
-      <//>
+      <${Tasks} exercise=${exercise} check=${check} checking=${Boolean(checking)} />
       ${checking &&
       html`
         <${Revealed} cause=${checking.id}>
@@ -249,22 +243,6 @@ function Heading({ exercise }) {
         <p class="aim"><${Prose} text=${exercise.aim} /></p>
       `}
     </div>
-  `;
-}
-
-function NotPassed({ operation: { id, result: grade } }) {
-  return html`
-    <${Revealed} cause=${`result of ${id}`}>
-      <${Notice} tone="warn" role="status" data-grade="failed">
-        <b>${t("The last check did not pass.")}</b>
-        <p>${t("Under each open task, compare what was expected with what was found.")}</p>
-        ${grade.notes.map(
-          (note) => html`
-            <p class="small"><${Prose} text=${note} /></p>
-          `,
-        )}
-      <//>
-    <//>
   `;
 }
 

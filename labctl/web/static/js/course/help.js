@@ -9,13 +9,18 @@ import { Steps } from "./steps.js";
 
 const revealed = new Set();
 
+/** Calls `reveal` once for each `cause`, even if the view is opened again later. */
+export function useOnce(cause, reveal) {
+  useEffect(() => {
+    if (cause && !revealed.has(cause)) reveal();
+    revealed.add(cause);
+  }, [cause]);
+}
+
 /** Scrolls its content into view, once for each `cause`: the operation or event that produced it. */
 export function Revealed({ cause, block = "nearest", children }) {
   const element = useRef();
-  useEffect(() => {
-    if (cause && !revealed.has(cause)) element.current.scrollIntoView({ block });
-    revealed.add(cause);
-  }, [cause]);
+  useOnce(cause, () => element.current.scrollIntoView({ block }));
   return html`
     <div class="revealed" ref=${element}>${children}</div>
   `;

@@ -3,9 +3,10 @@ import { t } from "../state/language.js";
 import { state } from "../state/store.js";
 import { Command } from "../ui/command.js";
 import { Notice } from "../ui/controls.js";
-import { html } from "../ui/html.js";
+import { html, useEffect, useRef } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { Prose } from "../ui/prose.js";
+import { useOnce } from "./help.js";
 
 /** Live grading skips the checks that disturb the lab. For those tasks, the last full check counts. */
 function markOf(number, live, graded) {
@@ -19,8 +20,29 @@ function markOf(number, live, graded) {
 
 const skipped = (live, { id }) => live?.points.some((point) => point.id === id && point.status === "skipped");
 
-/** graded: the marks of the attempt's last full check, if there was one. children: shown unless all looks right. */
-export function Tasks({ exercise, graded, checking, children }) {
+/**
+ * Scrolls to the open work in `section`: after a failed check, and when the student has finished a task.
+ * failedCheck: the id of that check's operation.  number: of the current task.
+ */
+function useOpenWorkInView(section, failedCheck, number, checking) {
+  const openWork = () => section.current.querySelector("[aria-current], [data-further], [data-grade]");
+  useOnce(failedCheck && `result of ${failedCheck}`, () => {
+    const element = openWork();
+    const findings = element?.querySelector("details");
+    if (findings) findings.open = true; // the student may have closed them
+    element?.scrollIntoView({ block: "start" });
+  });
+  const previous = useRef(number);
+  useEffect(() => {
+    // A check's tests disturb the lab, so the marks change back and forth while it runs.
+    if (number > previous.current && !checking) openWork()?.scrollIntoView({ block: "nearest" });
+    previous.current = number;
+  }, [number]);
+}
+
+/** check: the operation of the attempt's last full check, if there was one. */
+export function Tasks({ exercise, check, checking }) {
+  const graded = check?.result.marks;
   const { marks, problem, passed } = state.course;
   const live = marks?.exercise === exercise.id ? marks : null;
   const tasks = exercise.tasks.map((text, index) => ({
@@ -37,8 +59,16 @@ export function Tasks({ exercise, graded, checking, children }) {
   // Before any work, everything is missing, and the list would only push the other tasks out of view.
   const hasBegun = state.course.has_typed || Boolean(graded);
   const ready = live?.ok && !current && !others.length;
+  const hasFailed = Boolean(check) && !check.result.done && !ready && !passed && !checking;
+  const verdict =
+    hasFailed &&
+    html`
+      <p class="verdict small" role="status" data-grade="failed">${t("The last check did not pass.")}</p>
+    `;
+  const section = useRef();
+  useOpenWorkInView(section, hasFailed && check.id, current?.number, checking);
   return html`
-    <section class="stack">
+    <section class="stack" ref=${section}>
       <div class="row">
         <h3 class="eyebrow grow">${t("Tasks")}</h3>
         <span class="small muted" role="status">${t("{done} of {total} done", count)}</span>
@@ -46,21 +76,27 @@ export function Tasks({ exercise, graded, checking, children }) {
       <ol class="stack">
         ${tasks.map(
           (task) => html`
-            <${Task} key=${task.number} task=${task} current=${task === current} hasBegun=${hasBegun} />
+            <${Task} key=${task.number} task=${task} current=${task === current} hasBegun=${hasBegun}>
+              ${task === current && verdict}
+            <//>
           `,
         )}
       </ol>
-      ${others.length > 0 &&
-      html`
-        <details class="card" open=${!current && hasBegun}>
-          <summary class="small">${t("Further requirements")}</summary>
-          ${others.map(
-            (finding) => html`
-              <${Finding} problem=${finding} />
-            `,
-          )}
-        </details>
-      `}
+      ${others.length > 0
+        ? html`
+            <div class="stack" data-further>
+              ${!current && verdict}
+              <details class="card" open=${!current && hasBegun}>
+                <summary class="small">${t("Further requirements")}</summary>
+                ${others.map(
+                  (finding) => html`
+                    <${Finding} problem=${finding} />
+                  `,
+                )}
+              </details>
+            </div>
+          `
+        : !current && verdict}
       ${problem &&
       !passed &&
       html`
@@ -69,7 +105,14 @@ export function Tasks({ exercise, graded, checking, children }) {
           <p class="small muted"><${Prose} text=${problem.message} /></p>
         <//>
       `}
-      ${!ready && !passed && !checking && children}
+      ${hasFailed &&
+      check.result.notes.map(
+        (note) => html`
+          <${Notice} tone="warn">
+            <p class="small"><${Prose} text=${note} /></p>
+          <//>
+        `,
+      )}
       ${ready &&
       !passed &&
       !checking &&
@@ -110,7 +153,7 @@ export function NextTask({ exercise }) {
   `;
 }
 
-function Task({ task: { number, text, state: mark, problems }, current, hasBegun }) {
+function Task({ task: { number, text, state: mark, problems }, current, hasBegun, children }) {
   const remark = {
     blocked: t("Depends on another task."),
     unchecked: t("This task has no check of its own."),
@@ -126,7 +169,16 @@ function Task({ task: { number, text, state: mark, problems }, current, hasBegun
           : number}
       </span>
       <div class="stack grow">
-        <p><${Prose} text=${text} /></p>
+        ${mark === "done"
+          ? html`
+              <details class="folded" data-folded>
+                <summary><${Prose} text=${text} /></summary>
+              </details>
+            `
+          : html`
+              <p><${Prose} text=${text} /></p>
+            `}
+        ${children}
         ${remark &&
         html`
           <p class="small muted">${remark}</p>
@@ -147,7 +199,7 @@ function Task({ task: { number, text, state: mark, problems }, current, hasBegun
   `;
 }
 
-function Finding({ problem: { id, expected, found, hint } }) {
+function Finding({ problem: { id, expected, found, lead, hint } }) {
   return html`
     <div class="finding stack" data-check=${id}>
       <dl class="facts">
@@ -161,6 +213,11 @@ function Finding({ problem: { id, expected, found, hint } }) {
             `,
           )}
         </dd>
+        ${lead &&
+        html`
+          <dt>${t("Possible cause")}</dt>
+          <dd data-lead><${Prose} text=${lead} /></dd>
+        `}
       </dl>
       ${hint &&
       html`

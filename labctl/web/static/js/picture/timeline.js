@@ -207,7 +207,7 @@ function Failover({ failover }) {
       <figcaption class="small">
         <b class="total ${failover.outcome}">${headingOf(failover, elapsed)}</b>
         <p>${failover.cause}</p>
-        <p class="muted">${isRecovery ? t("From {time} to the end of each step:", { time }) : time}</p>
+        <p class="muted">${isRecovery ? t("Began at {time}. The duration of each step:", { time }) : time}</p>
       </figcaption>
       ${width > 0 &&
       isRecovery &&
@@ -236,7 +236,7 @@ function Failover({ failover }) {
                   rx="3"
                   width=${Math.max(3, scale.x(until) - scale.x(start))}
                 />
-                <text class="value" x=${width} y="15">${seconds(until)}</text>
+                <text class="value" x=${width} y="15">${seconds(until - start)}</text>
               </g>
             `;
           })}

@@ -110,9 +110,13 @@ checks:
     task: 1
     on: node1
     run: |
-      tr -cd 'a-zA-Z-' </root/cause | tr A-Z a-z | grep . ||
-        problem "/root/cause contains none of the listed words" "/root/cause에 목록의 단어가 없습니다"
-    equals: "{case.name}"
+      # Only the letters count, so that "Maintenance mode" is the same as maintenance-mode.
+      letters() { LC_ALL=C tr -cd 'a-zA-Z' | tr '[:upper:]' '[:lower:]'; }
+      answer=$(letters </root/cause)
+      [ "$answer" ] || problem "/root/cause contains none of the listed words" "/root/cause에 목록의 단어가 없습니다"
+      echo '{case.names}' | tr -d ' -' | tr , '\n' | grep -qxF "$answer" ||
+        problem "the answer in /root/cause is not one of the listed words" "/root/cause에 적힌 답은 목록에 있는 단어가 아닙니다"
+      [ "$answer" = "$(echo '{case.name}' | letters)" ]
     found:
       en: the word in /root/cause is not the cause
       ko: /root/cause에 적힌 단어는 원인이 아닙니다
@@ -256,12 +260,12 @@ checks:
 at_start: [cause]
 also_right:
   - why:
-      en: The cause is written with a capital letter, and in quotes.
-      ko: 원인을 대문자로 시작하고 따옴표로 묶었습니다.
+      en: The cause is written with a capital letter, with spaces instead of hyphens, and in quotes.
+      ko: 원인을 대문자로 시작하고, 하이픈 대신 띄어 쓰고, 따옴표로 묶었습니다.
     after: solution
     steps:
       - on: node1
-        run: sed -i 's/.*/"\u&"/' /root/cause
+        run: sed -i 's/-/ /g; s/.*/"\u&"/' /root/cause
 near_miss:
   - why:
       en: Everything is repaired, but the named cause is a symptom.
@@ -269,6 +273,15 @@ near_miss:
     after: solution
     steps:
       - {on: node1, run: echo shop is down >/root/cause}
+    fails: cause
+    says: is not one of the listed words
+  - why:
+      en: The named cause is another word of the list.
+      ko: 목록에 있는 다른 단어를 원인으로 적었습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: echo '{case.names}' | tr -s ', ' '\n' | grep -vxF '{case.name}' | sed -n 1p >/root/cause
     fails: cause
     says: is not the cause
 debrief:

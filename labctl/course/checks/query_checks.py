@@ -27,9 +27,12 @@ from labctl.course.files.check_types import (
     RestoredCheck,
 )
 from labctl.guest import scripts
+from labctl.nodes.facts import NodeFacts
 from labctl.nodes.probe_client import run_script
 from labctl.pacemaker.cib import xpaths
+from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.effective import effective_cib
+from labctl.pacemaker.cib.nearest import nearest_entries
 from labctl.pacemaker.logs.severity import is_warning, weight
 
 ASK_SECONDS = 15.0
@@ -310,12 +313,18 @@ def _cib_problems(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) ->
     if len(found) == check.count or (check.count is None and found):
         return []
     actual = [] if found else _actual_values(search, xpath)
+    nearest = [] if found or actual else _nearest_entries(observed.answered[node.name], xpath)
     if check.found is not None:
-        return [check.found.text, *actual]
+        return [check.found.text, *actual, *nearest]
     if not found:
-        return actual or [Text("the cluster configuration has no matching entry")]
+        return actual or [Text("the cluster configuration has no matching entry"), *nearest]
     ids = ", ".join(element.get("id", element.tag) for element in found)
     return [Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)]
+
+
+def _nearest_entries(facts: NodeFacts, xpath: str) -> list[str]:
+    configuration = read_configuration(facts.configuration_xml)
+    return nearest_entries(configuration, xpath) if configuration else []
 
 
 def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> list[str]:

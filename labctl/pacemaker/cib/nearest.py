@@ -1,0 +1,89 @@
+"""Describes the entries of a CIB that come closest to an XPath without a match."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Joined, Text
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.settings import OWNER_TAGS, RESOURCE_TAGS
+
+MAX_ENTRIES: Final = 2
+MAX_DETAILS: Final = 5
+LITERAL: Final = re.compile(r"""(["'])(.*?)\1""")
+ELEMENT_NAME: Final = re.compile(r"(?<![@\w-])[\w-]+")
+ATTRIBUTE_NAME: Final = re.compile(r"@([\w-]+)")
+# Many entries have such values, so they do not tell which entry a query means.
+COMMONPLACE: Final = re.compile(r"-?\d*|true|false|ocf")
+# Every cluster has elements of these types, so one is only shown if it shares a name with the query.
+UBIQUITOUS: Final = ("primitive", "rsc_location", "node", "crm_config", "rsc_defaults", "op_defaults")
+
+
+class XPathTerms(NamedTuple):
+    """The quoted values of an XPath, and the names of the elements and attributes that it tests."""
+
+    values: set[str]
+    elements: set[str]
+    attributes: set[str]
+
+    @classmethod
+    def of(cls, xpath: str) -> XPathTerms:
+        structure = LITERAL.sub("", xpath)
+        return cls(
+            values={value for _, value in LITERAL.findall(xpath) if not COMMONPLACE.fullmatch(value)},
+            elements=set(ELEMENT_NAME.findall(structure)),
+            attributes=set(ATTRIBUTE_NAME.findall(structure)) - {"id", "uname"},
+        )
+
+
+def nearest_entries(cib: CibConfiguration, xpath: str) -> list[str]:
+    """Describe the resources, constraints, nodes or alerts that have the most of the XPath's values."""
+    terms = XPathTerms.of(xpath)
+    wanted_tags = OWNER_TAGS & terms.elements or OWNER_TAGS
+    if "group" in wanted_tags & terms.elements:
+        wanted_tags = frozenset({"group"})  # its members are part of its description
+    ranked = []
+    for entry in cib.element.iter():
+        if entry.tag not in wanted_tags:
+            continue
+        shared = terms.values & {value for element in entry.iter() for value in element.attrib.values()}
+        is_related = shared or (entry.tag in terms.elements and entry.tag not in UBIQUITOUS)
+        if is_related and (details := list(dict.fromkeys(_details(entry, terms)))):
+            name = entry.get("uname") or entry.get("id", "")
+            text = Text(
+                "{entry} has {details}",
+                entry=f"{entry.tag} {name}".strip(),
+                details=Joined(", ", details[:MAX_DETAILS]),
+            )
+            ranked.append((len(shared), text))
+    ranked.sort(key=lambda candidate: -candidate[0])
+    return [text for _, text in ranked[:MAX_ENTRIES]]
+
+
+def _details(entry: ET.Element, terms: XPathTerms) -> Iterator[str]:
+    """Yield the attributes, members and settings of an entry that the query tests."""
+    yield from (f"`{name}={value}`" for name, value in entry.items() if name in terms.attributes)
+    for child in entry:
+        if child.tag in RESOURCE_TAGS:
+            yield Text("the member {name}", name=child.get("id"))
+        elif child.tag == "recipient":
+            yield Text("the recipient `{value}`", value=child.get("value"))
+        else:
+            for pair in child.iter("nvpair"):
+                name, value = pair.get("name", ""), pair.get("value", "")
+                if not terms.values.isdisjoint({name, value}):
+                    yield _kind_of_setting(entry, child).with_values(setting=f"{name}={value}")
+
+
+def _kind_of_setting(entry: ET.Element, settings: ET.Element) -> Text:
+    """Name a setting as pcs does. A common mistake is a correct value of the wrong kind."""
+    if settings.tag == "meta_attributes":
+        return Text("the meta attribute `{setting}`")
+    if settings.tag == "utilization":
+        return Text("the utilization `{setting}`")
+    if entry.tag == "node":
+        return Text("the node attribute `{setting}`")
+    return Text("the option `{setting}`")

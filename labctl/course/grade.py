@@ -115,6 +115,9 @@ def _for_learner(env: ExerciseEnv, result: PointResult) -> PointResult:
         hint=env.fill(result.hint, shell=False),
         expected=env.fill_text(result.expected),
         found=tuple(map(env.fill_text, result.found)),
+        reports=tuple(map(env.fill_text, result.reports)),
+        lead=env.fill_text(result.lead),
+        advice=env.fill_text(result.advice),
     )
 
 

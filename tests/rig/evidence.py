@@ -178,7 +178,8 @@ def _ask_front_ends(lab: Lab, resource: str) -> dict[str, Said]:
         "validate": _said(validate),
         "why": _said(lab.why(resource).reasons if resource else ()),
         "check": Said(
-            "\n".join(line for part in check for line in part.found), [part.hint for part in check]
+            "\n".join(line for part in check for line in [*part.found, part.lead, part.advice] if line),
+            [part.hint for part in check],
         ),
         "page": page,
     }

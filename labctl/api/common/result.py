@@ -50,6 +50,9 @@ class Check(Result):
         description="Only if a check of an exercise failed: the required state."
     )
     found: list[Message] | None = optional(description="With `expected`: the differences from it.")
+    lead: Message | None = optional(
+        description="With `found`: a possible cause, if there is evidence of one."
+    )
     not_judged: NotJudged | None = optional(description="Only if labctl could not evaluate the check.")
 
     @classmethod
@@ -65,6 +68,7 @@ class Check(Result):
             cluster=result.cluster or None,
             expected=result.expected if result.found else None,
             found=list(result.found) or None,
+            lead=result.lead or None,
             not_judged=result.not_judged,
         )
 

@@ -19,7 +19,7 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
     deferred = _deferred_proofs(exercise, checks)
     complete = all(check.status is CheckStatus.PASSED for check in checks)
     tasks = []
-    named_causes: set[str] = set()
+    already_shown: set[str] = set()
     for number, task in enumerate(exercise.tasks, start=1):
         task_checks = [check for check in checks if check.task == number]
         status = next(
@@ -40,7 +40,7 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
         elif status is None and not complete:
             state = "unchecked"
         text = env.fill_text(task.text)
-        problems = _problems(task_checks, named_causes)
+        problems = _problems(task_checks, already_shown)
         tasks.append(
             results.TaskMark(number=number, text=text, status=status, state=state, problems=problems)
         )
@@ -49,13 +49,13 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
         ok=not any(check.failed for check in checks),
         done=sum(task.state == "done" for task in tasks),
         tasks=tasks,
-        problems=_problems([check for check in checks if check.task is None], named_causes),
+        problems=_problems([check for check in checks if check.task is None], already_shown),
         points=[results.Point.model_validate(check, from_attributes=True) for check in checks],
     )
 
 
 def _deferred_proofs(exercise: Exercise, checks: Sequence[PointResult]) -> set[str]:
-    """The proofs that wait for no failed check, so that a full grading would run them."""
+    """Return the skipped proofs that wait for no failed check, so that a full grading would run them."""
     unpassed = {check.id for check in checks if check.status is not CheckStatus.PASSED}
     deferred: set[str] = set()
     for check in exercise.checks:
@@ -64,10 +64,11 @@ def _deferred_proofs(exercise: Exercise, checks: Sequence[PointResult]) -> set[s
     return deferred & {check.id for check in checks if check.status is CheckStatus.SKIPPED}
 
 
-def _problems(checks: Sequence[PointResult], named_causes: set[str]) -> list[results.Problem]:
-    """One for each failed check that is no consequence of another, with its nodes merged.
+def _problems(checks: Sequence[PointResult], already_shown: set[str]) -> list[results.Problem]:
+    """Return a problem for each failed check that is no consequence of another, with its nodes merged.
 
-    named_causes: those of earlier problems. They are not repeated, and the new ones are added.
+    already_shown: the reports, leads and advice of earlier problems. They are not repeated, and the new
+    ones are added.
     """
     by_id: dict[str, list[PointResult]] = {}
     for check in checks:
@@ -75,14 +76,22 @@ def _problems(checks: Sequence[PointResult], named_causes: set[str]) -> list[res
             by_id.setdefault(check.id, []).append(check)
     problems = []
     for name, failed in by_id.items():
-        causes = [cause for cause in findings.causes(failed) if cause not in named_causes]
-        named_causes.update(causes)
+        reports = [report for report in findings.reports(failed) if report not in already_shown]
+        lead = _first_new([result.lead for result in failed], already_shown)
+        advice = _first_new([result.advice for result in failed], already_shown)
+        already_shown.update(reports, filter(None, [lead, advice]))
         problem = results.Problem(
             id=name,
             nodes=[result.node for result in failed if result.node],
             expected=failed[0].expected or failed[0].message,
-            found=[*causes, *findings.merged(failed)],
+            found=[*findings.merged(failed), *reports],
+            lead=lead,
+            advice=advice,
             hint=failed[0].hint,
         )
         problems.append(problem)
     return problems
+
+
+def _first_new(texts: Sequence[str], already_shown: set[str]) -> str | None:
+    return next((text for text in texts if text and text not in already_shown), None)

@@ -211,6 +211,8 @@ class Problem(Result):
     nodes: list[str]
     expected: Message
     found: list[Message] = Field(description="Each finding once, after the nodes to which it applies.")
+    lead: Message | None = optional(description="A possible cause, if there is evidence of one.")
+    advice: Message | None = optional(description="What else must be done, such as a cleanup.")
     hint: Message = Field(description="A command that shows more; may be empty.")
 
 

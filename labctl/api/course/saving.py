@@ -197,7 +197,7 @@ class Replacement:
 
 def _deletion_notice(save: SurplusSave) -> Text:
     return Text(
-        "Deleted the older saved work on {subject} ({name}), because a lab keeps only {count} such snapshots.",
+        "Deleted the older saved work on {subject} ({name}): a lab keeps only {count} such snapshots.",
         subject=save.label.exercise or Text("an exam"),
         name=save.name,
         count=saved_work.KEPT,

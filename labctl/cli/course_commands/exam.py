@@ -12,7 +12,13 @@ from labctl.base.errors import FAILED, OK
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
 from labctl.cli.output import console, course_output, exam_output
-from labctl.cli.output.work_questions import NoSaveOption, YesOption, may_restart_exam, may_start_exam, replacing_work
+from labctl.cli.output.work_questions import (
+    NoSaveOption,
+    YesOption,
+    may_restart_exam,
+    may_start_exam,
+    replacing_work,
+)
 from labctl.cli.parsing.course_options import CourseOption, LangOption, open_course
 from labctl.cli.parsing.help import add, add_group
 from labctl.cli.parsing.options import (

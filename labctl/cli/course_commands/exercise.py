@@ -30,6 +30,7 @@ from labctl.cli.parsing.options import (
 
 if TYPE_CHECKING:
     from labctl.api.course.results import ExerciseInfo, ExerciseList, Started
+    from labctl.api.course.session import Course
 
 MARKS = {"done": "✔", "open": "▶", "todo": " "}
 HAS_SAVED_WORK = Text("  (saved work)")
@@ -219,16 +220,8 @@ def start(
     elif offer and offer.forecast and not as_json:
         console.note(offer.forecast)
     second = offer.lab if offer else None
-    if can_ask and not (agreed or reset or resume):
-        work = session.with_context(on_event=None).saved_work(name, other_lab=second)
-        resume = work is not None and wants_to_continue(work)
-
-    if can_ask and not (agreed or no_save):
-        from labctl.api.course.following import work_at_risk_of_start
-
-        quiet = session.with_context(on_event=None)
-        if not may_displace(work_at_risk_of_start(quiet, name, reset=reset, resume=resume, other_lab=second)):
-            raise typer.Exit(FAILED)
+    if can_ask and not agreed:
+        resume = _ask_about_saved_work(session, name, second, reset=reset, resume=resume, save=not no_save)
 
     def start_exercise(save: bool | None) -> Started:
         with nullcontext(console.show_event) if as_json else output.following() as on_event:
@@ -252,6 +245,23 @@ def start(
         course_output.day_complete(name or "", lab, result.skipped)
     else:
         output.conclude(result.exercise, _remarks(result, result.exercise.id, name or "", lab))
+
+
+def _ask_about_saved_work(
+    session: Course, name: str | None, other_lab: str | None, *, reset: bool, resume: bool, save: bool
+) -> bool:
+    """Offer to continue saved work, and ask before the start deletes any. Returns whether to continue."""
+    from labctl.api.course.following import work_at_risk_of_start
+
+    quiet = session.with_context(on_event=None)
+    if not (reset or resume):
+        work = quiet.saved_work(name, other_lab=other_lab)
+        resume = work is not None and wants_to_continue(work)
+    if save:
+        at_risk = work_at_risk_of_start(quiet, name, reset=reset, resume=resume, other_lab=other_lab)
+        if not may_displace(at_risk):
+            raise typer.Exit(FAILED)
+    return resume
 
 
 def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Text]:

@@ -196,13 +196,20 @@ def grade(result: results.Grade) -> None:
 
 
 def problem_lines(problem: results.Problem) -> list[tuple[str, str]]:
-    """Labels of equal width, each with its text."""
+    """Return the lines of a problem, each as a label and its text.
+
+    The labels of the expected and the found state have equal width, so that the two are easy to compare.
+    """
     labels = [console.translate(label) for label in (Text("Expected:"), Text("Found:"))]
     width = max(map(cell_len, labels)) + 1
     expected, found = (INDENT + label + " " * (width - cell_len(label)) for label in labels)
     blank = INDENT + " " * width
-    findings = [(blank if index else found, text) for index, text in enumerate(problem.found)]
-    return [(expected, problem.expected), *findings]
+    lines = [(expected, problem.expected)]
+    lines += [(blank if index else found, text) for index, text in enumerate(problem.found)]
+    for label, text in ((Text("Possible cause:"), problem.lead), (Text("Advice:"), problem.advice)):
+        if text:
+            lines.append((f"{INDENT}{console.translate(label)} ", text))
+    return lines
 
 
 def _problems(problems: Sequence[results.Problem]) -> None:

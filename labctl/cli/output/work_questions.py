@@ -92,14 +92,14 @@ def wants_to_continue(work: SavedWork) -> bool:
 
 
 def may_displace(work: SavedWork | None) -> bool:
-    """Ask whether older saved work may be deleted to make room for the current work. None needs no question."""
+    """Ask whether this older work, if there is any, may be deleted to make room for the current work."""
     if work is None:
         return True
     console.warning(
         Text(
-            "Lab {lab} cannot keep more unfinished work. To save the current work, your work on {subject} from"
-            " {time} must be deleted. Instead, you can add --no-save, or delete another `unfinished-` snapshot"
-            " that `{list}` shows.",
+            "Lab {lab} cannot keep more unfinished work. To save the current work, your work on {subject}"
+            " from {time} must be deleted. Instead, you can add --no-save, or delete another `unfinished-`"
+            " snapshot that `{list}` shows.",
             lab=work.lab,
             subject=work.exercise or Text("an exam"),
             time=_time_of(work),

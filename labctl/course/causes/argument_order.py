@@ -9,12 +9,11 @@ from labctl.base.text import Text
 from labctl.course.causes.evidence import CheckEvidence, Lead
 from labctl.course.causes.words import tokens
 from labctl.course.causes.work import COMMAND_WORDS, StudentEdit, describe_place
-from labctl.pacemaker.cib.settings import RESOURCE_TAGS
 
 
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
-    """Only resources are compared, because their order has a meaning, as in a constraint or a group."""
-    resources = {setting.owner for setting in evidence.work.cib if setting.tag in RESOURCE_TAGS}
+    """Yield a lead for each such command. Only the order of resources has a meaning, as in a constraint."""
+    resources = evidence.work.resource_ids
     for command in evidence.vocabulary.solution_commands:
         names = [word for word in dict.fromkeys(command[COMMAND_WORDS:]) if word in resources]
         for first, second in combinations(names, 2):
@@ -32,7 +31,7 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
 
 
 def _last_attempt(evidence: CheckEvidence, start: list[str], names: set[str]) -> StudentEdit | None:
-    """The student's latest command that begins with these words, and has these names."""
+    """Return the student's latest command that begins with these words, and has these names."""
     for edit in reversed(evidence.work.edits):
         typed = tokens(edit.text) if edit.kind == "command" else []
         if typed[: len(start)] == start and names.issubset(typed):

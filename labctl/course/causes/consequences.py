@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import words
 from labctl.course.files.exercise import Exercise
 
 
-def root_causes(evidence: CheckEvidence, leads: Sequence[Lead]) -> dict[str, str]:
-    """For each check that is a consequence, the id of the check that it follows from.
+def root_causes(evidence: CheckEvidence, leads: Sequence[Lead], proven: Mapping[str, str]) -> dict[str, str]:
+    """Return, for each check that is a consequence, the id of the check that it follows from.
 
-    A check with a mistake of its own is never a consequence.
+    proven: such pairs that a simulation has shown. The others are inferred from names, diagnoses and
+    `builds_on`, and only for checks without a mistake of their own.
     """
     mistakes = [lead for lead in leads if lead.is_mistake]
     at_fault = {lead.check for lead in mistakes}
@@ -24,28 +25,38 @@ def root_causes(evidence: CheckEvidence, leads: Sequence[Lead]) -> dict[str, str
             check = causes[check]
         return check
 
-    def follows(failure: FailedCheck, cause: str) -> None:
-        if failure.id not in causes and root(cause) != failure.id:
-            causes[failure.id] = cause
+    def follows(check: str, cause: str) -> None:
+        if check not in causes and root(cause) != check:  # the first cause counts, and none may form a cycle
+            causes[check] = cause
 
-    node_names = {*evidence.hostnames, *evidence.hostnames.values()}
+    for check, cause in proven.items():
+        follows(check, cause)
     for failure in others:
-        for mistake in mistakes:
-            if mistake.lacking not in node_names and evidence.mentions(failure, mistake.lacking):
-                follows(failure, mistake.check)
-        if failure.diagnosis:
-            follows(failure, _owner(evidence, mistakes, failure.diagnosis))
+        for cause in _suspected_causes(evidence, failure, mistakes):
+            follows(failure.id, cause)
     tasks = {failure.id: failure.check.task for failure in evidence.failures}
     for failure in others:
         needed = _prerequisites(evidence.vocabulary.exercise, failure.check.task)
         for earlier in evidence.failures:
             if earlier.check.task in needed and tasks[root(earlier.id)] != failure.check.task:
-                follows(failure, earlier.id)
+                follows(failure.id, earlier.id)
     return {check: root(check) for check in causes}
 
 
-def _owner(evidence: CheckEvidence, mistakes: Sequence[Lead], clauses: Sequence[str]) -> str:
-    """Of the checks that one diagnosis explains, the one whose task has most likely caused it."""
+def _suspected_causes(
+    evidence: CheckEvidence, failure: FailedCheck, mistakes: Sequence[Lead]
+) -> Iterator[str]:
+    """Yield the checks whose mistake has removed a name or stopped a resource that this one needs."""
+    for mistake in mistakes:
+        # Nearly every check mentions a node, so a node's name links nothing.
+        if mistake.lacking not in evidence.node_names and evidence.mentions(failure, mistake.lacking):
+            yield mistake.check
+    if failure.diagnosis:
+        yield _check_to_blame(evidence, mistakes, failure.diagnosis)
+
+
+def _check_to_blame(evidence: CheckEvidence, mistakes: Sequence[Lead], clauses: Sequence[str]) -> str:
+    """Of the checks that share a diagnosis, return the one whose task has most likely caused it."""
     subject = words(*clauses)
     ids = {setting.value for setting in evidence.work.cib if setting.name == "id"}
     named_ids = (subject & ids) - set(evidence.hostnames.values())
@@ -61,7 +72,7 @@ def _owner(evidence: CheckEvidence, mistakes: Sequence[Lead], clauses: Sequence[
 
 
 def _prerequisites(exercise: Exercise, task: int | None) -> set[int]:
-    """The tasks that a task builds on, also indirectly."""
+    """Return the tasks that a task builds on, also indirectly."""
     needed = {task} if task else set()
     for number in range(task or 0, 0, -1):
         if number in needed:

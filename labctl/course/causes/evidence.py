@@ -1,4 +1,4 @@
-"""What the sources of causes get, and what they return."""
+"""The evidence that the sources of leads examine, and the leads that they return."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from labctl.course.files.check_types import Check
 class FailedCheck:
     """A check with its failed results, and the nodes on which it has passed.
 
-    diagnosis: why the resources that it depends on do not run.
+    diagnosis: the cluster's reports on why the resources that it depends on do not run.
     """
 
     check: Check
@@ -37,22 +37,34 @@ class FailedCheck:
     def is_symptom(self) -> bool:
         return any(result.is_symptom for result in self.results)
 
+    @property
+    def is_specific(self) -> bool:
+        """Whether the findings already say what is wrong, so that circumstantial evidence adds nothing."""
+        is_diagnosed = bool(self.diagnosis) or any(result.advice for result in self.results)
+        return self.check.finding_is_cause or is_diagnosed
+
     @cached_property
     def found_words(self) -> set[str]:
         return words(*self.diagnosis, *(finding for result in self.results for finding in result.found))
 
+    def words_on(self, node: str) -> set[str]:
+        """Return the words of the check's own findings on one node."""
+        return words(*(finding for result in self.results if result.node == node for finding in result.found))
+
 
 @dataclass(frozen=True)
 class Lead:
-    """An observation that explains a failed check.
+    """A possible cause of a failed check.
 
-    is_mistake: the student has done this, so the check fails in its own right.
+    quoted: the wrong word or the file that it points at. It is not shown below a finding that has this word.
+    is_mistake: the student has done this, so the check is no consequence of another one.
     subject: the words that it is about.  lacking: the name that the mistake has left missing.
     command: shows more on a node.
     """
 
     check: str
     text: str
+    quoted: str = ""
     is_mistake: bool = False
     subject: frozenset[str] = frozenset()
     lacking: str = ""
@@ -61,8 +73,9 @@ class Lead:
 
 @dataclass(frozen=True)
 class CheckEvidence:
-    """failures: in the order of their tasks.
+    """The failed checks of one grading, and the student's work that may explain them.
 
+    failures: in the order of their tasks.
     hostnames: by node.  attributes: the names of the cluster's node attributes.
     """
 
@@ -72,12 +85,17 @@ class CheckEvidence:
     hostnames: Mapping[str, str]
     attributes: frozenset[str] = frozenset()
 
+    @property
+    def node_names(self) -> set[str]:
+        """The short and the full name of every node."""
+        return {*self.hostnames, *self.hostnames.values()}
+
     def failure_for(
         self, subject: Collection[str], name: str = "", tasks: Collection[int] = ()
     ) -> FailedCheck | None:
-        """The failed check that some words belong to; None if they belong to a task that has not failed.
+        """Return the failed check that the words of a change belong to, or None if their task has not failed.
 
-        name: the most important of them.  tasks: those that state it, which are preferred.
+        name: the most important of the words.  tasks: those that state this name, which are preferred.
         """
         relevance = self.vocabulary.relevance({*subject, name})
         candidates = tasks or list(relevance)
@@ -89,10 +107,11 @@ class CheckEvidence:
             return relevance.get(failure.check.task or 0, 0.0), name in mentioned, len(mentioned & {*subject})
 
         fitting = [failure for failure in self.failures if failure.check.task in related]
-        if not fitting and name not in {*self.hostnames, *self.hostnames.values()}:
+        if not fitting and name not in self.node_names:
             # A task can pass although a later check trips over its mistake.
             fitting = [failure for failure in self.failures if self.mentions(failure, name)]
         return max(fitting, key=rank, default=None)
 
     def mentions(self, failure: FailedCheck, name: str) -> bool:
+        """Whether the definition or the findings of a failed check have a word."""
         return name in self.vocabulary.check_words[failure.id] or name in failure.found_words

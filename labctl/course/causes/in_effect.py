@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from pathlib import PurePosixPath
 
 from labctl.base.text import Text
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import tokens, words
-from labctl.course.causes.work import describe_place
+from labctl.course.causes.work import NodeWork, OtherDefinition
 from labctl.pacemaker.cib.settings import RESOURCE_TAGS, CibSetting
 
-DEFAULTS = "rsc_defaults"
-INHERITING = ("group", "clone", DEFAULTS)  # a resource's own setting replaces theirs
-DISTINCT_NAME = 8  # letters
-PROGRAM_LETTERS = 4  # /etc/chrony belongs to chronyd, and /etc/iscsi to iscsid
+INHERITING = ("group", "clone", "rsc_defaults")  # a resource's own setting replaces theirs
+# The program that a configuration file belongs to: /etc/chrony to chronyd, and /etc/iscsi to iscsid.
+PROGRAM = re.compile(r"/etc/(?:default/|sysconfig/)?([a-z0-9]{4,})")
 
 
 def overridden(evidence: CheckEvidence) -> Iterator[Lead]:
@@ -24,24 +24,37 @@ def overridden(evidence: CheckEvidence) -> Iterator[Lead]:
 
 
 def _in_files(evidence: CheckEvidence) -> Iterator[Lead]:
-    reported: set[str] = set()
-    for node, work in evidence.work.nodes.items():
-        for definition in work.definitions:
-            name, *other_values = tokens(definition.other_line) or [""]
-            differing = {value for value in other_values if len(value) > 1} - words(definition.line)
-            for failure in evidence.failures:
-                is_met = not differing.isdisjoint(failure.found_words) and node in (failure.nodes or [node])
-                if is_met and name not in reported and evidence.vocabulary.is_about(failure.check, name):
-                    reported.add(name)
+    for failure in evidence.failures:
+        for node in failure.nodes:
+            definitions = evidence.work.nodes[node].definitions if node in evidence.work.nodes else ()
+            for definition in definitions:
+                if _has_won(evidence, failure, node, definition):
                     text = Text(
                         "you have set `{line}` in {path}, but {other_path} on {node} has `{other_line}`",
-                        line=_plain(definition.line),
+                        line=_on_one_line(definition.line),
                         path=definition.path,
                         other_path=definition.other_path,
-                        other_line=_plain(definition.other_line),
+                        other_line=_on_one_line(definition.other_line),
                         node=node,
                     )
-                    yield Lead(failure.id, text, is_mistake=True, subject=frozenset(words(*definition)))
+                    subject = frozenset(words(*definition))
+                    yield Lead(failure.id, text, definition.other_path, is_mistake=True, subject=subject)
+
+
+def _has_won(evidence: CheckEvidence, failure: FailedCheck, node: str, definition: OtherDefinition) -> bool:
+    """Whether the check has seen the other definition's value on this node, instead of the student's.
+
+    Which file takes precedence depends on the program, so only the finding can tell.
+    """
+    # Files of different kinds, such as iscsid.conf and a target's record, are not read as one configuration.
+    if PurePosixPath(definition.path).suffix != PurePosixPath(definition.other_path).suffix:
+        return False
+    name, *other_values = tokens(definition.other_line) or [""]
+    found = failure.words_on(node)
+    seen = {value for value in other_values if len(value) > 1 and value in found} - words(definition.line)
+    # A plain word such as `all` may be in the finding by chance, unless the setting's name is there, too.
+    is_distinct = name in found or not all(value.isalpha() for value in seen)
+    return bool(seen) and is_distinct and evidence.vocabulary.is_about(failure.check, name)
 
 
 def _in_cib(evidence: CheckEvidence) -> Iterator[Lead]:
@@ -67,44 +80,36 @@ def _overrides(other: CibSetting, setting: CibSetting) -> bool:
     return is_of_resource and other.name == setting.name and other.value != setting.value
 
 
-def not_restarted(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
-    """Name a configuration file that is newer than the start of its service, if the check is about that."""
-    subject = {word.lower() for word in evidence.vocabulary.check_words[failure.id] | failure.found_words}
+def not_restarted(evidence: CheckEvidence) -> Iterator[Lead]:
+    """Name a configuration file that is newer than the start of its service, if a check is about that."""
     if any("reload" in edit.text for edit in evidence.work.edits if edit.kind == "command"):
         return  # systemd does not know when a service has read its files again
-    for node, work in evidence.work.nodes.items():
-        if node not in (failure.nodes or [node]):
+    for failure in evidence.failures:
+        if failure.is_specific:
             continue
-        for file in work.files.values():
-            program = re.match(r"/etc/(?:default/|sysconfig/)?([a-z0-9]+)", file.path)
-            if not program or not file.lines or len(program[1]) < PROGRAM_LETTERS:
-                continue
-            for service, started in work.services.items():
-                is_its_service = service in (program[1], f"{program[1]}d")
-                is_subject = any(word.startswith(program[1].removesuffix("d")) for word in subject)
-                if is_its_service and is_subject and started < file.modified:
+        subject = {word.lower() for word in evidence.vocabulary.check_words[failure.id] | failure.found_words}
+        for node, work in evidence.work.nodes.items():
+            for path, service in _changed_since_start(work):
+                is_subject = any(word.startswith(service.removesuffix("d")) for word in subject)
+                if is_subject and node in (failure.nodes or [node]):
                     text = Text(
                         "{path} on {node} was changed after the last start of {service}",
-                        path=file.path,
+                        path=path,
                         node=node,
                         service=service,
                     )
                     yield Lead(failure.id, text)
-                    return
 
 
-def written_elsewhere(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
-    """Name the one file into which the student has put a name that the check does not find."""
-    vocabulary = evidence.vocabulary
-    sought = vocabulary.task_names.get(failure.check.task or 0, set()) & vocabulary.check_words[failure.id]
-    for name in sorted(sought - failure.found_words - set(evidence.hostnames.values())):
-        lines = [edit for edit in evidence.work.edits if edit.kind == "line" and name in words(edit.text)]
-        paths = {edit.place for edit in lines}
-        if len(name) >= DISTINCT_NAME and len(paths) == 1 and paths.isdisjoint(vocabulary.paths):
-            place = describe_place(lines[0], [edit.node for edit in lines])
-            yield Lead(failure.id, Text("{place} has `{setting}`", place=place, setting=name))
-            return
+def _changed_since_start(work: NodeWork) -> Iterator[tuple[str, str]]:
+    """Yield each file with new settings that is newer than the start of its service, and that service."""
+    for file in work.files.values():
+        if file.lines and (program := PROGRAM.match(file.path)):
+            for service in (program[1], f"{program[1]}d"):
+                if work.services.get(service, file.modified) < file.modified:
+                    yield file.path, service
 
 
-def _plain(line: str) -> str:
+def _on_one_line(line: str) -> str:
+    """Prepare a line of a file for quoting in backticks."""
     return " ".join(line.replace("`", "'").split())

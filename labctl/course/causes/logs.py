@@ -1,4 +1,4 @@
-"""Quotes what the services that a failed check involves have logged, on any node."""
+"""Quotes the errors that the services behind a failed check have logged."""
 
 from __future__ import annotations
 
@@ -6,10 +6,11 @@ import re
 import textwrap
 from collections.abc import Iterator, Sequence
 
-from labctl.base.text import Text
+from labctl.base.text import MappedText, Text, printable
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
+from labctl.course.causes.shown import ClusterReport
 from labctl.course.causes.words import words
-from labctl.course.files.check_types import Proof
+from labctl.course.files.check_types import ClusterCheck, LinksCheck, Proof, QuorumCheck, UnitCheck
 from labctl.diagnose.checks.result import in_node
 from labctl.pacemaker.logs.lines import LogLine, parse_line
 from labctl.pacemaker.logs.messages import is_pacemaker, unknown_error
@@ -20,30 +21,54 @@ DAEMON_SUFFIX = re.compile(r"d(?:-\w+)?$|/.*|\d+$")  # sshd, sshd-session, postf
 SHORTEST_NAME = 5
 
 
-def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
-    """The most telling error from the time of the checks, or from a failed unit that the check is about."""
-    errors: list[tuple[int, str, LogLine]] = []
-    for node, work in evidence.work.nodes.items():
-        if failure.passed_on and node not in failure.nodes:
+def of_failed_services(evidence: CheckEvidence, failure: FailedCheck) -> list[ClusterReport]:
+    """Report the error of a service that has failed, although the check needs it to run."""
+    errors = [
+        (node, line)
+        for node, work in evidence.work.nodes.items()
+        for unit, log in work.unit_logs.items()
+        if _needs_service(failure, node, unit.removesuffix(".service"))
+        for line in reversed(_errors(log))  # of equally telling lines, the latest still holds
+    ]
+    return [_quote(errors)] if errors else []
+
+
+def _needs_service(failure: FailedCheck, node: str, service: str) -> bool:
+    check = failure.check
+    if isinstance(check, UnitCheck):
+        return bool(check.active) and not failure.words_on(node).isdisjoint({service, f"{service}.service"})
+    return service == "corosync" and isinstance(check, ClusterCheck | QuorumCheck | LinksCheck)
+
+
+def leads(evidence: CheckEvidence) -> Iterator[Lead]:
+    """Yield the most telling error that a service has logged while a check was using it."""
+    if not evidence.work.edits:  # before the student has begun, an error only gives the task away
+        return
+    for failure in evidence.failures:
+        if not failure.check.uses_service or failure.diagnosis:
             continue
-        lines = []
-        if failure.check.uses_service:
-            lines += [line for line in _errors(work.journal) if _is_involved(evidence, failure, line)]
+        errors = [
+            (node, line)
+            for node, work in evidence.work.nodes.items()
+            if node in failure.nodes or not failure.passed_on
+            for line in _errors(work.journal)
+            if _is_involved(evidence, failure, line)
+        ]
         if isinstance(failure.check, Proof):  # it starts services, and many of them warn at every start
-            lines = [line for line in lines if weight(line.message) >= ERROR]
-        for unit, log in work.unit_logs.items():
-            if any(
-                evidence.vocabulary.is_about(failure.check, name)
-                for name in _names_of(unit.removesuffix(".service"))
-            ):
-                lines += _errors(log)
-        errors += [(weight(line.message), node, line) for line in lines]
-    if errors:
-        _, node, line = max(errors, key=lambda error: error[0])
-        message = unknown_error(line.program, line.message).words
-        quoted = textwrap.shorten(message, MAX_QUOTED, placeholder=" …", break_on_hyphens=False).rstrip(".")
-        text = Text("{program} on {node} logged: {line}", program=line.program, node=node, line=quoted)
-        yield Lead(failure.id, text, command=in_node(node, "journalctl", "-t", line.program, "-n", "20"))
+            errors = [(node, line) for node, line in errors if weight(line.message) >= ERROR]
+        if errors:
+            [text], command = _quote(errors)
+            yield Lead(failure.id, text, command=command)
+
+
+def _quote(errors: Sequence[tuple[str, LogLine]]) -> ClusterReport:
+    """Quote the most telling of these lines, each of which comes with its node."""
+    node, line = max(errors, key=lambda error: weight(error[1].message))
+    message = unknown_error(line.program, line.message).words
+    quoted = textwrap.shorten(message, MAX_QUOTED, placeholder=" …", break_on_hyphens=False).rstrip(".")
+    text = Text("{program} on {node} logged: {line}", program=line.program, node=node, line=quoted)
+    command = in_node(node, "journalctl", "-t", line.program, "-n", "20")
+    return ClusterReport([MappedText(text, printable)], command)
 
 
 def _errors(journal: Sequence[str]) -> list[LogLine]:
@@ -52,18 +77,14 @@ def _errors(journal: Sequence[str]) -> list[LogLine]:
 
 
 def _is_involved(evidence: CheckEvidence, failure: FailedCheck, line: LogLine) -> bool:
-    """Whether the check uses the line's program, or the line has a path or a name from its task.
+    """Whether the check uses the line's program, or the line has a path or a name from the check's task.
 
     Pacemaker's lines about resources and nodes are left to the diagnosis, which knows what still holds.
     """
-    names = evidence.vocabulary.task_names.get(failure.check.task or 0, set()) & words(line.message)
-    names -= {*evidence.hostnames, *evidence.hostnames.values()}
     if is_pacemaker(line.program):
         return "alert" in line.message.lower() and evidence.vocabulary.is_about(failure.check, "alert")
-    has_name = any(len(name) >= SHORTEST_NAME for name in names)
-    is_used = not _names_of(line.program).isdisjoint(evidence.vocabulary.check_words[failure.id])
+    names = evidence.vocabulary.task_names.get(failure.check.task or 0, set()) & words(line.message)
+    has_name = any(len(name) >= SHORTEST_NAME for name in names - evidence.node_names)
+    program_names = {line.program, DAEMON_SUFFIX.sub("", line.program)}
+    is_used = not program_names.isdisjoint(evidence.vocabulary.check_words[failure.id])
     return has_name or (is_used and line.program != "systemd")
-
-
-def _names_of(program: str) -> set[str]:
-    return {program, DAEMON_SUFFIX.sub("", program)}

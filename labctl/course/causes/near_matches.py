@@ -22,7 +22,7 @@ NUMBER = re.compile(r"\d+[a-zA-Z]*")
 
 
 class NearMatch(NamedTuple):
-    """word: as the student wrote it, in `shown`.  name: what it almost matches."""
+    """A mistyped word, the name that it almost matches, and the path or option around it, to be shown."""
 
     word: str
     name: str
@@ -30,7 +30,7 @@ class NearMatch(NamedTuple):
 
 
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
-    """One lead for each mistyped word, at the first place that has it."""
+    """Yield one lead for each mistyped word, at the first place that has it."""
     matcher, work = _Matcher(evidence), evidence.work
     places: dict[str, list[tuple[StudentEdit, NearMatch]]] = {}
     for edit in work.edits:
@@ -54,10 +54,12 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
             word=match.shown,
             name=match.shown.replace(word, match.name),
         )
-        yield Lead(failure.id, text, is_mistake=True, subject=subject, lacking=match.name)
+        yield Lead(failure.id, text, word, is_mistake=True, subject=subject, lacking=match.name)
 
 
 class _Matcher:
+    """Compares the words of the student's edits with the names that they may have been meant to be."""
+
     def __init__(self, evidence: CheckEvidence) -> None:
         self._evidence, self._work, self._vocabulary = evidence, evidence.work, evidence.vocabulary
         work = evidence.work
@@ -68,7 +70,9 @@ class _Matcher:
         self._configured_paths = {
             setting.value for setting in work.new_settings if setting.value.startswith("/")
         }
-        self._required = self._vocabulary.stated_names | set(evidence.hostnames.values())
+        # A task may also state a name to forbid it. The solution tells which ones are wanted.
+        wanted = self._vocabulary.solution_names or self._vocabulary.stated_names
+        self._required = (self._vocabulary.stated_names & wanted) | set(evidence.hostnames.values())
         self._in_place: dict[tuple[str, str], set[str]] = {}
         self._on_node: dict[str, set[str]] = {}
         for edit in work.edits:
@@ -94,13 +98,13 @@ class _Matcher:
             previous = token
 
     def _among_attributes(self, attribute: str) -> Iterator[NearMatch]:
-        """A rule may test any attribute, also one that no node has."""
+        """Compare a rule's attribute with the nodes' attributes. The cluster accepts one that no node has."""
         existing = self._evidence.attributes
         if attribute not in existing and (name := closest(attribute, existing)):
             yield NearMatch(attribute, name, attribute)
 
     def _among_configured_paths(self, edit: StudentEdit) -> Iterator[NearMatch]:
-        """The student may choose a file's name, but must give the cluster the same one."""
+        """Compare a new file with the paths in the CIB. Its name is free, but the two must agree."""
         absent = self._configured_paths - self._work.nodes[edit.node].files.keys()
         if edit.place not in self._configured_paths and (name := closest(edit.place, absent)):
             yield NearMatch(edit.place, name, edit.place)
@@ -138,11 +142,16 @@ class _Matcher:
         if word not in self._closest:
             name = closest(word, self._required) or self._near_solution_name(word)
             is_other_word = word.lower() in self._known and word.lower() != name.lower()
+            # Another number is a decision, as 127.0.1.1 for 127.0.0.1. values.py judges those.
+            is_other_word = is_other_word or _differ_in_digits(word, name)
             self._closest[word] = "" if is_other_word or word.strip("/") == name else name
         return self._closest[word] if len(self._closest[word]) >= SHORTEST else ""
 
     def _near_solution_name(self, word: str) -> str:
-        """The solution is only one way. Its ids and file names, their case and their numbers are free."""
+        """Return the word of the solution that this one almost matches, or "".
+
+        The solution is only one of many, so other ids, file names, numbers and word forms are no errors.
+        """
         name = closest(word, self._vocabulary.solution_names)
         differs_in_suffix = PurePosixPath(word).stem == PurePosixPath(name).stem
         if word in self._ids or (word in self._file_names and not differs_in_suffix):
@@ -155,7 +164,7 @@ class _Matcher:
         return "" if is_other_word or _differ_in_digits(word.lower(), name.lower()) else name
 
     def _is_mistake(self, edit: StudentEdit, word: str, name: str, previous: str) -> bool:
-        """Whether the word stands in place of the name, and not beside it."""
+        """Whether the student has written the word instead of the name, and not in addition to it."""
         if word in self._ids:
             return name not in self._ids and edit.kind == "setting"
         if edit.kind == "path":
@@ -172,6 +181,8 @@ class _Matcher:
             return not self._work.is_corrected(edit, word, name)
         if edit.kind == "line" and word == name.capitalize():  # prose, as in a package's script
             return False
+        if edit.kind == "line" and word.replace("_", "-") == name.replace("_", "-"):
+            return False  # some programs, such as MariaDB, accept both
         if is_required:
             return name not in self._in_place[edit.node, edit.place]
         return name not in self._on_node[edit.node]

@@ -1,48 +1,81 @@
-"""Compares the student's files on the nodes where a check fails with those on the other nodes."""
+"""Finds a forgotten node: one that lacks a change that the student has made on comparable nodes.
+
+Nodes differ in many ways even after a correct solution, because programs write files, too. So only
+configuration files count, and only those that the failed check or its task is about.
+"""
 
 from __future__ import annotations
 
 import re
 import textwrap
 from collections.abc import Iterator, Sequence
+from pathlib import PurePosixPath
 
 from labctl.base.text import Text
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.words import words
 from labctl.course.causes.work import FileChange, NodeWork
-from labctl.course.files.exercise import Exercise
 
 MAX_QUOTED = 60
-LEAST_MAJORITY = 2
+CONFIGURATION = re.compile(r"/etc/|/(?:root|home/[^/]+)/\.ssh/")
+COMMON_DIRECTORIES = frozenset({"etc", "var", "lib", "usr", "root"})
 
 
-def leads(evidence: CheckEvidence, failure: FailedCheck) -> Iterator[Lead]:
-    """The most relevant difference of the first node that has one."""
+def leads(evidence: CheckEvidence) -> Iterator[Lead]:
+    """Yield, for each failed check, the most relevant difference of the first node that has one."""
+    for failure in evidence.failures:
+        if failure.is_specific:
+            continue
+        for node in _suspects(evidence, failure):
+            if differences := list(_differences(evidence, failure, node)):
+                yield max(differences, key=lambda lead: _relevance(evidence, failure, lead.quoted))
+                break
+
+
+def _suspects(evidence: CheckEvidence, failure: FailedCheck) -> list[str]:
+    """Return the nodes whose files may have failed the check."""
     nodes = evidence.work.nodes
-    failing = failure.nodes or [name for name in nodes if _is_named(evidence, failure, name)]
-    # A client's check does not tell which server has answered, so any may be the odd one out.
-    suspects = failing if failure.passed_on else list(dict.fromkeys([*failing, *nodes]))
-    for node in (name for name in suspects if name in nodes):
-        peers = [name for name in failure.passed_on or nodes if name in nodes and name != node]
-        alike = [peer for peer in peers if _have_same_work(evidence.vocabulary.exercise, node, peer)]
-        differences: list[tuple[int, str]] = []
-        for path in _comparable_paths(nodes[node], [nodes[peer] for peer in peers]):
-            having = [peer for peer in peers if path in nodes[peer].files]
-            relevance = _relevance(evidence, failure, path)
-            is_on_all_passing = bool(failure.passed_on) and having == peers
-            least_alike = 1 if node in failing or path in evidence.vocabulary.paths else LEAST_MAJORITY
-            if not relevance or not (is_on_all_passing or len(set(having) & set(alike)) >= least_alike):
-                continue
-            others = [nodes[peer].files[path] for peer in having]
-            if text := _difference(node, nodes[node].files.get(path), others, ", ".join(having)):
-                differences.append((relevance + bool(others[0].lines), text))
-        if differences:
-            yield Lead(failure.id, max(differences, key=lambda difference: difference[0])[1])
-            return
+    if failure.passed_on:
+        return [name for name in failure.nodes if name in nodes]
+    if len(failure.nodes) > 1:
+        return []  # a difference between the nodes does not explain a failure on all of them
+    named = [name for name in nodes if not failure.found_words.isdisjoint({name, evidence.hostnames[name]})]
+    # A client's check does not tell which server has answered, so any may be the forgotten one.
+    servers = list(nodes) if failure.is_symptom else []
+    return [name for name in dict.fromkeys([*failure.nodes, *named, *servers]) if name in nodes]
+
+
+def _differences(evidence: CheckEvidence, failure: FailedCheck, node: str) -> Iterator[Lead]:
+    nodes = evidence.work.nodes
+    peers = [name for name in failure.passed_on or nodes if name in nodes and name != node]
+    for path in _comparable_paths(nodes[node], [nodes[peer] for peer in peers]):
+        is_configuration = CONFIGURATION.match(path) or path in evidence.vocabulary.paths
+        if not is_configuration or not _relevance(evidence, failure, path):
+            continue
+        having = [peer for peer in peers if path in nodes[peer].files]
+        # The solution tells which nodes need a file. For another file, all passing nodes must agree.
+        is_on_all_passing = len(failure.passed_on) > 1 and having == peers
+        separates = is_on_all_passing and path not in evidence.vocabulary.solution_names
+        if not separates and not _is_needed_on_both(evidence, path, node, having):
+            continue
+        others = [nodes[peer].files[path] for peer in having]
+        if text := _describe(node, nodes[node].files.get(path), others, ", ".join(having)):
+            yield Lead(failure.id, text, path)
+
+
+def _is_needed_on_both(evidence: CheckEvidence, path: str, node: str, peers: Sequence[str]) -> bool:
+    """Whether the solution writes this file, or one beside it, on the node and on one of the peers."""
+    directory = PurePosixPath(path).parent
+    for targets, names in evidence.vocabulary.solution_steps:
+        beside = (PurePosixPath(name).parent == directory for name in names if name.startswith("/"))
+        is_written = path in names or (directory.name not in COMMON_DIRECTORIES and any(beside))
+        if is_written and node in targets and not set(peers).isdisjoint(targets):
+            return True
+    return False
 
 
 def _comparable_paths(node: NodeWork, peers: Sequence[NodeWork]) -> list[str]:
-    """The peers' changed files, except those on a file system that the node has not mounted."""
+    """Return the peers' changed files, except those on a file system that the node has not mounted."""
     paths = []
     for peer in peers:
         unmounted = tuple(f"{point}/" for point in peer.mount_points if point not in node.mount_points)
@@ -50,30 +83,24 @@ def _comparable_paths(node: NodeWork, peers: Sequence[NodeWork]) -> list[str]:
     return list(dict.fromkeys(paths))
 
 
-def _have_same_work(exercise: Exercise, first: str, second: str) -> bool:
-    """Whether the exercise has work to do on both nodes. A client differs from the servers anyway."""
-    return any({first, second} <= set(exercise.targets(step.on)) for step in exercise.solution)
-
-
-def _is_named(evidence: CheckEvidence, failure: FailedCheck, node: str) -> bool:
-    return node in failure.found_words or evidence.hostnames[node] in failure.found_words
-
-
 def _relevance(evidence: CheckEvidence, failure: FailedCheck, path: str) -> int:
-    """How many components of a path the check or its task is about."""
-    components = {path, *words(path), *re.findall(r"[a-z]{3,}", path)} - {"etc", "var", "lib", "usr", "root"}
+    """Count the components of a path that the check or its task is about."""
+    components = {path, *words(path), *re.findall(r"[a-z]{3,}", path)} - COMMON_DIRECTORIES
     return sum(evidence.vocabulary.is_about(failure.check, component) for component in components)
 
 
-def _difference(node: str, file: FileChange | None, others: Sequence[FileChange], peers: str) -> str:
-    """How a node's file differs from what the other nodes have in common; "" if it does not."""
+def _describe(node: str, file: FileChange | None, others: Sequence[FileChange], peers: str) -> str:
+    """Say how a node's file differs from what the other nodes have in common; "" if it does not."""
     first = others[0]
     values = {"path": first.path, "node": node, "peers": peers}
     if file is None and first.is_new:
         is_directory = first.access.startswith("d")  # services create them, and their files tell more
         return "" if is_directory else Text("{path} exists on {peers}, but not on {node}", **values)
     common_lines = [line for line in first.lines if all(line in other.lines for other in others)]
-    if missing := [line for line in common_lines if file is None or line not in file.lines]:
+    # A line of a single peer may be meant for that node alone, e.g. if it has the node's name.
+    is_comparable = len(others) > 1 or file is None or not file.lines
+    missing = [line for line in common_lines if file is None or line not in file.lines]
+    if missing and is_comparable:
         line = textwrap.shorten(missing[0].replace("`", "'"), MAX_QUOTED, placeholder=" …")
         return Text("{path} on {node} lacks a line that it has on {peers}: `{line}`", line=line, **values)
     if file and {other.access for other in others} == {first.access} != {file.access}:

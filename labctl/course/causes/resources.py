@@ -9,24 +9,24 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import NamedTuple
 
-from labctl.base.paths import for_lab, lab_paths
-from labctl.base.text import Text
+from labctl.base.paths import lab_paths
+from labctl.base.text import Joined, Text
 from labctl.course.causes.evidence import FailedCheck
+from labctl.course.causes.shown import ClusterReport, with_message, with_reports
 from labctl.course.causes.vocabulary import Vocabulary
 from labctl.course.causes.words import words
 from labctl.course.causes.work import StudentWork
 from labctl.course.checks import intact
-from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, expected_and_found
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult
 from labctl.course.checks.observe import gather_facts
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import CommandCheck, IntactCheck, SchedulerCheck
 from labctl.diagnose import intent
-from labctl.diagnose.checks.failed_actions import failed_operations
+from labctl.diagnose.checks.failed_actions import FailedOperation, failed_operations
 from labctl.diagnose.checks.obstacles import Diagnoses
 from labctl.diagnose.checks.resource_state import find, names_of, where
-from labctl.diagnose.checks.resources import left_over
+from labctl.diagnose.checks.resources import LeftOverConstraint, left_over
 from labctl.diagnose.checks.resources_running import describe_gap
 from labctl.diagnose.checks.result import in_node
 from labctl.diagnose.checks.roster import Roster, rosters
@@ -40,15 +40,11 @@ ADDRESS_OR_PATH = re.compile(r"\d+\.\d+\.\d+\.\d+$|/.")
 SHOW_CONSTRAINTS = ("pcs", "constraint", "config", "--full")
 
 
-class ShownCause(NamedTuple):
-    """command: shows the cause on a node; may be empty."""
-
-    clauses: Sequence[str]
-    command: str = ""
-
-
 class CauseFinder:
-    """The causes in one observation of the lab. It asks the nodes only for what a failed check needs."""
+    """Finds the cluster's reports for failed checks, in one observation of the lab.
+
+    It asks the nodes only for what a failed check needs. fresh: see Diagnostician.
+    """
 
     def __init__(
         self,
@@ -58,7 +54,6 @@ class CauseFinder:
         fresh: bool = True,
         work: StudentWork | None = None,
     ) -> None:
-        """fresh: see Diagnostician."""
         self._env, self._observed, self._is_fresh = env, observed, fresh
         self._work = work or StudentWork()
         self._placements: dict[str, Diagnoses] = {}
@@ -67,18 +62,41 @@ class CauseFinder:
 
     @classmethod
     def now(cls, env: ExerciseEnv) -> CauseFinder:
-        """For a proof, which has changed the lab since its last observation."""
+        """Observe the lab again, for a proof that has changed it since the last observation."""
         facts = gather_facts(env, env.node_names)
         return cls(env, ExerciseFacts(env.lab, tuple(env.node_names), facts, env.units))
 
     def explain(self, outcome: PointResult) -> PointResult:
-        """Put the failed actions of stopped resources before the findings of a symptom."""
+        """Add the failed actions of stopped resources to a result that shows only a symptom."""
         if not (outcome.failed and outcome.is_symptom):
             return outcome
-        return with_causes(outcome, self._of_down_resources[:MAX_CAUSES], self._env.lab.name)
+        return with_reports(outcome, self._of_down_resources[:MAX_CAUSES], self._env.lab.name)
 
-    def of_failure(self, failure: FailedCheck, vocabulary: Vocabulary, *, thorough: bool) -> list[ShownCause]:
-        """Why the resources that a failed check depends on are stopped or misplaced.
+    def with_advice(self, outcome: PointResult) -> PointResult:
+        """Add the commands that clear the failed actions and the bans that a result's findings name."""
+        if not outcome.failed or self._is_exam:
+            return outcome
+        findings = "\n".join(outcome.found)
+        advice: list[str] = []
+        for roster, view in self._clusters:
+            advice += [
+                Text("after the repair, run `{command}`", command=" ".join(operation.cleanup))
+                for operation in failed_operations(view)
+                if operation.text in findings and operation.needs_repair
+            ]
+            advice += [
+                Text("`{command}` removes the ban", command=" ".join(ban.repair))
+                for ban in self._new_bans(roster)
+                if ban.text in findings
+            ]
+        if not advice:
+            return outcome
+        return with_message(replace(outcome, advice=Joined("; ", dict.fromkeys(advice))))
+
+    def of_failure(
+        self, failure: FailedCheck, vocabulary: Vocabulary, *, thorough: bool
+    ) -> list[ClusterReport]:
+        """Report why the resources that a failed check depends on are stopped or misplaced.
 
         thorough: also ask the scheduler about a resource that runs, but on another node.
         """
@@ -86,7 +104,7 @@ class CauseFinder:
         if not check.depends_on_resources:
             return []
         mentioned = vocabulary.check_words[check.id] | failure.found_words
-        causes: list[ShownCause] = []
+        causes: list[ClusterReport] = []
         for roster, view in self._clusters:
             needed = self._resources_named(roster, view, mentioned)
             stopped = [resource for resource in needed if not where(view, resource)]
@@ -100,8 +118,11 @@ class CauseFinder:
             causes += self.bans()
         return [cause for cause in causes if not self._is_prepared(cause)][:MAX_CAUSES]
 
-    def failures(self, *, only_down: bool = False) -> list[ShownCause]:
-        """The failed actions. Without quorum, resources are down for another reason."""
+    def failures(self, *, only_down: bool = False) -> list[ClusterReport]:
+        """Report the failed actions, each with the line that its agent or service has logged.
+
+        only_down: only those that keep a resource down. Without quorum, it is down for that reason instead.
+        """
         causes = []
         for roster, view in self._clusters:
             operations = failed_operations(view)
@@ -109,13 +130,11 @@ class CauseFinder:
                 operations = [operation for operation in operations if operation.is_down and view.quorate]
             if operations and not self._is_exam:
                 operations = self._diagnostician(roster).with_causes(operations)
-            for operation in operations:
-                command = operation.cause.command if operation.cause else ""
-                causes.append(ShownCause(operation.clauses, command))
+            causes += map(_report_of, operations)
         return causes
 
-    def bans(self) -> list[ShownCause]:
-        """The bans that `pcs resource ban` or `move` has left."""
+    def bans(self) -> list[ClusterReport]:
+        """Report the bans that `pcs resource ban` or `move` has left."""
         return [cause for roster, _ in self._clusters for cause in self._bans(roster)]
 
     @cached_property
@@ -124,7 +143,7 @@ class CauseFinder:
         return [(roster, roster.view) for roster in clusters if roster.view]
 
     @cached_property
-    def _of_down_resources(self) -> list[ShownCause]:
+    def _of_down_resources(self) -> list[ClusterReport]:
         return self.failures(only_down=True)
 
     def _diagnostician(self, roster: Roster) -> Diagnostician:
@@ -132,33 +151,34 @@ class CauseFinder:
 
     def _bans(
         self, roster: Roster, resources: Collection[str] = (), nodes: Collection[str] = ()
-    ) -> Iterator[ShownCause]:
-        """resources, nodes: only the bans of these, and from these machines."""
+    ) -> Iterator[ClusterReport]:
+        """Report the student's bans: all of them, or those of these resources from these machines."""
+        for ban in self._new_bans(roster):
+            machines = {roster.machine_of(node) for node in ban.nodes}
+            if not resources or (ban.resource in resources and not machines.isdisjoint(nodes)):
+                yield ClusterReport([ban.text], in_node(roster.reference or "", *SHOW_CONSTRAINTS))
+
+    def _new_bans(self, roster: Roster) -> list[LeftOverConstraint]:
         if self._is_exam or not roster.reference:
-            return
+            return []
         policy = self._observed.answered[roster.reference].configuration or ClusterPolicy()
-        new_bans = tuple(rule for rule in policy.locations if rule.id not in self._prepared_names)
-        for constraint in left_over(replace(policy, locations=new_bans)):
-            machines = {roster.machine_of(node) for node in constraint.nodes}
-            is_wanted = not resources or (constraint.resource in resources and not machines.isdisjoint(nodes))
-            if constraint.kind == "ban" and is_wanted:
-                repair = Text("`{command}` removes the ban", command=" ".join(constraint.repair))
-                yield ShownCause([constraint.text, repair], in_node(roster.reference, *SHOW_CONSTRAINTS))
+        new_rules = tuple(rule for rule in policy.locations if rule.id not in self._prepared_names)
+        return [rule for rule in left_over(replace(policy, locations=new_rules)) if rule.kind == "ban"]
 
     @cached_property
     def _prepared_names(self) -> set[str]:
-        """The constraints and properties that are as the preparation left them. Finding them is a task."""
+        """The constraints and properties from the preparation. Naming one would give its task away."""
         unchanged = set(self._work.cib).intersection(self._work.cib_at_start or ())
         changed = {setting.owner for setting in self._work.new_settings}
         constraints = {setting.owner for setting in unchanged if setting.tag in CONSTRAINT_TAGS} - changed
         properties = {setting.name for setting in unchanged if setting.tag == "crm_config"} - {"id"}
         return constraints | properties
 
-    def _is_prepared(self, cause: ShownCause) -> bool:
+    def _is_prepared(self, cause: ClusterReport) -> bool:
         return not self._prepared_names.isdisjoint(words(*cause.clauses))
 
     def _resources_named(self, roster: Roster, view: ClusterView, names: Collection[str]) -> list[str]:
-        """The primitives that some words name by an id, their agent, or an address or path of theirs."""
+        """Return the primitives that the words name by an id, by their agent, or by an address or path."""
         by_value = {
             setting.owner
             for setting in self._work.cib
@@ -174,7 +194,7 @@ class CauseFinder:
     def _expected_places(
         self, roster: Roster, view: ClusterView, failure: FailedCheck, vocabulary: Vocabulary
     ) -> dict[str, list[str]]:
-        """By primitive, the nodes on which a check wants it to be able to run."""
+        """Return, by primitive, the nodes on which a check requires it to be able to run."""
         check = failure.check
         if isinstance(check, SchedulerCheck):
             places = {name: [node] for name, node in (*check.where.items(), *check.prefers.items())}
@@ -192,7 +212,7 @@ class CauseFinder:
 
     def _of_misplaced(
         self, roster: Roster, view: ClusterView, primitive: str, nodes: Sequence[str], *, thorough: bool
-    ) -> list[ShownCause]:
+    ) -> list[ClusterReport]:
         running_on = where(view, primitive)
         if not running_on or not nodes:
             return []
@@ -208,13 +228,15 @@ class CauseFinder:
         text = Text(
             "{resource} does not run on {node}: {reason}", resource=primitive, node=nodes[0], reason=reason
         )
-        return [ShownCause([text])] if reason else []
+        return [ClusterReport([text])] if reason else []
 
-    def _of_stopped(self, roster: Roster, view: ClusterView, primitives: list[str]) -> Iterator[ShownCause]:
+    def _of_stopped(
+        self, roster: Roster, view: ClusterView, primitives: list[str]
+    ) -> Iterator[ClusterReport]:
         instances = [instance for name in primitives for instance in find(view, name)]
         if tops := [instance.top for instance in instances if instance.disabled]:
             disabled = dict.fromkeys(part.id for top in tops for part in find(view, top) if part.disabled)
-            yield ShownCause(
+            yield ClusterReport(
                 [Text("{name} is disabled (target-role=Stopped)", name=name) for name in disabled]
             )
             return
@@ -230,28 +252,14 @@ class CauseFinder:
             if diagnosis and codes - {"busy"}:
                 is_constrained = bool(codes & {"ban", "constraint"})
                 command = in_node(roster.reference or "", *SHOW_CONSTRAINTS) if is_constrained else ""
-                yield ShownCause([describe_gap(view, gap, diagnosis)], command)
+                yield ClusterReport([describe_gap(view, gap, diagnosis)], command)
 
 
-def with_causes(outcome: PointResult, causes: Sequence[ShownCause], lab: str) -> PointResult:
-    """Put causes before a result's findings, and suggest the first command that shows one."""
-    clauses = [clause for clause in clauses_of(causes) if clause not in outcome.found]
-    if not clauses:
-        return outcome
-    found = (*outcome.found[: outcome.causes], *clauses, *outcome.found[outcome.causes :])
-    command = next((cause.command for cause in causes if cause.command), "")
-    return replace(
-        outcome,
-        message=expected_and_found(outcome.expected, found),
-        hint=for_lab(lab, command) if command else outcome.hint,
-        found=found,
-        causes=outcome.causes + len(clauses),
-    )
+def _report_of(operation: FailedOperation) -> ClusterReport:
+    if operation.cause is None or not operation.cause.text:
+        return ClusterReport([operation.text], operation.cause.command if operation.cause else "")
+    return ClusterReport([operation.text, operation.cause.text], operation.cause.command)
 
 
 def is_concealed(env: ExerciseEnv) -> bool:
     return lab_paths(env.lab.name).concealed.exists()
-
-
-def clauses_of(causes: Sequence[ShownCause]) -> list[str]:
-    return list(dict.fromkeys(clause for cause in causes for clause in cause.clauses))

@@ -27,13 +27,14 @@ OPTION_NAME = re.compile(r"\w+[-_.][\w.-]+")
 
 
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
-    """One lead for each such value, at the first place that has it."""
+    """Yield one lead for each such value, at the first place that has it."""
     expected_values = evidence.vocabulary.solution_values
     settings: list[tuple[StudentEdit, str, str]] = []
     given: dict[tuple[str, str], set[str]] = {}
     for edit in evidence.work.edits:
         for name, value in pairwise(tokens(edit.text)):
-            if name in expected_values and not _is_list(name, value):
+            # A device has many names, so another one than the solution's may be just as right.
+            if name in expected_values and not _is_list(name, value) and not value.startswith("/dev/"):
                 settings.append((edit, name, value))
                 given.setdefault((edit.node, name), set()).add(value)
     reported: set[str] = set()
@@ -58,7 +59,8 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
                     place=describe_place(edit, nodes),
                     setting=_as_written(edit.text, name, value),
                 )
-                yield Lead(failure.id, text, is_mistake=True, subject=frozenset(evidence.work.context(edit)))
+                subject = frozenset(evidence.work.context(edit))
+                yield Lead(failure.id, text, value, is_mistake=True, subject=subject)
                 break
 
 
@@ -75,7 +77,7 @@ def _is_list(first: str, second: str) -> bool:
 
 
 def _nodes_with(value: str, edit: StudentEdit, settings: list[tuple[StudentEdit, str, str]]) -> list[str]:
-    """The nodes that have a value in the same place as an edit."""
+    """Return the nodes that have a value in the same place as an edit."""
     nodes = []
     for other, _, other_value in settings:
         if (other.kind, other.place, other_value) == (edit.kind, edit.place, value):
@@ -84,7 +86,7 @@ def _nodes_with(value: str, edit: StudentEdit, settings: list[tuple[StudentEdit,
 
 
 def _failure(evidence: CheckEvidence, edit: StudentEdit, name: str, expected: str) -> FailedCheck | None:
-    """The failed check of a task that states the expected value, or else one that tests the option."""
+    """Return the failed check of a task that states the expected value, or else one that tests the option."""
     stating = [task for task, names in evidence.vocabulary.task_names.items() if _is_stated(expected, names)]
     if stating:
         failure = evidence.failure_for(evidence.work.context(edit), name, stating)
@@ -115,5 +117,5 @@ def _is_same(first: str, second: str) -> bool:
 
 
 def _shape(value: str) -> str:
-    """The kind of a value; "" for any other word."""
+    """Return the kind of a value, as a key of SHAPES; "" for any other word."""
     return next((name for name, pattern in SHAPES.items() if pattern.fullmatch(value)), "")

@@ -11,7 +11,7 @@ from typing import Any
 
 from labctl.course.causes.words import tokens, words
 from labctl.course.files.check_types import Check
-from labctl.course.files.exercise import Exercise
+from labctl.course.files.exercise import Exercise, ExplainedStep
 from labctl.course.files.variables import fill
 
 CODE = re.compile(r"`([^`]*)`")
@@ -45,6 +45,11 @@ class Vocabulary:
     @cached_property
     def solution_names(self) -> set[str]:
         return words(*self._solution)
+
+    @cached_property
+    def solution_steps(self) -> list[tuple[tuple[str, ...], set[str]]]:
+        """For each step of the solution, the nodes that it runs on, and its words."""
+        return [(self.exercise.targets(step.on), words(self._fill(step.run))) for step in self._steps]
 
     @cached_property
     def solution_values(self) -> dict[str, set[str]]:
@@ -86,7 +91,7 @@ class Vocabulary:
         return words(self._fill(check.point.en))
 
     def relevance(self, subject: Collection[str]) -> dict[int, float]:
-        """By task, how many of the words it is about. A word counts less if more tasks have it."""
+        """Rate each task by how many of the words it is about. A word counts less if more tasks have it."""
         lowered = {word.lower() for word in subject}
         shared = {number: lowered & topic for number, topic in self._topics.items()}
         counts = Counter(word for common in shared.values() for word in common)
@@ -101,9 +106,11 @@ class Vocabulary:
 
     @cached_property
     def _solution(self) -> list[str]:
-        if self.exercise.conceal:
-            return []
-        return [self._fill(step.run) for step in self.exercise.solution if step.printed]
+        return [self._fill(step.run) for step in self._steps]
+
+    @cached_property
+    def _steps(self) -> list[ExplainedStep]:
+        return [] if self.exercise.conceal else [step for step in self.exercise.solution if step.printed]
 
     @cached_property
     def _topics(self) -> dict[int, set[str]]:
@@ -119,7 +126,7 @@ class Vocabulary:
 
 
 def _strings(value: Any) -> Iterator[str]:
-    """The English texts and the names in a dumped model."""
+    """Yield the English texts and the names in a dumped model."""
     if isinstance(value, str):
         yield value
     elif isinstance(value, dict):

@@ -25,7 +25,7 @@ from labctl.guest import scripts
 from labctl.nodes.probe_client import MonitorRunner
 from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.cib.settings import CibSetting, settings_of
+from labctl.pacemaker.cib.settings import RESOURCE_TAGS, CibSetting, settings_of
 
 SECONDS = 15.0
 MAX_FAILED_UNITS = 3
@@ -76,7 +76,7 @@ class NodeWork:
 
 
 class StudentEdit(NamedTuple):
-    """A piece of text that the student has caused.
+    """A setting, a file name, a line of a file or a command that the student has written.
 
     node: empty for the CIB.  place: the file, the owner of the CIB setting, or the start of the command.
     """
@@ -89,7 +89,10 @@ class StudentEdit(NamedTuple):
 
 @dataclass(frozen=True)
 class StudentWork:
-    """cib, cib_at_start: all settings; the latter is None if the start was not recorded."""
+    """The changes on all nodes, and in the cluster's configuration.
+
+    cib, cib_at_start: all settings. The latter is None if the start was not recorded.
+    """
 
     nodes: Mapping[str, NodeWork] = field(default_factory=dict)
     cib: Sequence[CibSetting] = ()
@@ -102,8 +105,12 @@ class StudentWork:
         return [setting for setting in self.cib if setting not in self.cib_at_start]
 
     @cached_property
+    def resource_ids(self) -> set[str]:
+        return {setting.owner for setting in self.cib if setting.tag in RESOURCE_TAGS}
+
+    @cached_property
     def edits(self) -> list[StudentEdit]:
-        """The lab's present state first; a command may have been corrected in another way since."""
+        """Everything that the student has written. Commands come last: their effect may have been undone."""
         edits = [
             StudentEdit("setting", "", new.owner, f"{new.name}={new.value}") for new in self.new_settings
         ]
@@ -136,7 +143,7 @@ class StudentWork:
         return False
 
     def context(self, edit: StudentEdit) -> set[str]:
-        """The words that tell what an edit is about."""
+        """Return the words that tell what an edit is about, to find the task that it belongs to."""
         if edit.kind != "setting":
             return words(edit.place, edit.text)
         related = [setting for setting in self.new_settings if setting.owner == edit.place]
@@ -145,7 +152,7 @@ class StudentWork:
 
 
 def describe_place(edit: StudentEdit, nodes: Sequence[str]) -> str:
-    """Where the student finds an edit, as the subject of a sentence."""
+    """Describe where the student finds an edit, as the subject of a sentence."""
     names = ", ".join(dict.fromkeys(nodes))
     if edit.kind == "path":
         return Text("the file system of {nodes}", nodes=names)
@@ -183,13 +190,14 @@ def first_change(env: ExerciseEnv) -> str:
 def read_work(
     env: ExerciseEnv, observed: ExerciseFacts, vocabulary: Vocabulary, logs_since: float | None
 ) -> StudentWork:
-    """Ask the nodes. logs_since: by the host's clock; None reads no logs."""
+    """Ask the nodes for their changes, and for their logs since a time on the host's clock, if given."""
     answered = {name: facts for name, facts in observed.answered.items() if name in observed.nodes}
     member = next((name for name, facts in answered.items() if facts.configuration_xml), "")
 
     def ask(name: str) -> dict[str, Any]:
         request: dict[str, Any] = {"paths": vocabulary.paths, "cib": name == member}
         if logs_since is not None:
+            # A node's clock may be behind the host's.
             request["since"] = logs_since + min(answered[name].clock[0], 0.0)
             request["units"] = answered[name].failed_units[:MAX_FAILED_UNITS]
         return _run(MonitorRunner(env.node(name)), request)
@@ -223,7 +231,7 @@ def node_work(answer: Mapping[str, Any]) -> NodeWork:
 
 
 def _run(node: CommandRunner, request: Mapping[str, Any]) -> dict[str, Any]:
-    """The script's answer. It is empty after an error, because a verdict never depends on it."""
+    """Run the nodes' script. Its answer is empty after an error, because a verdict never depends on it."""
     argv = ["python3", "-I", "-S", "-c", scripts.source("student_work.py")]
     with contextlib.suppress(LabError, ValueError):
         return dict(json.loads(node.run(argv, timeout=SECONDS, stdin=json.dumps(request)).stdout))

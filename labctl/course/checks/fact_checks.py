@@ -67,12 +67,14 @@ class ExerciseFacts:
 class PointResult(CheckResult):
     """The result of an exercise's check.
 
-    task: the number of its task.  causes: how many of the first findings explain the others.
+    task: the number of its task.  advice: what else the student must do; it is no finding.
+    reports: those of its findings that come from the cluster or a log, and name their nodes themselves.
     is_symptom: a resource that is down may explain the failure (labctl.course.causes.resources).
     """
 
     task: int | None = None
-    causes: int = 0
+    reports: tuple[str, ...] = ()
+    advice: str = ""
     is_symptom: bool = False
 
 

@@ -12,17 +12,18 @@ from labctl.course.checks.fact_checks import PointResult
 NAMES_ITS_NODE = re.compile(r"node\d+: ")
 
 
-def causes(failures: Sequence[PointResult]) -> list[str]:
-    """Each cause once. They name their nodes themselves."""
-    return list(dict.fromkeys(cause for failure in failures for cause in failure.found[: failure.causes]))
+def reports(failures: Sequence[PointResult]) -> list[str]:
+    """Return each of the cluster's reports once."""
+    return list(dict.fromkeys(report for failure in failures for report in failure.reports))
 
 
 def merged(failures: Sequence[PointResult]) -> list[str]:
-    """Each finding once, after the nodes to which it applies."""
+    """Return each of the check's own findings once, after the nodes to which it applies."""
     nodes: dict[str, list[str]] = {}
     for failure in failures:
-        for finding in failure.found[failure.causes :]:
-            nodes.setdefault(finding, []).extend(filter(None, [failure.node]))
+        for finding in failure.found:
+            if finding not in failure.reports:
+                nodes.setdefault(finding, []).extend(filter(None, [failure.node]))
     return [
         Joined(": ", [", ".join(names), finding]) if _needs_prefix(finding, names) else finding
         for finding, names in nodes.items()

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import errno
+import os
 import time
 from collections.abc import Callable, Sequence
 
@@ -192,7 +194,8 @@ def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[
 def _joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
     """Whether the node's Pacemaker has just started or is about to, and is not online yet."""
     daemon = fact.unit("pacemaker")
-    if daemon is None:
+    # Without crm_mon, the node would never be seen online.
+    if daemon is None or os.strerror(errno.ENOENT) in fact.silent.get("crm_mon", ""):
         return False
     if daemon.active not in ("active", "activating"):
         return (

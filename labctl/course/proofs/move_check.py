@@ -10,7 +10,8 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.host_names import short
 from labctl.base.text import Joined, ProgressCallback, Text
-from labctl.course.causes.resources import CauseFinder, clauses_of, is_concealed
+from labctl.course.causes.resources import CauseFinder, is_concealed
+from labctl.course.causes.shown import clauses_of
 from labctl.course.checks.resource_names import resource_of
 from labctl.course.environment import ExerciseEnv
 from labctl.diagnose.checks.failed_actions import failed_operations
@@ -31,8 +32,9 @@ until at=$(crm_resource --resource {resource} --locate --quiet) && [ "$at" != {n
 
 
 class ResourceTour:
-    """A resource's way through the cluster. Nodes have the cluster's names. Its methods raise LabError.
+    """Moves one resource around, and remembers the standby that it has to undo. Its methods raise LabError.
 
+    Nodes are named as in the cluster.
     node: runs the cluster commands.  in_standby: the nodes that it has put into standby.
     """
 
@@ -57,11 +59,11 @@ class ResourceTour:
         return [operation.text for operation in failed_operations(view)] if view else []
 
     def with_causes(self, problems: list[str]) -> list[str]:
-        """The problems, after the failed actions and their causes that they do not mention."""
+        """Return the problems, followed by the failed actions and logged lines that they do not mention."""
         causes = self.failures() if problems and not is_concealed(self._env) else []
         if causes:  # the status is enough if the nodes are too busy for a probe
             causes = clauses_of(CauseFinder.now(self._env).failures()) or causes
-        return [*(cause for cause in causes if cause not in "".join(problems)), *problems]
+        return [*problems, *(cause for cause in causes if cause not in "".join(problems))]
 
     def settle(self, first: str = "") -> None:
         """Wait until the cluster is idle. first: shell code to run beforehand."""
@@ -84,7 +86,7 @@ class ResourceTour:
         self.settle(first + AWAIT_MOVE.format(**words))
 
     def misplaced(self, before: str, now: str) -> list[str]:
-        """The problem if leave() has not brought the resource to another node."""
+        """Return the problem if leave() has not brought the resource to another node."""
         if now == before:
             text = Text("{resource} stayed on {node} although the node was in standby")
             return [text.with_values(node=short(before), resource=self.resource)]
@@ -93,7 +95,7 @@ class ResourceTour:
     def visit_all(
         self, judged: Callable[[], list[str]], done: Collection[str] = (), *, stay_on_last: bool = False
     ) -> Iterator[str]:
-        """Yield the problems found on the other eligible nodes.
+        """Move the resource through the other eligible nodes, until one has problems, and yield those.
 
         judged: returns the problems on the current node.  done: nodes that need no visit.
         stay_on_last: do not stop the resource if no node is left to try.
@@ -114,8 +116,9 @@ class ResourceTour:
             if not at and not self._is_wanted():
                 return  # it has run on every eligible node
             where = Text("on {node}", node=short(at)) if at else Text("after the move")
-            for problem in self.with_causes(self.misplaced(before, at) or judged()):
-                yield Joined(": ", [where, problem])
+            if problems := self.with_causes(self.misplaced(before, at) or judged()):
+                yield from (Joined(": ", [where, problem]) for problem in problems)
+                return  # no other node can change the result
 
     def return_to(self, home: str) -> str:
         """Move the resource to a node, through the others if necessary. Returns where it runs afterwards."""
@@ -156,7 +159,7 @@ class ResourceTour:
 def move_through_nodes(
     env: ExerciseEnv, on: str, service: str, judged: Callable[[], list[str]], say: ProgressCallback
 ) -> Iterator[str]:
-    """Yield the problems found on any node.
+    """Move a service through all eligible nodes, and yield the problems of the first that has any.
 
     on: the node that runs the cluster commands.  service: a resource id, or a resource's address.
     judged: repeats the checks and returns their problems.

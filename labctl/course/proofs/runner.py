@@ -17,6 +17,7 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.course.causes.resources import CauseFinder
+from labctl.course.causes.shown import with_message
 from labctl.course.checks import journal
 from labctl.course.checks.evaluate import evaluate
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result
@@ -63,7 +64,8 @@ class Prover:
         self._env = env
         self._exercise = exercise
         self._before = before
-        self._again = again
+        self._evaluate_again = again
+        self._lead = ""  # of the first check that has failed when the current proof repeated it
         self._report = say
         self._proofs = [check.id for check in exercise.checks if isinstance(check, Proof)]
         self._number = 0  # of the current proof
@@ -73,7 +75,7 @@ class Prover:
 
     def prove(self, check: Proof) -> PointResult:
         check = with_variables(check, self._env.variables)
-        is_stable = True
+        is_stable, self._lead = True, ""
         if not self._number:
             # A proof may cut the power right after the student's last edit.
             flush_system_disks(self._env.engine, self._env.node_names)
@@ -91,18 +93,26 @@ class Prover:
             outcome = _prove(self._env, self._exercise, check, self._repeat, self._say)
         if outcome.failed and not outcome.not_judged and (slowness := self._slowness()):
             return self._not_judged(check, slowness)
+        if outcome.failed and not outcome.not_judged and self._lead:
+            return with_message(replace(outcome, lead=self._lead))
         return outcome
 
     def close(self) -> None:
         self._cleanup.close()
+
+    def _again(self, checks: Sequence[Check]) -> list[PointResult]:
+        """Repeat checks, and keep their lead: its evidence may be gone once the lab has been restored."""
+        results = self._evaluate_again(checks)
+        self._lead = self._lead or next((result.lead for result in results if result.lead), "")
+        return results
 
     def _say(self, message: str) -> None:
         count = len(self._proofs)
         self._report(Joined(" ", [f"[{self._number}/{count}]", message]) if count > 1 else message)
 
     def _slowness(self) -> LabTooSlow | None:
-        """The lab's share in the failure of the current proof, if there is evidence of one."""
-        cancellation().check()  # a proof takes an interruption for a failure
+        """Return an error if there is evidence that the lab's slowness has failed the current proof."""
+        cancellation().check()  # an interrupted proof looks like a failed one
         if self._service and self._service.has_lost_writes:
             return None  # no delay explains that
         self._say(Text("the test has failed; checking whether the lab was too slow"))
@@ -137,7 +147,9 @@ class Prover:
             text = Text("no cluster is running on {names}", names=", ".join(before.nodes))
             return result(before, check, None, [text])
         if self._service is None:
-            self._service = ServiceProof(self._env, service, client, members, self._say)
+            self._service = ServiceProof(
+                self._env, service, client, members, fails_finally=self._fails_finally, say=self._say
+            )
         try:
             problems = self._service.problems(check, partial(self._recheck, check))
         except TooFewWrites as error:
@@ -154,6 +166,17 @@ class Prover:
             if check.id in proof.checks and nodes:
                 wanted.append(check.model_copy(update={"on": nodes}))
         return [] if self._commands_pass(wanted) else _distinct_failures(self._again(wanted))
+
+    def _fails_finally(self, proof: Proof, node: str) -> bool:
+        """Whether a command of the proof's checks fails on this node in a way that waiting cannot end."""
+        for check in self._exercise.checks:
+            is_final = check.id in proof.checks and check.final and isinstance(check, CommandCheck)
+            if is_final and node in self._before.targets(check):
+                results = evaluate(self._env, self._before, check.model_copy(update={"on": (node,)}))
+                # Only a `problem` is certain: a command that times out may just have met a busy node.
+                if any(result.failed and not result.is_symptom for result in results):
+                    return True
+        return False
 
     def _repeat(self, checks: Sequence[Check]) -> list[PointResult]:
         """Repeat checks after a disturbance. The results may omit checks that pass."""
@@ -178,7 +201,7 @@ def _prove(
     again: Callable[[Sequence[Check]], list[PointResult]],
     say: ProgressCallback,
 ) -> PointResult:
-    """A proof with `reboot`, `run` or `moves`."""
+    """Run a proof with `reboot`, `run` or `moves`."""
     wanted = [candidate for candidate in exercise.checks if candidate.id in check.checks]
     nodes = check.on or ()
     observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)

@@ -13,7 +13,8 @@ from labctl.base.host_names import short
 from labctl.base.run import RunResult
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.wait import wait_until
-from labctl.course.causes.resources import CauseFinder, clauses_of
+from labctl.course.causes.resources import CauseFinder
+from labctl.course.causes.shown import clauses_of
 from labctl.course.checks.problem import reason
 from labctl.course.checks.quiescence import RECOVERY_SECONDS, waiting
 from labctl.course.checks.resource_names import resource_of
@@ -29,6 +30,8 @@ REMOVE_SECONDS: Final = 30.0
 
 # Repeats a proof's checks, except on the given nodes, and returns their problems.
 Recheck = Callable[[Sequence[str]], list[str]]
+# Tells whether one of a proof's checks with `final` fails on the given node.
+FinalTest = Callable[[Proof, str], bool]
 
 
 class TooFewWrites(ActionFailed):
@@ -38,7 +41,7 @@ class TooFewWrites(ActionFailed):
 
 
 class ServiceProof:
-    """The checks of one service in one grading. Each continues where the previous one has left the service.
+    """Runs the proofs of one service in one grading. Each begins where the previous one has left it.
 
     client: the client's node.  members: the cluster's nodes. Call close() at the end.
     """
@@ -49,6 +52,8 @@ class ServiceProof:
         service: ExerciseService,
         client: str,
         members: Sequence[str],
+        *,
+        fails_finally: FinalTest,
         say: ProgressCallback,
     ) -> None:
         self.service = service
@@ -56,6 +61,7 @@ class ServiceProof:
         self.has_lost_writes = False
         self._env = env
         self._members = members
+        self._fails_finally = fails_finally
         self._say = say
         self._client = ProofClient(env, client, service)
         self._tour: ResourceTour | None = None
@@ -65,7 +71,10 @@ class ServiceProof:
         self._judged: dict[tuple[str, ...], set[str]] = {}  # the nodes on which these checks have passed
 
     def problems(self, check: Proof, recheck: Recheck) -> list[str]:
-        """Raises TooFewWrites, or another LabError if a node does not answer."""
+        """Run one proof of the service, and return its problems.
+
+        Raises TooFewWrites, or another LabError if a node does not answer.
+        """
         if self._tour is None and (problems := self._begin()):
             return problems
         assert self._tour is not None  # noqa: S101 - _begin() has set it
@@ -115,7 +124,7 @@ class ServiceProof:
         before = tour.location() or tour.return_to(self._home)
         name = short(before)
         if problem := stranded(tour.node, tour.resource, before):
-            return [*clauses_of(CauseFinder.now(self._env).bans()), problem]
+            return [problem, *clauses_of(CauseFinder.now(self._env).bans())]
         if check.failover == "fencing":
             if name == self.client_node:
                 return [Text("the service is running on {node}, which is its client", node=name)]
@@ -145,7 +154,7 @@ class ServiceProof:
     def _judge_recovery(
         self, tour: ResourceTour, check: Proof, recheck: Recheck, before: str, judged: set[str]
     ) -> list[str]:
-        """The problems of the service after it has lost the node `before`."""
+        """Return the problems of the service after it has lost the node `before`."""
         now, down = tour.location(), [short(before)] if self._fenced else []
         self._say(Text("test: checking the service on {node}", node=short(now or before)))
         problems = tour.misplaced("" if down and now else before, now)
@@ -226,12 +235,12 @@ class ServiceProof:
         problems: list[str] = []
         at = tour.location()
         if at and at not in judged:
-            problems += _prefixed(Text("on {node}", node=short(at)), tour.with_causes(judge()))
-        problems += tour.visit_all(judge, done=judged, stay_on_last=True)
+            problems = _prefixed(Text("on {node}", node=short(at)), tour.with_causes(judge()))
+        problems = problems or list(tour.visit_all(judge, done=judged, stay_on_last=True))
         if problems:
             return problems
 
-        # So far, its first node has only kept it running, and has not had to start it.
+        # The service was already running on its first node, so a start there has not been tested yet.
         self._say(Text("test: moving the service back to {node}", node=short(self._home)))
         at = tour.return_to(self._home)
         if self._has_new_failures(tour):
@@ -243,14 +252,17 @@ class ServiceProof:
     # -- what the client sees -------------------------------------------------------------------------
 
     def _judge(self, tour: ResourceTour, check: Proof, recheck: Callable[[], list[str]]) -> list[str]:
-        """The problems of the service where it runs now."""
+        """Return the problems of the service on the node that runs it now."""
         answers: list[RunResult] = []
 
         def is_answered() -> bool:
             answers.append(self._client.read())
             return answers[-1].ok
 
-        if not self._wait(tour, is_answered, check.timeout):
+        def is_hopeless() -> bool:
+            return self._fails_finally(check, short(tour.location()))
+
+        if not self._wait(tour, is_answered, check.timeout, is_hopeless):
             found = _why(answers[-1])
             return recheck() or [Text("the service does not answer: {found}", found=found)]
         if missing := self._client.missing(answers[-1]):
@@ -263,13 +275,19 @@ class ServiceProof:
         failure = self._client.write()
         return [Text("the service does not confirm a write: {found}", found=_why(failure))] if failure else []
 
-    def _wait(self, tour: ResourceTour, succeeds: Callable[[], bool], seconds: float) -> bool:
-        """Repeat a client's command until it succeeds. A server that has failed is not waited for."""
+    def _wait(
+        self,
+        tour: ResourceTour,
+        succeeds: Callable[[], bool],
+        seconds: float,
+        is_hopeless: Callable[[], bool] = lambda: False,
+    ) -> bool:
+        """Repeat a client's command until it succeeds, the server has failed, or waiting cannot help."""
 
         def outcome() -> str:
             if succeeds():
                 return "succeeded"
-            return "failed" if self._has_new_failures(tour) else ""
+            return "failed" if self._has_new_failures(tour) or is_hopeless() else ""
 
         deadline, pause = Deadline(seconds, self._env.engine), poll_interval(0.3, self._env.engine)
         with contextlib.suppress(TimedOut):

@@ -54,6 +54,7 @@ class CheckResult:
     restorable: False if it concerns what a user made, which `up` cannot write again from the lab file.
     cause: the failed check that explains all of its problems (labctl.diagnose.checks.causes).
     expected, found: of an exercise's check, its point and, if it failed, its problems.
+    lead: a possible cause of these.
     not_judged: why labctl could not evaluate it. The status is then FAILED, so it is never a pass.
     """
 
@@ -70,6 +71,7 @@ class CheckResult:
     cause: CheckResult | None = None
     expected: str = ""
     found: tuple[str, ...] = ()
+    lead: str = ""
     not_judged: NotJudged | None = None
 
     @property

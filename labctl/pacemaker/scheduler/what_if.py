@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import re
+from collections.abc import Collection
 from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.building import option_set
@@ -36,6 +37,14 @@ def forget(cib: ET.Element, names: re.Pattern[str]) -> None:
         for pair in parent.findall("nvpair"):
             if names.match(pair.get("name", "")) or pair.get("id-ref") in ids:
                 parent.remove(pair)
+
+
+def remove_constraints(cib: ET.Element, ids: Collection[str]) -> None:
+    """Change the CIB as `pcs constraint delete` would."""
+    for section in cib.iter("constraints"):
+        for constraint in list(section):
+            if constraint.get("id") in ids:
+                section.remove(constraint)
 
 
 def stop(cib: ET.Element, resource: str) -> None:

@@ -98,7 +98,13 @@ def test_a_terminal_offers_to_continue_and_a_script_starts_again(lab, work):
 
 @pytest.mark.parametrize(
     ("command", "is_saved"),
-    [("true", False), ("cat /etc/hosts", False), ("rm /etc/issue", True), ("touch /tmp/a", True), (UNBLOCK, True)],
+    [
+        ("true", False),
+        ("cat /etc/hosts", False),
+        ("rm /etc/issue", True),
+        ("touch /tmp/a", True),
+        (UNBLOCK, True),
+    ],
 )
 def test_only_an_attempt_with_a_change_is_saved(lab, command, is_saved):
     labctl(lab, "exercise", EXERCISE, "--reset", "--no-save")

@@ -98,6 +98,24 @@ def test_a_service_without_another_node_fails_before_any_fencing(lab):
     assert lab.on("node4", "stonith_admin", "--history=*").stdout == history
 
 
+def test_a_server_on_the_wrong_address_is_not_waited_for(lab):
+    """The proof would wait for longer than this test may take."""
+    exercise = COURSE.find("day3/mariadb")
+    checks = [check for check in exercise.checks if check.id != "survives"]
+    checks[-1] = checks[-1].model_copy(update={"requires": (), "timeout": 100_000})
+    home = lab.on("node4", "crm_resource", "--resource=mariadb", "--locate", "--quiet").stdout
+    forgotten = next(name for name in ("node1", "node2") if not home.startswith(name))
+    settings = place(lab).fill("{path.mariadb_dropins}/99-cluster.cnf")
+    lab.on(forgotten, "mv", settings, "/root/settings")
+    try:
+        result = grade(place(lab), exercise.model_copy(update={"checks": tuple(checks)}))[-1]
+    finally:
+        lab.on(forgotten, "mv", "/root/settings", settings)
+    assert result.failed
+    assert "127.0.0.1" in result.found[0]
+    assert settings in result.lead
+
+
 def test_a_server_that_syncs_late_loses_confirmed_writes(lab):
     home = lab.on("node4", "crm_resource", "--resource=mariadb", "--locate", "--quiet").stdout
     lab.on(home.partition(".")[0], "mariadb", "-e", "SET GLOBAL innodb_flush_log_at_trx_commit = 0")

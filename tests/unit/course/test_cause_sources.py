@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 
 from labctl.api.course.marks import of_checks
 from labctl.base.spelling import edit_distance
-from labctl.course.causes import work
+from labctl.course.causes import node_differences, work
 from labctl.course.causes.evidence import CheckEvidence
 from labctl.course.causes.explain import apply, failed_checks
-from labctl.course.causes.resources import ShownCause
+from labctl.course.causes.shown import ClusterReport
 from labctl.course.causes.vocabulary import Vocabulary
 from labctl.course.causes.words import tokens
 from labctl.course.causes.work import NodeWork, StudentWork
@@ -48,8 +48,8 @@ CHECKS = [
 EXERCISE = made(tasks=TASKS, checks=CHECKS, solution=[{"on": ["all"], "run": SOLUTION, "why": TEXT}])
 
 
-def explained(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes=()):
-    """The state and the findings of each task. failing: by check, its finding, or those by node."""
+def marks_of(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes=()):
+    """failing: by check, its finding, or those by node."""
     observed, results = ExerciseFacts(LAB, ALL, {}, {}), []
     for point in exercise.checks:
         found = failing.get(point.id, "")
@@ -58,8 +58,16 @@ def explained(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes
     failures, hostnames = failed_checks(exercise, results), {node.name: node.hostname for node in LAB.nodes}
     evidence = CheckEvidence(Vocabulary(exercise, {}), failures, student, hostnames, frozenset(attributes))
     causes = {failure.id: (diagnoses or {}).get(failure.id, []) for failure in failures}
-    marks = of_checks(ExerciseEnv(LAB, None, {}, {}), exercise, apply(evidence, causes, results, LAB.name))
-    findings = [" ".join(line for problem in task.problems for line in problem.found) for task in marks.tasks]
+    return of_checks(ExerciseEnv(LAB, None, {}, {}), exercise, apply(evidence, causes, results, LAB.name))
+
+
+def explained(*arguments, **options):
+    """The state of each task, and its findings with their leads."""
+    marks = marks_of(*arguments, **options)
+    findings = [
+        " ".join(line for problem in task.problems for line in [*problem.found, problem.lead] if line)
+        for task in marks.tasks
+    ]
     return [task.state for task in marks.tasks], findings
 
 
@@ -87,6 +95,7 @@ def node_files(tmp_path, monkeypatch):
     """A function that records a tree, changes it, and returns what the nodes' script reports."""
     root = tmp_path / "etc"
     monkeypatch.setattr(student_work, "SEARCHED", (str(root),))
+    monkeypatch.setattr(node_differences, "CONFIGURATION", re.compile(re.escape(str(root))))
     monkeypatch.setattr(student_work, "START_FILE", str(tmp_path / "start.json"))
     monkeypatch.setattr(student_work, "HISTORY_FILE", str(tmp_path / "history"))
     monkeypatch.setattr(student_work, "PROGRAM_DIRECTORY", re.compile(rf"{re.escape(str(root))}/[^/.]+"))
@@ -133,6 +142,34 @@ def test_a_wrong_option_or_value_is_shown(meta, shown):
     assert shown in explained({"limit": "none"}, configured(resource(**meta)))[1][2]
 
 
+def test_one_lead_follows_the_finding_and_is_no_part_of_it():
+    student = configured(resource(migration_treshold=7))
+    student = replace(student, nodes=typed("pcs resource create protal Dummy").nodes)
+    [problem] = marks_of({"limit": "none"}, student).tasks[2].problems
+    assert problem.found == ["none"]
+    assert ("migration-treshold" in problem.lead, "protal" in problem.lead) == (True, False)
+
+
+def test_a_finding_that_shows_the_wrong_value_gets_no_lead():
+    student = configured(resource(migration_threshold=70))
+    [problem] = marks_of({"limit": "the limit is 70"}, student).tasks[2].problems
+    assert problem.lead is None
+
+
+@pytest.mark.parametrize("written", ["192.0.2.41", "nologn"])
+def test_a_name_that_a_task_forbids_is_not_suggested(written):
+    tasks = [{"en": "Create `courier`, without `nologin` and not from `192.0.2.1`."}, *TASKS[1:]]
+    exercise = made(tasks=tasks, checks=CHECKS, solution=[{"on": ["all"], "run": SOLUTION, "why": TEXT}])
+    assert explained({"user": "none"}, typed(f"useradd courier {written}"), exercise=exercise)[1][0] == "none"
+
+
+def test_another_name_of_a_device_is_no_wrong_value():
+    tasks = [{"en": "Mount `/dev/disk/by-id/wwn-1`."}, *TASKS[1:]]
+    solution = [{"on": ["all"], "run": "mounter device=/dev/disk/by-id/wwn-1", "why": TEXT}]
+    exercise = made(tasks=tasks, checks=CHECKS, solution=solution)
+    assert explained({"user": "none"}, typed("mounter device=/dev/sdb"), exercise=exercise)[1][0] == "none"
+
+
 def test_a_mistake_in_a_task_that_passes_is_not_shown_for_another():
     _, findings = explained({"user": "none"}, configured(resource(migration_threshold=70)))
     assert findings[0] == "none"
@@ -175,20 +212,23 @@ def test_a_stopped_resource_is_blamed_on_the_task_that_has_stopped_it():
     condition = '<rule id="r"><expression id="e" attribute="ping"/></rule>'
     rule = f'<rsc_location id="location-portal" rsc="portal">{condition}</rsc_location>'
     student = configured(resource(migration_threshold=7), rule)
-    cause = [ShownCause(["portal is stopped by the rule of location-portal"])]
+    cause = [ClusterReport(["portal is stopped by the rule of location-portal"])]
     failing, diagnoses = {"limit": "stopped", "rule": "stopped"}, {"limit": cause, "rule": cause}
     for attributes in ([], ["pingd"]):
         states, findings = explained(failing, student, diagnoses=diagnoses, attributes=attributes)
         assert states[2:] == ["blocked", "failed"]
-        assert findings[3].startswith("portal is stopped")
+        assert findings[3].startswith("stopped portal is stopped")
         assert ("pingd" in findings[3]) is bool(attributes)
 
 
 def test_the_file_that_overrides_a_setting_is_named_if_its_value_is_in_effect(node_files):
     before = {"server/conf.d/50-server.cnf": "bind-address = 127.0.0.1\n"}
     student = StudentWork({"node1": node_files(before, {"server/site.cnf": "bind_address=192.0.2.40\n"})})
-    assert "50-server.cnf" in explained({"listens": "it listens on 127.0.0.1:3306"}, student)[1][1]
-    assert "50-server.cnf" not in explained({"listens": "it listens on 192.0.2.40:1"}, student)[1][1]
+    assert "50-server.cnf" in explained({"listens": {"node1": "it listens on 127.0.0.1:3306"}}, student)[1][1]
+    assert "50-server.cnf" not in explained({"listens": {"node2": "it listens on 127.0.0.1"}}, student)[1][1]
+    assert (
+        "50-server.cnf" not in explained({"listens": {"node1": "it listens on 192.0.2.40:1"}}, student)[1][1]
+    )
 
 
 @pytest.mark.parametrize(("wrong", "right"), [("authorised.keys", "authorized.keys"), ("my.conf", "my.cnf")])
@@ -209,6 +249,25 @@ def test_a_line_that_only_the_failing_node_lacks_is_shown(node_files):
     assert "new key" in findings[0]
 
 
+def test_a_difference_between_nodes_does_not_explain_a_failure_on_all(node_files):
+    done, forgotten = node_files({}, {"sshd/allowed.keys": "key\n"}), node_files({}, {})
+    student = StudentWork({"node1": done, "node2": forgotten, "node3": done})
+    _, findings = explained({"user": dict.fromkeys(student.nodes, "denied")}, student)
+    assert "allowed.keys" not in findings[0]
+
+
+@pytest.mark.parametrize("is_needed", [True, False])
+def test_a_failed_service_gets_its_logged_line_only_if_it_must_run(is_needed):
+    unit = check("daemon", "unit", task=1, units=["chronyd"], active=is_needed)
+    log = ["1797743711.2 node2 chronyd[8]: Fatal error : Could not parse server directive at line 3"]
+    student = StudentWork({"node2": NodeWork(commands=["true"], unit_logs={"chrony.service": log})})
+    exercise = made(tasks=TASKS, checks=[unit, *CHECKS])
+    [problem] = (
+        marks_of({"daemon": {"node2": "chrony is failed"}}, student, exercise=exercise).tasks[0].problems
+    )
+    assert ("line 3" in problem.found[-1], problem.lead) == (is_needed, None)
+
+
 @pytest.mark.parametrize(
     ("mounted_on", "is_shown"), [(["node1"], False), (["node2"], True), (["node1", "node2"], True)]
 )
@@ -217,7 +276,8 @@ def test_a_file_is_not_missed_where_its_disk_is_not_mounted(node_files, tmp_path
     for name in mounted_on:
         assert "/proc" in nodes[name].mount_points
         nodes[name] = replace(nodes[name], mount_points=[*nodes[name].mount_points, f"{tmp_path}/etc/sshd"])
-    _, findings = explained({"user": {"node2": "denied"}}, StudentWork(nodes))
+    nodes["node3"] = nodes["node1"]
+    _, findings = explained({"user": {"node1": "", "node2": "denied", "node3": ""}}, StudentWork(nodes))
     assert ("allowed.keys" in findings[0]) is is_shown
 
 

@@ -55,29 +55,28 @@ def graded(**keys):
     """The results of a command check on all nodes, and what its task shows."""
     env, exercise = environment(), made(checks=[check("page", "command", task=1, **keys)])
     finder, [page] = CauseFinder(env, observed()), exercise.checks
-    results = [finder.explain(result) for result in evaluate(env, observed(), page)]
+    results = [finder.with_advice(finder.explain(result)) for result in evaluate(env, observed(), page)]
     [task] = of_checks(env, exercise, results).tasks
     return results, [finding for problem in task.problems for finding in problem.found]
 
 
 @pytest.mark.parametrize("anywhere", [False, True])
-def test_the_failed_resource_comes_once_and_before_its_consequence(anywhere: bool) -> None:
+def test_the_failed_resource_comes_once_and_after_the_observation(anywhere: bool) -> None:
     results, shown = graded(run="false", found={"en": "no answer"}, any=anywhere)
     [cause] = [finding for finding in shown if REASON in finding]
     assert "web" in cause
     assert "node1, node2, node3" in cause
     assert "node4" not in cause
-    assert shown[-1].endswith("no answer")
-    assert all(result.message.index(REASON) < result.message.index("no answer") for result in results)
+    assert shown[0].endswith("no answer")
+    assert all(result.message.index(REASON) > result.message.index("no answer") for result in results)
 
 
-def test_the_logged_cause_comes_first_without_its_password_and_the_cleanup_last() -> None:
+def test_the_logged_line_is_a_finding_without_its_password_and_the_cleanup_is_advice() -> None:
     results, shown = graded(run="false")
-    positions = [
-        next(index for index, finding in enumerate(shown) if words in finding)
-        for words in (LOGGED, REASON, "pcs resource cleanup web")
-    ]
-    assert positions == sorted(set(positions))
+    assert LOGGED in "".join(shown)
+    assert "pcs resource cleanup web" not in "".join(shown)
+    assert "pcs resource cleanup web" in results[0].advice
+    assert results[0].advice in results[0].message
     assert "hunter2" not in "".join(shown)
     assert "journalctl" in results[0].hint
 

@@ -430,6 +430,16 @@ def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
     assert unsettled(observed(edited(edit)), []) == "the cluster is still busy"
 
 
+def test_a_young_pacemaker_without_crm_mon_is_not_waited_for() -> None:
+    def edit(answer: NodeFacts) -> NodeFacts:
+        units = {**answer.units, "pacemaker": Unit("pacemaker", "active", "enabled", 5.0)}
+        return replace(
+            answer, units=units, cluster=None, silent={"crm_mon": "crm_mon: No such file or directory"}
+        )
+
+    assert unsettled(observed(edited(edit)), []) == ""
+
+
 @pytest.mark.parametrize(
     ("action", "age", "reason"),
     [

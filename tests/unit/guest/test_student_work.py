@@ -18,7 +18,12 @@ def node(tmp_path, monkeypatch):
     (tmp_path / "cib.xml").write_text(CIB.format(epoch=1, content=""))
     monkeypatch.setattr(student_work, "SEARCHED", (str(tmp_path / "etc"),))
     monkeypatch.setattr(student_work, "SCRATCH", (str(tmp_path / "tmp"),))
-    files = {"START_FILE": "start", "HISTORY_FILE": "history", "CIB_FILE": "cib.xml", "RUNNING_UNITS": "units"}
+    files = {
+        "START_FILE": "start",
+        "HISTORY_FILE": "history",
+        "CIB_FILE": "cib.xml",
+        "RUNNING_UNITS": "units",
+    }
     for constant, name in files.items():
         monkeypatch.setattr(student_work, constant, str(tmp_path / name))
     student_work.record([])

@@ -270,6 +270,7 @@ checks:
       problem "the server listens on $found, and the configuration of this node results in ${option:-no bind-address}" \
         "서버가 $found에서 접속을 받습니다. 이 노드의 최종 설정: ${option:-bind-address 없음}"
     requires: [together]
+    final: true  # a test's client would wait for a server that listens on another address
     point:
       en: The server listens only on {vip.mariadb}
       ko: 서버가 {vip.mariadb} 주소에서만 접속을 받습니다

@@ -199,7 +199,7 @@ function Task({ task: { number, text, state: mark, problems }, current, hasBegun
   `;
 }
 
-function Finding({ problem: { id, expected, found, lead, hint } }) {
+function Finding({ problem: { id, expected, found, lead, advice, hint } }) {
   return html`
     <div class="finding stack" data-check=${id}>
       <dl class="facts">
@@ -217,6 +217,11 @@ function Finding({ problem: { id, expected, found, lead, hint } }) {
         html`
           <dt>${t("Possible cause")}</dt>
           <dd data-lead><${Prose} text=${lead} /></dd>
+        `}
+        ${advice &&
+        html`
+          <dt>${t("Advice")}</dt>
+          <dd><${Prose} text=${advice} /></dd>
         `}
       </dl>
       ${hint &&

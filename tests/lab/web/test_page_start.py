@@ -9,7 +9,10 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
+from labctl.api.course import grading, results, saving
+from labctl.api.course.session import Course
 from labctl.base.errors import ActionFailed
+from labctl.course.records import record
 from tests.rig.course import COURSE
 from tests.rig.page import HANGUL, new_tab
 from tests.rig.staged_lab import BOOTING, END, failover_records, staged_lab
@@ -110,6 +113,54 @@ def test_findings_open_with_the_first_command_and_the_example_leaves_the_picture
     tab.assert_accessible()
     tab.press("close-example")
     tab.see(task=2)
+
+
+def five_tasks_done(course):
+    """The marks of an exercise whose sixth task is the first that fails."""
+    exercise = course.current()
+    problem = results.Problem(
+        id="work", nodes=[], expected="the work", found=["none"], lead="a typing error", hint=""
+    )
+    tasks = [
+        results.TaskMark(number=number, text=text, status="passed", state="done", problems=[])
+        if number < 6
+        else results.TaskMark(number=number, text=text, status="failed", state="failed", problems=[problem])
+        for number, text in enumerate(exercise.tasks, start=1)
+    ]
+    return results.Marks(exercise=exercise.id, ok=False, done=5, tasks=tasks, problems=[], points=[])
+
+
+def test_a_failed_check_shows_the_first_failing_task_and_finished_ones_are_folded(staged, tab, monkeypatch):
+    def failed_grade(*_, **__):
+        marks = five_tasks_done(staged.lab.course())
+        return results.Grade.of([], lab="x", exercise=marks.exercise, done=False, marks=marks)
+
+    monkeypatch.setattr(Course, "marks", five_tasks_done)
+    monkeypatch.setattr(grading, "check", failed_grade)
+    staged.cue(END)
+    tab.start_exercise("day2/scores")
+    finished = tab.see(task=1, state="done")
+    folded_height = finished.bounding_box()["height"]
+    assert folded_height < 40
+    tab.find(finished, do="unfold").click()
+    assert finished.bounding_box()["height"] > 2 * folded_height
+
+    tab.press("check")
+    failing = tab.see(task=6, state="failed")
+    for part in ({"grade": "failed"}, {"check": "work"}, {"lead": True}):
+        expect(tab.find(failing, **part)).to_be_in_viewport(ratio=1)
+    tab.assert_accessible()
+
+
+def test_the_page_asks_before_saved_work_is_deleted(staged, tab, monkeypatch):
+    work = results.SavedWork(lab="x", exercise="day1/names", snapshot="unfinished-1", created=record.now())
+    monkeypatch.setattr(saving, "work_at_risk", lambda *_: work)
+    tab.choose_exercise(SSH)
+    tab.agree("exercise", SSH)
+    expect(tab.page.locator("dialog")).to_contain_text(work.exercise)
+    assert tab.find(briefing=True).count() == 0
+    tab.agree("exercise", SSH)
+    tab.see(briefing=SSH)
 
 
 def test_a_lesson_shows_its_customers_instead_of_a_terminal(staged, tab):

@@ -3,7 +3,7 @@ import { t } from "../state/language.js";
 import { state } from "../state/store.js";
 import { Command } from "../ui/command.js";
 import { Notice } from "../ui/controls.js";
-import { html, useEffect, useRef } from "../ui/html.js";
+import { html, useEffect, useRef, useState } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { Prose } from "../ui/prose.js";
 import { useOnce } from "./help.js";
@@ -171,9 +171,7 @@ function Task({ task: { number, text, state: mark, problems }, current, hasBegun
       <div class="stack grow">
         ${mark === "done"
           ? html`
-              <details class="folded" data-folded>
-                <summary><${Prose} text=${text} /></summary>
-              </details>
+              <${FoldedText} text=${text} />
             `
           : html`
               <p><${Prose} text=${text} /></p>
@@ -196,6 +194,25 @@ function Task({ task: { number, text, state: mark, problems }, current, hasBegun
         `}
       </div>
     </li>
+  `;
+}
+
+/** The text of a finished task. It takes one line until it is selected. */
+function FoldedText({ text }) {
+  const [isOpen, setOpen] = useState(false);
+  const paragraph = useRef();
+  useEffect(() => {
+    if (isOpen) paragraph.current.focus(); // the button that had the focus is gone
+  }, [isOpen]);
+  if (isOpen)
+    return html`
+      <p tabindex="-1" ref=${paragraph}><${Prose} text=${text} /></p>
+    `;
+  // Prose turns commands into buttons, which must not be inside another one.
+  return html`
+    <button type="button" class="folded" data-do="unfold" aria-expanded="false" onClick=${() => setOpen(true)}>
+      ${text.replaceAll("`", "")}
+    </button>
   `;
 }
 

@@ -4,8 +4,8 @@
     ci/corpus/cause_corpus.py RECORD [--seed N] [--count 60] [--part 1/2] [--family NAME]
     ci/corpus/cause_corpus.py RECORD --mistakes FILE
 
-The mistakes are those of tests/rig/mistakes.py. One counts as explained if a finding has the changed word or
-node, and no second task is marked as wrong. One that fails no quick check is recorded, and replaced.
+The mistakes are those of tests/rig/mistakes.py. One counts as explained if a finding or lead has the changed
+word or node, and no second task is marked as wrong. One that fails no quick check is recorded, and replaced.
 FILE has handwritten mistakes instead, as cause_mistakes.yaml does; a reader has to judge those.
 
 Needs root and one lab. RECORD gets a line of JSON for each mistake; a second run continues it.
@@ -53,6 +53,7 @@ class MistakeTrial(Frozen):
     mistake: str
     kind: str
     findings: dict[int, list[str]]
+    leads: tuple[str, ...] = ()
     notes: list[str]
     is_named: bool
     seconds: int
@@ -91,12 +92,14 @@ def try_mistake(course: Course, mistake: Mistake) -> MistakeTrial:
         for number, found in problems.items()
         if found
     }
+    leads = [str(problem.lead) for found in problems.values() for problem in found if problem.lead]
     notes = list(map(str, grade.notes))
-    printed = "\n".join([*(finding for found in findings.values() for finding in found), *notes])
+    printed = "\n".join([*(finding for found in findings.values() for finding in found), *leads, *notes])
     return MistakeTrial(
         mistake=mistake.id,
         kind=mistake.kind,
         findings=findings,
+        leads=leads,
         notes=notes,
         is_named=mistake.is_named_in(printed),
         seconds=round(time.monotonic() - began),
@@ -130,7 +133,7 @@ def run(options: argparse.Namespace, lab: LabHandle, temporary: TemporaryLab) ->
         if index // 4 % parts != part - 1 or any(trial.mistake == mistake.id for trial in trials):
             continue
         trial = try_mistake(Course(lab), mistake)
-        print(mistake.id, "explained" if trial.is_explained else "-", trial.findings, flush=True)
+        print(mistake.id, "explained" if trial.is_explained else "-", trial.findings, trial.leads, flush=True)
         with options.record.open("a", encoding="utf-8") as file:
             print(trial.model_dump_json(), file=file)
 

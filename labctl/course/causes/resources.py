@@ -123,7 +123,7 @@ class CauseFinder:
 
         only_down: only those that keep a resource down. Without quorum, it is down for that reason instead.
         """
-        causes = []
+        causes: list[ClusterReport] = []
         for roster, view in self._clusters:
             operations = failed_operations(view)
             if only_down:

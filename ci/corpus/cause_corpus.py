@@ -99,7 +99,7 @@ def try_mistake(course: Course, mistake: Mistake) -> MistakeTrial:
         mistake=mistake.id,
         kind=mistake.kind,
         findings=findings,
-        leads=leads,
+        leads=tuple(leads),
         notes=notes,
         is_named=mistake.is_named_in(printed),
         seconds=round(time.monotonic() - began),

@@ -9,7 +9,9 @@ import pytest
 from labctl.api.common.exercise_env import variable_names
 from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
+from labctl.base.run import run
 from labctl.course import catalog, next_exercise
+from labctl.course.checks.problem import PROBLEM, reported
 from labctl.course.files import cases
 from labctl.course.files.exercise import Exercise
 from labctl.course.lint import lint
@@ -73,10 +75,30 @@ def test_an_unknown_variable_in_a_cases_aim_is_reported_in_its_file(faults: Path
     assert (Path(mistake.where.file).name, mistake.code) == ("typo.yaml", "variable")
 
 
-def test_the_cause_that_is_asked_for_is_the_name_of_the_case() -> None:
-    [asked] = [check for check in FAULTS.in_case("ban").checks if check.id == "cause"]
-    assert getattr(asked, "equals", None) == "ban"
+def test_the_task_lists_the_names_of_all_cases() -> None:
     assert "ban, colocation, " in FAULTS.in_case("ban").tasks[0].en
+
+
+@pytest.mark.parametrize(
+    ("answer", "verdict"),
+    [
+        ("maintenance-mode", "right"),
+        ('"Maintenance mode".', "right"),
+        ("MAINTENANCE_MODE입니다", "right"),
+        ("Full disk", "wrong"),
+        ("maintenance", "not listed"),
+        ("maintenance-mode, full-disk", "not listed"),
+        ("", "not listed"),
+    ],
+)
+def test_the_cause_that_is_asked_for_is_the_name_of_the_case(
+    tmp_path: Path, answer: str, verdict: str
+) -> None:
+    [asked] = [check for check in FAULTS.in_case("maintenance-mode").checks if check.id == "cause"]
+    (tmp_path / "cause").write_text(f"{answer}\n", encoding="utf-8")
+    script = PROBLEM + asked.run.replace("</root/cause", f"<{tmp_path}/cause")
+    done = run(["bash", "-c", script], timeout=30, check=False)
+    assert verdict == ("right" if done.ok else "not listed" if reported(done.stderr) else "wrong")
 
 
 def test_cases_are_no_exercises_of_their_own(faults: Path) -> None:

@@ -248,20 +248,21 @@ def on_tour(engine: FakeEngine, path: list[str], *, then: str = "") -> list[str]
     return list(move_through_nodes(env, "node4", "192.0.2.1", lambda: next(judged), lambda _: None))
 
 
-def test_a_service_is_judged_on_every_node(engine: FakeEngine) -> None:
+def test_a_service_is_judged_on_each_node_until_one_fails(engine: FakeEngine) -> None:
     found = on_tour(engine, ["node1", "node2", "node3", ""])
     assert found == [
-        "on node3: the start operation of web failed on node3 (port taken)",
         "on node3: the page does not answer",
+        "on node3: the start operation of web failed on node3 (port taken)",
     ]
     commands = str([call.arguments for call in engine.calls])
+    left = re.findall(r"crm_standby --node (\S+) --lifetime reboot --update", commands)
     back = re.findall(r"crm_standby --node (\S+) --lifetime reboot --delete", commands)
-    assert back == NODES[:3], "all of them may work again"
+    assert left == back == NODES[:2], "the tour ends at the first problem, and all nodes may work again"
 
 
 def test_a_service_that_could_run_and_does_not(engine: FakeEngine) -> None:
     found = on_tour(engine, ["node1", ""], then="node2")
-    assert found[1:] == ["after the move: vip is not running on any node"]
+    assert found[0] == "after the move: vip is not running on any node"
 
 
 def test_a_stopped_service_does_not_pass(engine: FakeEngine) -> None:

@@ -10,13 +10,14 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Annotated, Final, Literal
 
-from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, ValidationError
+from pydantic import BaseModel, BeforeValidator, ConfigDict, Field
 
 from labctl.api.up import BasicLabOptions
 from labctl.base import files
-from labctl.base.errors import BadFile, UsageError, unknown
+from labctl.base.errors import UsageError, unknown
 from labctl.base.language import Code
 from labctl.base.paths import class_flag, state_root
+from labctl.base.stored_file import StoredFile
 from labctl.base.text import Text
 from labctl.classroom.roster import MAX_STUDENTS, RosterEntry, plain_number
 from labctl.classroom.spreadsheet import clean
@@ -148,7 +149,7 @@ class ClassRecord(Model):
     family: the family of its labs' nodes, once the first lab has started.
     """
 
-    format: Literal[1, 2] = FORMAT
+    format: int = FORMAT
     name: str
     key: str = Field(default_factory=lambda: secrets.token_hex(2))
     token: str = Field(default_factory=new_token)
@@ -255,6 +256,9 @@ def _comparable_number(number: str) -> str:
     return plain_number(number).casefold()
 
 
+FILE = StoredFile(ClassRecord.model_validate, newest=FORMAT, mode=0o600, code="class.damaged")
+
+
 class Store:
     """The directory of one class in the state directory."""
 
@@ -271,16 +275,7 @@ class Store:
 
     def find(self) -> ClassRecord | None:
         """Read the class, or return None if it does not exist. Raises BadFile."""
-        try:
-            return ClassRecord.model_validate_json(self.file.read_bytes())
-        except FileNotFoundError:
-            return None
-        except ValidationError:
-            raise BadFile(
-                Text("{path} is damaged, or was written by a newer version of labctl.", path=self.file),
-                fix=Text("upgrade labctl, or restore the file from a backup"),
-                code="class.damaged",
-            ) from None
+        return FILE.read(self.file)
 
     def load(self, command: str = "status") -> ClassRecord:
         """Read the class, which must exist. Raises UsageError, BadFile.
@@ -321,7 +316,7 @@ class Store:
         """Update the record, or create it, under a lock."""
         with self.locked("record", WRITE_SECONDS):
             record = how(self.find() or ClassRecord(name=self.name)).model_copy(update={"format": FORMAT})
-            files.write(self.file, record.model_dump_json(indent=1) + "\n", mode=0o600)
+            FILE.write(self.file, record.model_dump(mode="json"))
             return record
 
     def locked(self, purpose: str, timeout: float) -> AbstractContextManager[int]:

@@ -5,11 +5,12 @@ It is a file of its own, so that the formats of the progress and of the students
 
 from __future__ import annotations
 
-from typing import Final, Literal, NamedTuple
+from typing import Final, NamedTuple
 
 from pydantic import Field
 
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import StoredFile
 from labctl.course.files.experiment import LessonObservation
 from labctl.course.records import progress
 from labctl.course.records import student as students
@@ -39,7 +40,7 @@ class AttemptNotes(Frozen):
     prediction: the learner's choice in a lesson, once its experiment has begun.
     """
 
-    format: Literal[1, 2] = 1
+    format: int = 1
     began: str = Field(default="", exclude_if=lambda began: not began)
     hints: tuple[Count, ...] = ()
     guarantees: tuple[Guarantee, ...] = ()
@@ -47,25 +48,25 @@ class AttemptNotes(Frozen):
     observation: LessonObservation | None = None
 
 
+FILE: Final = StoredFile(AttemptNotes.model_validate, newest=FORMAT)
+
+
 def load(paths: LabPaths) -> AttemptNotes:
     """Read the notes, which are empty if the file is missing or damaged.
 
     Raises BadFile for a newer format.
     """
-    try:
-        return students.read(paths.attempt_notes, AttemptNotes, FORMAT) or AttemptNotes()
-    except students.DAMAGE:
-        return AttemptNotes()
+    return FILE.read_unless_damaged(paths.attempt_notes) or AttemptNotes()
 
 
 def update(paths: LabPaths, **fields: object) -> None:
     with students.locked(paths.attempt_notes):
-        students.write(paths.attempt_notes, load(paths).model_copy(update=fields))
+        FILE.write(paths.attempt_notes, load(paths).model_copy(update=fields).model_dump(mode="json"))
 
 
 def save(paths: LabPaths, notes: AttemptNotes) -> None:
     with students.locked(paths.attempt_notes):
-        students.write(paths.attempt_notes, notes)
+        FILE.write(paths.attempt_notes, notes.model_dump(mode="json"))
 
 
 def beginning(paths: LabPaths) -> str:
@@ -74,4 +75,4 @@ def beginning(paths: LabPaths) -> str:
 
 
 def discard(paths: LabPaths) -> None:
-    paths.attempt_notes.unlink(missing_ok=True)
+    FILE.remove(paths.attempt_notes)

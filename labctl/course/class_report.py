@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import os
 import stat
@@ -10,7 +11,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from labctl.base.errors import BadFile, UsageError, unknown
+from labctl.base.errors import BadFile, LabError, UsageError, summary, unknown
+from labctl.base.stored_file import DamagedFile, NewerFile, StoredFile
 from labctl.base.text import Text
 from labctl.course.catalog import Catalog
 from labctl.course.records import exam_record
@@ -64,7 +66,7 @@ def merge(folder: Path) -> ClassResults:
     for path in _files_below(folder, damaged):
         try:
             export = _read(path)
-        except (OSError, ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
+        except (OSError, ValueError, LabError) as error:
             damaged.append(_skipped(path, _reason(error)))
             continue
         found.setdefault(key(export["student"]), []).append(export)
@@ -111,16 +113,15 @@ def _read(path: Path) -> Export:
         raise ValueError(Text("it is not a regular file"))
     if path.stat().st_size > MAX_BYTES:
         raise ValueError(Text("the file is larger than {most} KiB", most=MAX_BYTES // 1024))
-    export: Export = json.loads(path.read_bytes())
-    if export["format"] != FORMAT:
-        raise ValueError(
-            Text(
-                "the export has format version {format}, which is from another version of labctl",
-                format=export["format"],
-            )
-        )
+    if (export := EXPORT_FILE.read(path)) is None:
+        raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT))
+    return export
+
+
+def _normalized(export: Export) -> Export:
+    """Return an export with only the known keys. Raises KeyError, TypeError or ValueError for other files."""
     return {
-        "format": FORMAT,
+        "format": export["format"],
         "student": tidy(export["student"]),
         **({"host": str(export["host"])} if export.get("host") else {}),
         "lab": str(export.get("lab", "")),
@@ -128,6 +129,9 @@ def _read(path: Path) -> Export:
         **entries(_records(export)),
         **exam_entries(_exams(export)),
     }
+
+
+EXPORT_FILE: Final = StoredFile(_normalized, newest=FORMAT)
 
 
 def _exams(document: Export) -> list[exam_record.Sitting]:
@@ -155,6 +159,15 @@ def _skipped(path: Path, reason: str) -> Text:
 
 def _reason(error: Exception) -> str:
     """A short reason for skipping a file."""
+    if isinstance(error, NewerFile):
+        return Text(
+            "the export has format version {format}, which is from another version of labctl",
+            format=error.format,
+        )
+    if isinstance(error, DamagedFile):
+        return _reason(error.reason)
+    if isinstance(error, LabError):
+        return summary(error)
     if isinstance(error, OSError):
         return error.strerror or type(error).__name__
     if isinstance(error, UnicodeDecodeError):

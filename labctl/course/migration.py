@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 
 from labctl.base.context import current
-from labctl.base.errors import LabError, raise_if_unreadable, suppress_full_disk
+from labctl.base.errors import BadFile, LabError, raise_if_unreadable, suppress_full_disk
 from labctl.base.paths import DEFAULT_LAB, LabPaths, lab_paths, labs_root, students_root
 from labctl.base.text import Text
 from labctl.course.needs import NEED_SCENARIO
@@ -57,8 +57,8 @@ def before_removal(paths: LabPaths, *, use_named: bool) -> Iterator[None]:
     use_named: the record belongs to the student whom the caller names, if any.
     """
     try:
-        old = students.read(paths.course, CourseProgress, progress.FORMAT)
-    except (*students.DAMAGE, LabError, OSError) as error:  # damage must not prevent the removal
+        old = progress.FILE.read(paths.course)
+    except (BadFile, PermissionError) as error:  # a damaged or newer file must not prevent the removal
         raise_if_unreadable(paths.course, error)
         old = None
     if old is None or old.format == progress.FORMAT:
@@ -88,7 +88,7 @@ def _adopt(lab: str, old: CourseProgress, student: str) -> None:
     students.change(student, lambda record: record.merged(counted, old.cases))
     copies = students_root() / "migrated"
     copies.mkdir(exist_ok=True)
-    students.write(copies / f"{lab}.json", old)
+    progress.FILE.write(copies / f"{lab}.json", old.model_dump(mode="json"))
     current().note(
         Text("The progress in lab {lab} was added to the record of {student}.", lab=lab, student=student)
     )

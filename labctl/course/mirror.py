@@ -6,16 +6,15 @@ too. The last result is kept among the lab's logs, so that suggestions need no n
 
 from __future__ import annotations
 
-import json
 import os
 import time
 from dataclasses import replace
 from typing import Any, Final
 
-from labctl.base import files
 from labctl.base.errors import HostLacks, LabError, suppress_full_disk
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.run import RunResult
+from labctl.base.stored_file import StoredFile
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course.catalog import Catalog
@@ -28,7 +27,7 @@ from labctl.host.proxy import host_proxy
 from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec
 
-FORMAT: Final = 1
+RESULT_FILE: Final = StoredFile(dict, is_cache=True)
 TEST_SECONDS: Final = 30.0
 REUSE_SECONDS: Final = 5.0  # one command chooses its exercise several times
 UNTESTABLE: Final = 90  # the exit code of TEST in a node that an exercise has broken
@@ -60,10 +59,10 @@ def is_missing(env: ExerciseEnv, paths: LabPaths, *, is_running: bool) -> bool:
     if 0 <= age < REUSE_SECONDS:
         return _was_missing(paths)
     reachable, output = _test(env, is_running=is_running)
-    result = {"format": FORMAT, "at": time.time(), "reachable": reachable, "output": output}
+    result = {"at": time.time(), "reachable": reachable, "output": output}
     with suppress_full_disk():
         paths.logs.mkdir(exist_ok=True)
-        files.write(paths.mirror_test, json.dumps(result))
+        RESULT_FILE.write(paths.mirror_test, result)
     return not reachable
 
 
@@ -102,7 +101,7 @@ def refusal(exercise: Exercise, lab: LabSpec, paths: LabPaths) -> HostLacks:
 
 
 def _last_test(paths: LabPaths) -> dict[str, Any]:
-    return files.read_object(paths.mirror_test)
+    return RESULT_FILE.read(paths.mirror_test) or {}
 
 
 def _was_missing(paths: LabPaths) -> bool:

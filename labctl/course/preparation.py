@@ -14,15 +14,14 @@ from typing import Final, Literal
 from labctl.base import files
 from labctl.base.not_judged import NotJudged
 from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.stored_file import StoredFile
 from labctl.base.text import Text
 from labctl.course import attempt_notes
 from labctl.course.checks.fact_checks import PointResult
 from labctl.course.files.exercise import HOST, Exercise, PrepareStep
-from labctl.course.records import student as students
 from labctl.diagnose.checks.result import CheckStatus
 from labctl.labfile.sections import Frozen
 
-FORMAT: Final = 1
 # Commands and paths whose effect usually ends with a reboot.
 LOOKS_VOLATILE: Final = re.compile(
     r"""
@@ -49,10 +48,13 @@ class PreparationState(Frozen):
     lost: a boot may have solved a task.
     """
 
-    format: Literal[1] = FORMAT
+    format: Literal[1] = 1
     attempt: str
     solved: tuple[str, ...] = ()
     lost: bool = False
+
+
+FILE: Final = StoredFile(PreparationState.model_validate)
 
 
 def declared_steps(exercise: Exercise) -> list[PrepareStep]:
@@ -104,14 +106,11 @@ def load(paths: LabPaths) -> PreparationState:
 
 
 def save(paths: LabPaths, state: PreparationState) -> None:
-    students.write(paths.preparation, state)
+    FILE.write(paths.preparation, state.model_dump())
 
 
 def _stored(paths: LabPaths, attempt: str) -> PreparationState | None:
-    try:
-        state = students.read(paths.preparation, PreparationState, FORMAT)
-    except students.DAMAGE:
-        return None
+    state = FILE.read_unless_damaged(paths.preparation)
     return state if state and state.attempt == attempt else None
 
 

@@ -8,11 +8,11 @@ from pathlib import Path
 from labctl.base import files
 from labctl.base.errors import BadFile
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import DamagedFile
 from labctl.base.text import Text
 from labctl.course import attempt_notes
 from labctl.course.attempt_notes import AttemptNotes
 from labctl.course.records import progress, record
-from labctl.course.records import student as students
 from labctl.course.records.progress import CourseProgress
 
 
@@ -34,9 +34,9 @@ def is_unfinished(known: CourseProgress) -> bool:
 def load(paths: LabPaths, directory: Path) -> SavedAttempt:
     """Read the attempt in a snapshot's directory of course files. Raises BadFile if it is damaged."""
     try:
-        state = students.read(directory / paths.course.name, CourseProgress, progress.FORMAT)
-        notes = students.read(directory / paths.attempt_notes.name, AttemptNotes, attempt_notes.FORMAT)
-    except students.DAMAGE:
+        state = progress.FILE.read(directory / paths.course.name)
+        notes = attempt_notes.FILE.read(directory / paths.attempt_notes.name)
+    except DamagedFile:
         state = notes = None
     if state is None or not state.active:
         name = directory.parent.name

@@ -8,9 +8,10 @@ from functools import cache, partial
 from pathlib import Path
 from typing import Annotated, Final, Literal
 
-from pydantic import Field, ValidationError
+from pydantic import Field
 
 from labctl.base.errors import BadFile
+from labctl.base.stored_file import StoredFile
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake, Problem
 from labctl.base.yamlfile.read import read_tree
@@ -74,6 +75,9 @@ class Recording(Frozen):
     steps: tuple[RecordedStep, ...]
 
 
+RECORDING_FILE: Final = StoredFile(Recording.model_validate, is_cache=True)
+
+
 @dataclass(frozen=True)
 class ExampleFile:
     path: Path
@@ -85,9 +89,8 @@ class ExampleFile:
 
     def recording(self) -> Recording | None:
         """None if there is none, or if it is unreadable or belongs to other commands."""
-        try:
-            recording = Recording.model_validate_json(self.recording_path.read_text(encoding="utf-8-sig"))
-        except (OSError, UnicodeError, ValidationError):
+        recording = RECORDING_FILE.read(self.recording_path)
+        if recording is None:
             return None
         is_current = [step.run for step in recording.steps] == [step.run for step in self.content.all_steps]
         return recording if is_current else None

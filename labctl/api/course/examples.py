@@ -21,7 +21,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import HOST, Exercise
 from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_step, run_steps
-from labctl.course.worked_example import ExampleStep, RecordedStep, Recording
+from labctl.course.worked_example import RECORDING_FILE, ExampleStep, RecordedStep, Recording
 from labctl.labfile.family import load_family
 
 MAX_LINES: Final = 60  # of one command's recorded output
@@ -94,7 +94,7 @@ def run(lab: LabHandle, exercise: Exercise, name: str, *, record: bool) -> None:
     if record:
         family = load_family(env.lab.family)
         recording = Recording(family=family.name, title=family.title, steps=steps)
-        output_file.write(file.recording_path, recording.model_dump_json(indent=1) + "\n")
+        output_file.write(file.recording_path, RECORDING_FILE.encode(recording.model_dump()).decode())
 
 
 def _output(env: ExerciseEnv, exercise: Exercise, step: ExampleStep) -> dict[str, str]:

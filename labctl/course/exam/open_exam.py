@@ -5,11 +5,12 @@ It has the whole paper, so neither a changed exam file nor an upgrade changes th
 
 from __future__ import annotations
 
-from typing import Final, Literal
+from typing import Final
 
 from pydantic import Field
 
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import StoredFile
 from labctl.base.times import epoch, timestamp
 from labctl.course.exam.model import Exam
 from labctl.course.records import student as students
@@ -28,7 +29,7 @@ class OpenExam(Frozen):
     handed_in: when it was first submitted.
     """
 
-    format: Literal[1, 2, 3, 4] = 1
+    format: int = 1
     student: str
     sitting: Sitting
     paper: Exam
@@ -60,12 +61,15 @@ class OpenExam(Frozen):
         return f"exam-{epoch(self.handed_in):.0f}" if self.handed_in else ""
 
 
+FILE: Final = StoredFile(OpenExam.model_validate, newest=FORMAT)
+
+
 def load(paths: LabPaths) -> OpenExam | None:
     """Read the lab's open exam, or return None if there is none. Raises BadFile for a newer format."""
     if not paths.exam.exists():
         return None
     with students.locked(paths.exam):
-        exam = students.read_or_set_aside(paths.exam, OpenExam, FORMAT)
+        exam = students.read_or_set_aside(FILE, paths.exam)
         recorded = students.load(exam.student).exams if exam else ()
         graded = {sitting.started for sitting in recorded if sitting.submitted}
         if exam and exam.sitting.started in graded:
@@ -78,7 +82,7 @@ def save(paths: LabPaths, exam: OpenExam) -> None:
     """Store the sitting in the student's record, and then the whole exam in the lab."""
     students.change(exam.student, lambda record: record.with_exams([exam.sitting]))
     with students.locked(paths.exam):
-        students.write(paths.exam, exam.model_copy(update={"format": exam.oldest_format}))
+        FILE.write(paths.exam, {**exam.model_dump(mode="json"), "format": exam.oldest_format})
 
 
 def close(paths: LabPaths, student: str, result: Sitting, review: ExamReview) -> None:
@@ -89,4 +93,4 @@ def close(paths: LabPaths, student: str, result: Sitting, review: ExamReview) ->
 
 def discard(paths: LabPaths) -> None:
     with students.locked(paths.exam):
-        paths.exam.unlink(missing_ok=True)
+        FILE.remove(paths.exam)

@@ -14,6 +14,7 @@ from pydantic import Field
 
 from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import DamagedFile, StoredFile
 from labctl.base.text import Text
 from labctl.course.records import student as students
 from labctl.course.records.record import Count, ExerciseRecord
@@ -51,7 +52,7 @@ class CourseProgress(Frozen):
     student, exercises, cases: these come from the student's record, and are not stored in the lab.
     """
 
-    format: Literal[1, 2, 3] = FORMAT
+    format: int = FORMAT
     lab: str
     active: str = ""
     at: str = ""
@@ -94,6 +95,9 @@ class CourseProgress(Frozen):
         return not self.owner or students.key(self.owner) == students.key(student)
 
 
+FILE: Final = StoredFile(CourseProgress.model_validate, newest=FORMAT)
+
+
 def student_of(state: CourseProgress) -> str:
     """Return the student whose record the caller sees, and for whom they start exercises.
 
@@ -114,8 +118,8 @@ def of_lab(paths: LabPaths) -> CourseProgress:
     Raises BadFile for a newer format.
     """
     try:
-        found = students.read(paths.course, CourseProgress, FORMAT)
-    except students.DAMAGE:
+        found = FILE.read(paths.course)
+    except DamagedFile:
         with locked(paths) as state:  # another process may have replaced it already
             return state
     return found or CourseProgress(lab=paths.lab)
@@ -176,7 +180,7 @@ def locked(paths: LabPaths) -> Iterator[CourseProgress]:
     try:
         paths.logs.mkdir(mode=0o700, exist_ok=True)  # no parents: `down` may have removed the lab
         with students.locked(paths.course):
-            found = students.read_or_set_aside(paths.course, CourseProgress, FORMAT)
+            found = students.read_or_set_aside(FILE, paths.course)
             yield found or CourseProgress(lab=paths.lab)
     except (FileNotFoundError, FileExistsError):  # mkdir() raises the latter if `down` races with it
         raise UsageError(
@@ -191,7 +195,8 @@ def save(paths: LabPaths, state: CourseProgress) -> None:
 
     A file in an older format still contains the student's record, which is then written, too.
     """
-    students.write(paths.course, state, exclude=OF_STUDENT if state.format == FORMAT else None)
+    excluded = OF_STUDENT if state.format == FORMAT else None
+    FILE.write(paths.course, state.model_dump(mode="json", exclude=excluded))
 
 
 def with_attempt(view: CourseProgress) -> CourseProgress:

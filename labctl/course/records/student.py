@@ -3,22 +3,21 @@
 from __future__ import annotations
 
 import datetime as dt
-import json
 import os
-import shlex
 import unicodedata
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Final, Literal, TypeVar
 
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from labctl.base import files
 from labctl.base.callers import caller_account
 from labctl.base.context import current
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.paths import students_root
+from labctl.base.stored_file import DamagedFile, StoredFile
 from labctl.base.text import Text
 from labctl.course.records import exam_record
 from labctl.course.records.exam_record import ExamReview, Sitting
@@ -34,8 +33,7 @@ MAX_NAME: Final = 32  # characters, as for a login name; in UTF-8 they fit a fil
 MAX_EXERCISES, MAX_ENTRY, MAX_ID = 1000, 16_000, 200
 MAX_REVIEW = 2_000_000
 LOCK_SECONDS: Final = 60.0  # a lock is held only during a write
-DAMAGE: Final = (ValueError, RecursionError)  # pydantic's ValidationError is a ValueError
-Model = TypeVar("Model", bound=BaseModel)
+Content = TypeVar("Content")
 
 
 class StudentRecord(Frozen):
@@ -94,6 +92,9 @@ class StudentRecord(Frozen):
         return both.with_exams(other.exams, other.review)
 
 
+FILE: Final = StoredFile(StudentRecord.model_validate, newest=FORMAT)
+
+
 def received(dumped: bytes) -> StudentRecord:
     """Parse and validate a record that another host has sent. Raises BadFile.
 
@@ -105,7 +106,7 @@ def received(dumped: bytes) -> StudentRecord:
         fits = record.review is None or len(record.review.model_dump_json()) <= MAX_REVIEW
         if fits and all(map(_is_id, ids)) and all(map(_is_plausible, record.exercises.values())):
             return record
-    except DAMAGE:
+    except (ValueError, RecursionError):  # pydantic's ValidationError is a ValueError
         pass
     raise _not_a_record()
 
@@ -187,10 +188,10 @@ def load(name: str) -> StudentRecord:
     """
     path = path_of(name)
     try:
-        found = read(path, StudentRecord, FORMAT)
-    except DAMAGE:
+        found = FILE.read(path)
+    except DamagedFile:
         with locked(path):  # another process may have replaced it already
-            found = read_or_set_aside(path, StudentRecord, FORMAT)
+            found = read_or_set_aside(FILE, path)
     return found or StudentRecord(student=name)
 
 
@@ -199,9 +200,9 @@ def change(name: str, how: Callable[[StudentRecord], StudentRecord]) -> None:
     path = path_of(name)
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     with locked(path):
-        before = read_or_set_aside(path, StudentRecord, FORMAT) or StudentRecord(student=name)
+        before = read_or_set_aside(FILE, path) or StudentRecord(student=name)
         if (after := how(before).with_format()) != before:
-            write(path, after)
+            FILE.write(path, after.model_dump(mode="json"))
 
 
 def delete(name: str) -> bool:
@@ -226,36 +227,12 @@ def _lock_of(path: Path) -> Path:
     return path.with_name(f".{path.name}.lock")
 
 
-def read(path: Path, model: type[Model], newest: int) -> Model | None:
-    """Read a JSON file into a model, or return None if the file is missing.
-
-    Raises one of DAMAGE for a damaged file, and BadFile for a format above `newest`.
-    """
+def read_or_set_aside(kind: StoredFile[Content], path: Path) -> Content | None:
+    """Read a file of this kind. A damaged one is renamed, with a warning. The caller must hold its lock."""
     try:
-        raw = json.loads(path.read_text(encoding="utf-8"))
-    except FileNotFoundError:
-        return None
-    if isinstance(raw, dict) and isinstance(raw.get("format"), int) and raw["format"] > newest:
-        raise BadFile(
-            Text("The progress file {path} was written by a newer version of labctl.", path=path),
-            fix=Text(
-                "Upgrade labctl, or move the file away: mv {path} {path}.newer", path=shlex.quote(str(path))
-            ),
-        )
-    return model.model_validate(raw)
-
-
-def read_or_set_aside(path: Path, model: type[Model], newest: int) -> Model | None:
-    """read(), but a damaged file is renamed, with a warning. The caller must hold its lock."""
-    try:
-        return read(path, model, newest)
-    except DAMAGE:
+        return kind.read(path)
+    except DamagedFile:
         aside = path.with_name(f"{path.stem}.damaged-{dt.datetime.now(dt.UTC):%Y%m%d-%H%M%S}.json")
         path.replace(aside)
         current().warn(Text("A progress file was damaged and has been moved to {path}.", path=aside))
         return None
-
-
-def write(path: Path, content: BaseModel, *, exclude: set[str] | None = None) -> None:
-    document = content.model_dump(mode="json", exclude=exclude)
-    files.write(path, json.dumps(document, indent=1, ensure_ascii=False) + "\n")

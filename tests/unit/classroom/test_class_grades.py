@@ -10,6 +10,7 @@ from labctl.api.course import students
 from labctl.api.up import set_defaults
 from labctl.base.context import current
 from labctl.base.errors import OK, ActionFailed
+from labctl.base.stored_file import StoredFile
 from labctl.classroom import grades, labs
 from labctl.classroom.last_grading import grade_open_exercise
 from labctl.classroom.local import student_lab
@@ -123,7 +124,7 @@ def test_a_pass_that_a_full_disk_has_lost_is_not_reported(course, engine, monkey
 
     assign(NAME)
     finish_work(engine)
-    monkeypatch.setattr(student, "write", full)
+    monkeypatch.setattr(StoredFile, "write", full)
     assert grade_open_exercise(course.lab, course.directories, lock_timeout=0).result == "not_judged"
 
 

@@ -14,6 +14,7 @@ from labctl import Context, Lab
 from labctl.api.course import offline, students
 from labctl.base.errors import OK
 from labctl.base.paths import lab_paths, students_root
+from labctl.base.stored_file import StoredFile
 from labctl.cli.main import run
 from labctl.course.records import progress, record, student
 from tests.rig.errors import raises_code
@@ -192,14 +193,14 @@ def test_down_saves_an_old_record_for_the_user_who_created_the_lab():
 
 
 def test_on_a_full_disk_an_old_record_is_read_and_saved_after_down(monkeypatch):
-    paths, write = lab("course", OLD), student.write
+    paths, write = lab("course", OLD), StoredFile.write
 
     def full(*arguments, **options):
         if paths.root.exists():
             raise OSError(errno.ENOSPC, "No space left on device")
         write(*arguments, **options)
 
-    monkeypatch.setattr(student, "write", full)
+    monkeypatch.setattr(StoredFile, "write", full)
     assert Lab("course").course().progress().exercises[SSH].state == "done"
     assert run(["down", "--lab", "course"]) == OK
     assert done("root") == {SSH}

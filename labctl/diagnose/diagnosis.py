@@ -7,15 +7,14 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-import json
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from labctl.base import files
 from labctl.base.errors import LabError, TimedOut
 from labctl.base.paths import lab_paths
+from labctl.base.stored_file import StoredFile
 from labctl.base.text import as_json, from_json
 from labctl.base.threads import in_parallel
 from labctl.diagnose.bmc_causes import bmc_cause
@@ -46,7 +45,7 @@ from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.simulation import live_cib
 from labctl.pacemaker.status import ActionFailure, ClusterView
 
-FORMAT = 1
+ANSWER_FILE = StoredFile(dict, is_cache=True)
 MOST_FAILURES = 3  # that are examined
 
 
@@ -229,14 +228,13 @@ def _digest(state: object) -> str:
 def _remember(path: Path, state: object, answer: dict[str, Any]) -> None:
     """Store an answer in a cache file, with a digest of the state for which it holds."""
     with contextlib.suppress(OSError, TimedOut):  # e.g. a full disk; the next command asks again
-        files.write(path, json.dumps({"format": FORMAT, "state": _digest(state), "answer": answer}))
+        ANSWER_FILE.write(path, {"state": _digest(state), "answer": answer})
 
 
 def _recall(path: Path, state: object) -> dict[str, Any]:
     """Return the answer in a cache file, or an empty one if it was stored for another state."""
-    document = files.read_object(path)
-    is_valid = (document.get("format"), document.get("state")) == (FORMAT, _digest(state))
-    return dict(document["answer"]) if is_valid else {}
+    document = ANSWER_FILE.read(path) or {}
+    return dict(document["answer"]) if document.get("state") == _digest(state) else {}
 
 
 def _placement_as_json(diagnosis: PlacementDiagnosis) -> dict[str, Any]:

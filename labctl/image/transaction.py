@@ -8,22 +8,22 @@ crash.
 from __future__ import annotations
 
 import contextlib
-import json
 import shutil
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.base import files, run
+from labctl.base import run
 from labctl.base.errors import LabError
+from labctl.base.stored_file import StoredFile
 from labctl.base.text import ProgressCallback
 from labctl.image.layer import write_manifest
 from labctl.image.run_root import JOURNAL
 from labctl.image.store import ImageStore
 
-FORMAT = 1
 PODMAN_SECONDS = 300.0
+JOURNAL_FILE = StoredFile(lambda document: (list(document["borrowed"]), dict(document["images"])))
 
 
 @dataclass(frozen=True)
@@ -47,8 +47,7 @@ class Transaction:
         borrowed: image names that the transfer uses temporarily. At the end, each returns to the image that
         had it before, and a new image that has no other name is removed.
         """
-        journal = {"format": FORMAT, "borrowed": borrowed, "images": _names_by_id(self.store)}
-        files.write(self.journal, json.dumps(journal))
+        JOURNAL_FILE.write(self.journal, {"borrowed": borrowed, "images": _names_by_id(self.store)})
 
     def clean_up(self) -> None:
         """Remove temporary files, borrowed names and orphaned layers. The caller must hold the store's lock.
@@ -60,12 +59,11 @@ class Transaction:
         shutil.rmtree(self.scratch, ignore_errors=True)  # first, because podman needs some free space
         if not self.journal.exists():
             return
-        journal = json.loads(self.journal.read_text())
+        borrowed, names_before = JOURNAL_FILE.read_unless_damaged(self.journal) or ([], {})
         # podman deletes half-written layers when it opens the store.
         self.store.podman("images", "--quiet", timeout=PODMAN_SECONDS)
-        if journal["format"] == FORMAT:
-            for name in journal["borrowed"]:
-                self._restore(name, journal["images"])
+        for name in borrowed:
+            self._restore(name, names_before)
         self._remove_orphan_layers()
         self.journal.unlink()
 

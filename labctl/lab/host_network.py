@@ -7,12 +7,11 @@ Services get neither proxy nor search domains, so the cluster never mistakes a c
 from __future__ import annotations
 
 import hashlib
-import json
 from dataclasses import dataclass
 from pathlib import Path
 
-from labctl.base import files
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import StoredFile
 from labctl.bubble import start as bubble
 from labctl.host.authorities import HostAuthorities, host_authorities
 from labctl.host.mirror import enterprise_linux_mirror, mirror_sources
@@ -23,7 +22,7 @@ from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, File
 
 PROXY_PORT = 13128
-RECORD_FORMAT = 1
+DIGESTS_FILE = StoredFile(lambda document: dict(document["digests"]))
 UPDATE_SECONDS = 120
 VARIABLES = "http_proxy https_proxy no_proxy HTTP_PROXY HTTPS_PROXY NO_PROXY"
 # Not all programs understand a subnet in no_proxy. The relay connects their requests directly.
@@ -123,7 +122,7 @@ class HostNetwork:
         Changes are detected by the digests that the host has recorded for the node's files.
         """
         wanted = self._contents(node)
-        installed_digests = files.read_object(self._digests_file(node)).get("digests", {})
+        installed_digests = DIGESTS_FILE.read_unless_damaged(self._digests_file(node)) or {}
         changed = {
             path: text for path, text in wanted.items() if installed_digests.get(path) != _digest(text)
         }
@@ -204,7 +203,7 @@ class HostNetwork:
     def _save_digests(self, node: NodeSpec, contents: dict[str, str]) -> None:
         digests = {path: _digest(text) for path, text in contents.items()}
         self._paths.conf.mkdir(mode=0o700, exist_ok=True)  # `up` repairs a running lab that has lost it
-        self._digests_file(node).write_text(json.dumps({"format": RECORD_FORMAT, "digests": digests}))
+        DIGESTS_FILE.write(self._digests_file(node), {"digests": digests})
 
 
 def _is_mounted(node: NodeSpec, path: str) -> bool:

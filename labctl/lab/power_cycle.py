@@ -7,13 +7,10 @@ is a copy of a running lab. log/boot.json exists from a boot until the open exer
 from __future__ import annotations
 
 from collections.abc import Sequence
-from pathlib import Path
-from typing import Literal, TypeVar
+from typing import Literal
 
-from pydantic import ValidationError
-
-from labctl.base import files
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import StoredFile
 from labctl.guest.scripts import volatile_state
 from labctl.labfile.model import LabSpec
 from labctl.labfile.sections import Frozen
@@ -35,7 +32,9 @@ class BootRecord(Frozen):
     unsaved: tuple[str, ...]
 
 
-Record = TypeVar("Record", PowerOffRecord, BootRecord)
+# If one of these files is damaged, its readers assume that nothing was saved.
+POWER_OFF_FILE = StoredFile(PowerOffRecord.model_validate)
+BOOT_FILE = StoredFile(BootRecord.model_validate)
 
 
 def record_boot(paths: LabPaths, lab: LabSpec) -> None:
@@ -43,7 +42,7 @@ def record_boot(paths: LabPaths, lab: LabSpec) -> None:
 
     Call this before the lab starts, so that an interruption cannot hide the boot from the course.
     """
-    power_off = _read(paths.power_off, PowerOffRecord)
+    power_off = POWER_OFF_FILE.read_unless_damaged(paths.power_off)
     _add_boot(paths, lab, power_off.unsaved if power_off else [node.name for node in lab.nodes])
 
 
@@ -59,7 +58,7 @@ def _add_boot(paths: LabPaths, lab: LabSpec, unsaved: Sequence[str]) -> None:
     if paths.course.exists() or paths.exam.exists():
         earlier = pending_boot(paths, lab)
         names = sorted({*unsaved, *(earlier.unsaved if earlier else ())})
-        files.write(paths.boot, BootRecord(unsaved=tuple(names)).model_dump_json())
+        BOOT_FILE.write(paths.boot, BootRecord(unsaved=tuple(names)).model_dump())
 
 
 def confirm_saved_state(paths: LabPaths, engine: Engine) -> None:
@@ -69,7 +68,7 @@ def confirm_saved_state(paths: LabPaths, engine: Engine) -> None:
     it, and a node restores it at boot only with this mark. A node that is not off gets no mark: labctl was
     killed between saving and powering off, and the saved state would undo later work.
     """
-    if power_off := _read(paths.power_off, PowerOffRecord):  # there is none after a loss of power
+    if power_off := POWER_OFF_FILE.read_unless_damaged(paths.power_off):  # none after a loss of power
         for name, machine in engine.observe().items():
             if name in power_off.saved and machine.state is State.OFF:
                 engine.node(name).put([File(str(volatile_state.CONFIRMED), b"")])
@@ -80,12 +79,5 @@ def pending_boot(paths: LabPaths, lab: LabSpec) -> BootRecord | None:
     """Return the record of a boot that the course has not handled yet; None if there is none."""
     if not paths.boot.exists():
         return None
-    return _read(paths.boot, BootRecord) or BootRecord(unsaved=tuple(node.name for node in lab.nodes))
-
-
-def _read(path: Path, model: type[Record]) -> Record | None:
-    """Read a record; None if it is missing or damaged. The callers then assume that nothing was saved."""
-    try:
-        return model.model_validate_json(path.read_bytes())
-    except (FileNotFoundError, ValidationError):
-        return None
+    recorded = BOOT_FILE.read_unless_damaged(paths.boot)
+    return recorded or BootRecord(unsaved=tuple(node.name for node in lab.nodes))

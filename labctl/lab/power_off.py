@@ -6,7 +6,6 @@ import json
 import shlex
 from contextlib import closing
 
-from labctl.base import files
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, lab_paths
@@ -20,7 +19,7 @@ from labctl.guest.scripts import volatile_state
 from labctl.lab import lock, resolved
 from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
-from labctl.lab.power_cycle import PowerOffRecord
+from labctl.lab.power_cycle import POWER_OFF_FILE, PowerOffRecord
 from labctl.lab.snapshots import capture, copying
 from labctl.lab.snapshots.live_copy import flush_caches
 from labctl.labfile.model import NodeSpec
@@ -45,7 +44,7 @@ def power_off(name: str, *, say: ProgressCallback, warn: ProgressCallback, lock_
     with lock.held(name, f"labctl down --keep --lab {name}", lock_timeout=lock_timeout, on_wait=say):
         if bubble.find(paths):  # the lab is running
             try:
-                files.write(paths.power_off, save_volatile_state(paths, say, warn).model_dump_json())
+                POWER_OFF_FILE.write(paths.power_off, save_volatile_state(paths, say, warn).model_dump())
             except (LabError, OSError) as error:
                 reason = error.message if isinstance(error, LabError) else str(error)
                 warn(Text("Lab {lab} keeps only its disks: {reason}", lab=name, reason=reason))

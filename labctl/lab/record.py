@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 from pathlib import Path
 from typing import Any
 
@@ -11,10 +10,12 @@ import labctl
 from labctl.base.advice import or_recreate, restore_or_recreate
 from labctl.base.errors import BadFile, LabError, raise_if_unreadable
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import DamagedFile, NewerFile, StoredFile
 from labctl.base.text import Text
 
 # Each format after 2 has added keys, whose fields name it (labctl.labfile.key_rules.stored_since).
 NEWEST_FORMAT = 6
+FILE = StoredFile(dict, newest=NEWEST_FORMAT, mode=0o600)  # it contains passwords
 
 
 def read_summary(paths: LabPaths) -> tuple[str, int, str] | None:
@@ -60,24 +61,22 @@ def read(path: Path, lab: str) -> dict[str, Any] | None:
     Raises BadFile if it is damaged or has an unknown format, and HostLacks if it cannot be read.
     """
     try:
-        raw = json.loads(path.read_text())
-    except FileNotFoundError:
-        return None
-    except (OSError, ValueError) as error:
+        return FILE.read(path)
+    except PermissionError as error:
         raise_if_unreadable(path, error)
-        raise damaged(path, lab, error) from None
-    if not isinstance(raw, dict) or raw.get("format") not in range(1, NEWEST_FORMAT + 1):
-        version = raw.get("version", "?") if isinstance(raw, dict) else "?"
+        raise
+    except DamagedFile as error:
+        raise damaged(path, lab, error.reason) from None
+    except NewerFile as error:
         raise BadFile(
-            Text("Lab {lab} was created by labctl {version}.", lab=lab, version=version),
+            Text("Lab {lab} was created by labctl {version}.", lab=lab, version=error.version),
             details=Text(
                 "This version of labctl ({version}) cannot manage labs created by that version.",
                 version=labctl.__version__,
             ),
-            fix=or_recreate(Text("use labctl {version}", version=version), lab),
+            fix=or_recreate(Text("use labctl {version}", version=error.version), lab),
             code="lab.unsupported_version",
-        )
-    return raw
+        ) from None
 
 
 def damaged(path: Path, lab: str, error: Exception) -> BadFile:

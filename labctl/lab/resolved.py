@@ -13,7 +13,6 @@ from typing import Any
 from pydantic import Field
 
 import labctl
-from labctl.base import files
 from labctl.base.errors import Busy
 from labctl.base.paths import LabPaths
 from labctl.lab import lock, migrate_v1, record
@@ -115,13 +114,10 @@ def known(paths: LabPaths) -> ResolvedLab:
 
 
 def save(paths: LabPaths, resolved: ResolvedLab) -> None:
-    """Write the state file atomically, readable only by root because it contains passwords.
-
-    It gets the oldest format that can hold the lab, so that older versions can open it.
-    """
+    """Write lab.json in the oldest format that can hold the lab, so that older versions can open it."""
     file_format = max(oldest_format(resolved.lab), oldest_format(resolved.described))
     stored = resolved.model_copy(update={"format": file_format})
-    files.write(paths.record, stored.model_dump_json(indent=1) + "\n", mode=0o600)
+    record.FILE.write(paths.record, stored.model_dump(mode="json"))
     (paths.root / migrate_v1.MACHINES).unlink(missing_ok=True)
 
 

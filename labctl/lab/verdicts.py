@@ -10,8 +10,9 @@ from typing import Literal
 from pydantic import Field
 
 import labctl
-from labctl.base import dependencies, files
+from labctl.base import dependencies
 from labctl.base.paths import state_root
+from labctl.base.stored_file import StoredFile
 from labctl.labfile.sections import Frozen
 
 JUDGES = ("trials/acceptance", "diagnose/checks")  # the packages whose code decides a verdict
@@ -69,6 +70,9 @@ class AcceptanceVerdict(Frozen):
     judge: str = Field(default_factory=judge_digest)
 
 
+FILE = StoredFile(AcceptanceVerdict.model_validate, is_cache=True)
+
+
 def load(combination: Combination) -> AcceptanceVerdict | None:
     """Return the cached result of an image's acceptance test; None if it is missing, unreadable or expired.
 
@@ -76,12 +80,12 @@ def load(combination: Combination) -> AcceptanceVerdict | None:
     (`judge` is its hash): the change may have fixed it, and otherwise `auto` would never try the combination
     again.
     """
-    verdict = _read(combination.file)
+    verdict = FILE.read(combination.file)
     return verdict if verdict and (verdict.passed or verdict.judge == judge_digest()) else None
 
 
 def load_all() -> list[AcceptanceVerdict]:
-    return [verdict for path in sorted(directory().glob("*.json")) if (verdict := _read(path))]
+    return [verdict for path in sorted(directory().glob("*.json")) if (verdict := FILE.read(path))]
 
 
 def latest_passed() -> list[AcceptanceVerdict]:
@@ -92,7 +96,7 @@ def latest_passed() -> list[AcceptanceVerdict]:
         return []
     latest: dict[tuple[str, str], AcceptanceVerdict] = {}
     for path in oldest_first:
-        verdict = _read(path)
+        verdict = FILE.read(path)
         if verdict and verdict.passed:
             latest[verdict.combination.family, verdict.combination.mode] = verdict
     return list(latest.values())
@@ -109,11 +113,4 @@ def tolerated_units(image: str) -> frozenset[str]:
 
 def save(verdict: AcceptanceVerdict) -> None:
     directory().mkdir(parents=True, exist_ok=True)
-    files.write(verdict.combination.file, verdict.model_dump_json(indent=1) + "\n")
-
-
-def _read(path: Path) -> AcceptanceVerdict | None:
-    try:
-        return AcceptanceVerdict.model_validate_json(path.read_bytes())
-    except (OSError, ValueError):
-        return None
+    FILE.write(verdict.combination.file, verdict.model_dump(mode="json"))

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import hmac
-import json
 import os
 import secrets
 import socket
@@ -17,14 +16,16 @@ from pathlib import Path
 from labctl.base import files
 from labctl.base.errors import HostLacks, TimedOut
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import StoredFile
 from labctl.base.text import Text
 
 DIRECTORY = Path("/run/labctl-web")  # outside the lab, because the server outlives `down`
-FORMAT = 1
 ADDRESS = "127.0.0.1"
 DEFAULT_PORTS = range(8790, 8890)
 REUSE_SECONDS = 15 * 60  # after a server's end, the next one takes over its open pages
 TICKET_SECONDS = 120
+# Only the lock's holder writes it, and without the file a server chooses a new port and token.
+FILE = StoredFile(dict, is_cache=True)
 
 
 @dataclass(frozen=True)
@@ -81,14 +82,14 @@ class ServerRecord:
     def read(self) -> Address | None:
         """The address of this user's running or recently stopped server."""
         with contextlib.suppress(OSError, ValueError, KeyError, TypeError):
-            raw = json.loads(self._path.read_text())
-            if _is_recent(self._path) and (raw["format"], raw["owner"]) == (FORMAT, self._owner):
+            raw = FILE.read(self._path) or {}
+            if _is_recent(self._path) and raw["owner"] == self._owner:
                 return Address(int(raw["port"]), str(raw["token"]))
         return None
 
     def write(self, address: Address) -> None:
         """In place, because the lock belongs to the file."""
-        self._path.write_text(json.dumps({"format": FORMAT, "owner": self._owner, **vars(address)}))
+        self._path.write_bytes(FILE.encode({"owner": self._owner, **vars(address)}))
 
     def touch(self) -> None:
         with contextlib.suppress(OSError):

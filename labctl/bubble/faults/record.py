@@ -5,7 +5,6 @@ Only the lab's daemon writes records. The field names are part of the stored for
 
 from __future__ import annotations
 
-import json
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
@@ -13,9 +12,9 @@ from pathlib import Path
 from typing import Any, Literal
 
 from labctl.base import files
+from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
-
-FORMAT = 1
+from labctl.base.stored_file import StoredFile
 
 Phase = Literal["beginning", "active", "ending"]
 
@@ -98,9 +97,27 @@ def fault_of(raw: Mapping[str, Any]) -> Fault:
     return Fault(**values)
 
 
-def active(paths: LabPaths) -> tuple[ActiveFault, ...]:
-    """Return the lab's active faults, oldest first; empty if the lab does not exist."""
-    found = [record for path in paths.faults.glob("*.json") if (record := _read(path))]
+def _parse(document: dict[str, Any]) -> ActiveFault:
+    del document["format"]
+    return ActiveFault.of(document)
+
+
+FILE = StoredFile(_parse, mode=0o600)
+
+
+def active(paths: LabPaths, *, skip_unusable: bool = False) -> tuple[ActiveFault, ...]:
+    """Return the lab's active faults, oldest first; empty if the lab does not exist.
+
+    Raises LabError if a record has a newer format or cannot be read, unless `skip_unusable` is set.
+    """
+    found = []
+    for path in paths.faults.glob("*.json"):
+        try:
+            if record := FILE.read_unless_damaged(path):
+                found.append(record)
+        except (LabError, PermissionError):
+            if not skip_unusable:
+                raise
     return tuple(sorted(found, key=lambda entry: (entry.since, entry.id)))
 
 
@@ -111,7 +128,7 @@ def names_of(faults: Sequence[ActiveFault]) -> str:
 
 def save(paths: LabPaths, record: ActiveFault) -> None:
     paths.faults.mkdir(mode=0o700, exist_ok=True)
-    files.write(_path(paths, record.id), json.dumps({"format": FORMAT, **asdict(record)}), mode=0o600)
+    FILE.write(_path(paths, record.id), asdict(record))
 
 
 def remove_record(paths: LabPaths, record: ActiveFault) -> None:
@@ -120,17 +137,6 @@ def remove_record(paths: LabPaths, record: ActiveFault) -> None:
 
 def _path(paths: LabPaths, name: str) -> Path:
     return paths.faults / f"{name}.json"
-
-
-def _read(path: Path) -> ActiveFault | None:
-    """Read an active fault from its JSON file. Returns None if the file is gone or has another format."""
-    try:
-        raw = json.loads(path.read_text())
-        if raw.pop("format") != FORMAT:
-            return None
-        return ActiveFault.of(raw)
-    except (OSError, ValueError, KeyError, TypeError):
-        return None
 
 
 def next_number(paths: LabPaths) -> int:

@@ -62,11 +62,11 @@ class FaultServer:
     def watch(self, stop: threading.Event) -> None:
         """Recover the records of a previous daemon, then heal faults as they expire, until stop is set."""
         with self._lock:
-            for record in active(self._paths):
+            for record in self._records():
                 self._recover(record)
         while not stop.wait(self._poll_interval()):
             with self._lock:
-                for record in active(self._paths):
+                for record in self._records():
                     # A reboot of its nodes may have ended the fault already.
                     if self._is_cleared(record):
                         remove_record(self._paths, record)
@@ -92,8 +92,12 @@ class FaultServer:
                 # Reapply the fault to the started node.
                 self._call_fault_hook(record, KINDS[record.fault.kind].maintain)
 
+    def _records(self) -> tuple[ActiveFault, ...]:
+        """Return the active faults. One of a newer labctl is left alone: the daemon must keep running."""
+        return active(self._paths, skip_unusable=True)
+
     def _in_effect(self) -> list[ActiveFault]:
-        records = active(self._paths)
+        records = self._records()
         return [record for record in records if record.stage == "active" and record.boot == self._boot]
 
     def _call_fault_hook(
@@ -120,9 +124,7 @@ class FaultServer:
     def _poll_interval(self) -> float:
         """Return the seconds until the next fault expires, at most POLL_SECONDS."""
         seconds_left = [
-            record.left
-            for record in active(self._paths)
-            if record.stage == "active" and record.left is not None
+            record.left for record in self._records() if record.stage == "active" and record.left is not None
         ]
         return max(MIN_POLL_SECONDS, min([POLL_SECONDS, *seconds_left]))
 
@@ -149,7 +151,7 @@ class FaultServer:
         with self._lock:
             if request["do"] == "inject":
                 return (self._inject(fault_of(request["fault"]), request["plan"]),)
-            to_heal = [record for record in active(self._paths) if record.id in request["ids"]]
+            to_heal = [record for record in self._records() if record.id in request["ids"]]
             outcomes = [self._try_heal(record) for record in to_heal]  # an error message, or "" if healed
             errors = [message for message in outcomes if message]
         if errors:

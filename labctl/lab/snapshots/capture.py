@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import datetime as dt
-import json
 from dataclasses import asdict, replace
 from pathlib import Path
 
@@ -26,6 +25,7 @@ from labctl.lab.snapshots.live_copy import StateDuringCopy, copy_lab
 from labctl.lab.snapshots.snapshot import (
     BY_UP,
     META,
+    META_FILE,
     TREE,
     Snapshot,
     folder,
@@ -181,5 +181,5 @@ def write_metadata(
         note=note,
         frozen=round(observed.frozen, 3),
     )
-    (partial / META).write_text(json.dumps(asdict(metadata), indent=1) + "\n")
+    META_FILE.write(partial / META, asdict(metadata))
     return metadata

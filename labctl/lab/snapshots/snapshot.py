@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import datetime as dt
-import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import labctl
 from labctl.base.errors import BadFile, UsageError, did_you_mean, raise_if_unreadable
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import DamagedFile, NewerFile, StoredFile
 from labctl.base.text import ProgressCallback, Text
 from labctl.lab import lock
 from labctl.lab.snapshots import copying, swap
@@ -61,6 +62,13 @@ class Snapshot:
         return round((dt.datetime.now(dt.UTC) - dt.datetime.fromisoformat(self.created)).total_seconds())
 
 
+def _parse_metadata(document: dict[str, Any]) -> Snapshot:
+    document["images"], document["names"] = tuple(document["images"]), tuple(document["names"])
+    return Snapshot(**document)
+
+
+META_FILE = StoredFile(_parse_metadata, newest=FORMAT)
+
 # The notes of automatic snapshots. They are stored in meta.json and compared, so they must not be reworded.
 BY_UP = Text("made by labctl up")
 BY_COURSE = Text("made by labctl exercise")
@@ -107,27 +115,24 @@ def load(paths: LabPaths, name: str) -> Snapshot:
     """Load a snapshot's metadata. Raises UsageError if it is unknown, BadFile if damaged, HostLacks."""
     path = require(paths, name) / META
     try:
-        raw = json.loads(path.read_text())
-        if raw["format"] != FORMAT:
-            raise BadFile(
-                Text(
-                    "Snapshot {name} was created by labctl {version}.",
-                    name=name,
-                    version=raw.get("version", "?"),
-                ),
-                details=Text(
-                    "labctl {version} cannot restore snapshots of that version.",
-                    version=labctl.__version__,
-                ),
-                fix=Text("use labctl {version}", version=raw.get("version", "?")),
-                code="snapshot.other_version",
-            )
-        raw["images"], raw["names"] = tuple(raw["images"]), tuple(raw["names"])
-        return Snapshot(**raw)
-    except (OSError, ValueError, TypeError, KeyError) as error:
+        if metadata := META_FILE.read(path):
+            return metadata
+        reason = "no such file"
+    except PermissionError as error:
         raise_if_unreadable(path, error)
-        message = Text("Snapshot {name} is damaged.", name=name)
-        raise damaged(paths, name, message, details=f"{path}: {error!r}") from None
+        raise
+    except DamagedFile as error:
+        reason = repr(error.reason)
+    except NewerFile as error:
+        raise BadFile(
+            Text("Snapshot {name} was created by labctl {version}.", name=name, version=error.version),
+            details=Text(
+                "labctl {version} cannot restore snapshots of that version.", version=labctl.__version__
+            ),
+            fix=Text("use labctl {version}", version=error.version),
+            code="snapshot.other_version",
+        ) from None
+    raise damaged(paths, name, Text("Snapshot {name} is damaged.", name=name), details=f"{path}: {reason}")
 
 
 def damaged(paths: LabPaths, name: str, message: str, *, details: str = "") -> BadFile:

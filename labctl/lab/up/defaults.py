@@ -6,12 +6,8 @@ import contextlib
 from pathlib import Path
 from typing import Literal
 
-from pydantic import ValidationError
-
-from labctl.base import files
-from labctl.base.errors import BadFile
 from labctl.base.paths import state_root
-from labctl.base.text import Text
+from labctl.base.stored_file import DamagedFile, StoredFile
 from labctl.lab.up.options import LabOptions
 from labctl.labfile.sections import Frozen
 
@@ -21,31 +17,29 @@ class _Stored(Frozen):
     options: LabOptions
 
 
+FILE = StoredFile(_Stored.model_validate, code="class.damaged")
+
+
 def load(lab: str) -> LabOptions:
     """Return the lab's default options, which are empty if none were saved. Raises BadFile."""
-    path = _path(lab)
     try:
-        return _Stored.model_validate_json(path.read_bytes()).options
-    except FileNotFoundError:
-        return LabOptions()
-    except ValidationError:
-        raise BadFile(
-            Text("{path} is damaged, or was written by a newer version of labctl.", path=path),
-            fix="labctl class up",
-            code="class.damaged",
-        ) from None
+        stored = FILE.read(_path(lab))
+    except DamagedFile as error:
+        error.fix = "labctl class up"
+        raise
+    return stored.options if stored else LabOptions()
 
 
 def save(lab: str, options: LabOptions) -> None:
-    """Save the lab's default options.
+    """Save the lab's default options. Raises BadFile if a newer labctl has saved some.
 
     Unchanged options are not written again, so that the call succeeds on a full disk.
     """
-    with contextlib.suppress(BadFile):
+    with contextlib.suppress(DamagedFile):
         if load(lab) == options:
             return
     _path(lab).parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    files.write(_path(lab), _Stored(options=options).model_dump_json(indent=1, exclude_none=True) + "\n")
+    FILE.write(_path(lab), _Stored(options=options).model_dump(mode="json", exclude_none=True))
 
 
 def exist(lab: str) -> bool:

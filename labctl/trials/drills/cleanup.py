@@ -6,22 +6,20 @@ The record is deleted last, so the next `drill`, `fault heal` or `up` can clean 
 from __future__ import annotations
 
 import contextlib
-import json
 from collections.abc import Callable, Iterator
 from dataclasses import asdict, dataclass, replace
 from functools import partial
+from typing import Any
 
-from labctl.base import files
 from labctl.base.errors import ActionFailed, Busy, LabError
 from labctl.base.paths import LabPaths, lab_flag, lab_paths
+from labctl.base.stored_file import DamagedFile, StoredFile
 from labctl.base.text import Joined, Text
 from labctl.bubble.faults import client
 from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
 from labctl.trials.drills import service
 from labctl.trials.drills.members import Members
-
-FORMAT = 1
 
 
 @dataclass(frozen=True)
@@ -46,18 +44,22 @@ class CleanupRecord:
     undo: tuple[Undo, ...] = ()
 
     def save(self, paths: LabPaths) -> None:
-        files.write(paths.drill, json.dumps({"format": FORMAT, **asdict(self)}), mode=0o600)
+        FILE.write(paths.drill, asdict(self))
+
+
+def _parse(document: dict[str, Any]) -> CleanupRecord:
+    undo = tuple(Undo(entry["node"], tuple(entry["argv"])) for entry in document["undo"])
+    return CleanupRecord(document["drill"], document["disk"], undo)
+
+
+FILE = StoredFile(_parse, mode=0o600)
 
 
 def load(paths: LabPaths) -> CleanupRecord | None:
-    """Return the record, or None if there is nothing to clean up."""
+    """Return the record, or None if there is nothing to clean up. Raises BadFile for a newer format."""
     try:
-        raw = json.loads(paths.drill.read_text())
-        undo = tuple(Undo(entry["node"], tuple(entry["argv"])) for entry in raw["undo"])
-        return CleanupRecord(raw["drill"], raw["disk"], undo)
-    except FileNotFoundError:
-        return None
-    except (OSError, ValueError, KeyError, TypeError):  # another format; the names to remove are the same
+        return FILE.read(paths.drill)
+    except DamagedFile:  # the drill's service has fixed names, so it can still be removed
         return CleanupRecord()
 
 

@@ -79,8 +79,9 @@ PARSER = VERSION | {
 }  # fmt: skip
 EXEC = PARSER | {
     "api.common.exam_rules", "api.common.full_disk", "api.terminal", "base.advice", "base.callers",
-    "base.crashes", "base.deadline", "base.files", "base.threads", "base.times", "base.wait", "bubble",
-    "bubble.apparmor", "bubble.bmc", "bubble.bmc.spec", "bubble.loops", "bubble.settings", "bubble.start",
+    "base.crashes", "base.deadline", "base.files", "base.stored_file", "base.threads", "base.times",
+    "base.wait", "bubble", "bubble.apparmor", "bubble.bmc", "bubble.bmc.spec", "bubble.loops",
+    "bubble.settings", "bubble.start",
     "cli.lab_commands", "cli.lab_commands.execute", "cli.parsing.passed_command", "guest", "guest.scripts",
     "host", "host.boot", "host.cgroups", "host.namespaces", "host.processes", "host.udev", "host.wsl", "lab",
     "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",

@@ -1,0 +1,98 @@
+"""No owner of a stored file takes one of a newer labctl for a missing one."""
+
+from unittest.mock import Mock
+
+import pytest
+
+from labctl.base.errors import BadFile
+from labctl.bubble.faults import record as faults
+from labctl.bubble.faults.server import FaultServer
+from labctl.classroom.record import Store
+from labctl.course import attempt_notes, preparation
+from labctl.course.exam import open_exam
+from labctl.course.records import progress, student
+from labctl.diagnose import intent
+from labctl.diagnose.checks.intended import NO_INTENT, Intent
+from labctl.image.store import ImageStore
+from labctl.image.transaction import Transaction
+from labctl.lab import power_cycle, resolved
+from labctl.lab.host_network import HostNetwork
+from labctl.lab.snapshots import snapshot
+from labctl.lab.up import defaults
+from labctl.lab.up.options import LabOptions
+from labctl.trials.drills import cleanup
+
+NEWER = '{"format": 99, "version": "9.9"}'
+
+
+def lab():
+    return LabOptions(family="debian").describe("x")
+
+
+def transfer(paths):
+    return Transaction(ImageStore(paths.root.parents[1] / "images"))
+
+
+def record_boot(paths):
+    paths.course.touch()  # a boot is recorded only for the course
+    power_cycle.record_boot(paths, lab())
+
+
+# By the path in the state directory: the calls that read, replace or delete the file.
+USES = {
+    "labs/x/lab.json": [
+        resolved.load,
+        lambda paths: resolved.save(
+            paths, resolved.ResolvedLab(options=LabOptions(), described=lab(), lab=lab())
+        ),
+    ],
+    "labs/x/snapshots/a/meta.json": [lambda paths: snapshot.load(paths, "a")],
+    "labs/x/power-off.json": [record_boot, lambda paths: power_cycle.confirm_saved_state(paths, Mock())],
+    "labs/x/log/boot.json": [record_boot, lambda paths: power_cycle.pending_boot(paths, lab())],
+    "labs/x/conf/host-files-node1.json": [
+        lambda paths: HostNetwork(lab(), paths).update(lab().node("node1"), Mock())
+    ],
+    "labs/x/faults/freeze-1.json": [faults.active],
+    "labs/x/drill.json": [cleanup.load, cleanup.CleanupRecord().save],
+    "labs/x/log/intent.json": [
+        intent.load,
+        lambda paths: intent.save(paths, NO_INTENT),
+        lambda paths: intent.save(paths, Intent(frozenset({"node1"}))),
+    ],
+    "labs/x/log/course.json": [progress.load, lambda paths: progress.update(paths, lang="ko")],
+    "labs/x/log/attempt.json": [
+        attempt_notes.load,
+        attempt_notes.discard,
+        lambda paths: attempt_notes.save(paths, attempt_notes.AttemptNotes()),
+    ],
+    "labs/x/log/exam.json": [open_exam.load, open_exam.discard],
+    "labs/x/preparation.json": [preparation.load, preparation.record_start],
+    "students/kim.json": [lambda _: student.load("kim"), lambda _: student.change("kim", lambda old: old)],
+    "classes/a/class.json": [lambda _: Store("a").find(), lambda _: Store("a").change(lambda old: old)],
+    "defaults/x.json": [lambda _: defaults.load("x"), lambda _: defaults.save("x", LabOptions(nodes=2))],
+    "images/run/transfer.json": [lambda paths: transfer(paths).clean_up()],
+}
+
+
+def write_newer(paths, name):
+    file = paths.root.parents[1] / name
+    paths.logs.mkdir()
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(NEWER)
+    return file
+
+
+@pytest.mark.parametrize("name", USES)
+def test_a_newer_file_is_refused_and_kept(paths, name):
+    file = write_newer(paths, name)
+    for use in USES[name]:
+        with pytest.raises(BadFile, match=r"newer version|labctl 9\.9"):
+            use(paths)
+        assert file.read_text() == NEWER
+
+
+def test_the_daemon_keeps_running_beside_a_newer_fault(paths):
+    file = write_newer(paths, "labs/x/faults/freeze-1.json")
+    stop = Mock(wait=Mock(side_effect=[False, True]))  # after one round
+    FaultServer(paths, Mock()).watch(stop)
+    assert file.read_text() == NEWER

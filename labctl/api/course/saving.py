@@ -20,7 +20,6 @@ from labctl.api.course.selection import load_record
 from labctl.api.course.unfinished import surplus_saves
 from labctl.api.course.untouched import is_untouched
 from labctl.api.up import continue_course
-from labctl.base import files
 from labctl.base.deadline import Deadline
 from labctl.base.errors import Cancelled, LabError, add_details, is_full
 from labctl.base.text import Text
@@ -28,6 +27,7 @@ from labctl.base.threads import ThreadPool
 from labctl.course import saved_attempt
 from labctl.course.records import progress, record
 from labctl.lab import lock, power_off
+from labctl.lab.power_cycle import POWER_OFF_FILE
 from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import saved_work, snapshot, undo
 from labctl.lab.snapshots.copying import format_size
@@ -125,7 +125,7 @@ class Replacement:
         def save() -> None:
             resuming.before_power_off(LabHandle(lab.name))  # with the context that the pool can cancel
             state = power_off.save_volatile_state(lab.paths, say=log.info, warn=log.info)
-            files.write(lab.paths.undo / lab.paths.power_off.name, state.model_dump_json())
+            POWER_OFF_FILE.write(lab.paths.undo / lab.paths.power_off.name, state.model_dump())
 
         lab.context.say(Text("saving the unfinished work"))
         with ThreadPool(1) as pool:
@@ -213,7 +213,7 @@ def restore_in_course(
     """
     paths = lab.paths
     snapshot.load(paths, name)  # a mistyped name must not cost a save
-    label = saved_work.labels(paths).get(name)
+    label = saved_work.label_of(paths, name)
     attempt = (
         saved_attempt.load(paths, saved_work.attempt_directory(paths, name))
         if label and label.exercise

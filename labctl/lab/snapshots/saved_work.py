@@ -10,9 +10,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Literal, NamedTuple
 
-from pydantic import ValidationError
-
+from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
+from labctl.base.stored_file import StoredFile
 from labctl.lab import resolved
 from labctl.lab.snapshots import capture, snapshot, undo
 from labctl.lab.snapshots.live_copy import StateDuringCopy
@@ -34,15 +34,30 @@ class WorkLabel(Frozen):
     created: str
 
 
+LABEL_FILE = StoredFile(WorkLabel.model_validate)
+
+
+def label_of(paths: LabPaths, name: str) -> WorkLabel | None:
+    """Return the label of a snapshot with a student's unfinished work, or None for any other snapshot.
+
+    Raises LabError if the label has a newer format or cannot be read.
+    """
+    if name not in snapshot.numbered(paths, PREFIX):
+        return None
+    return LABEL_FILE.read_unless_damaged(snapshot.folder(paths, name) / LABEL)
+
+
 def labels(paths: LabPaths) -> dict[str, WorkLabel]:
     """Return the labels of the snapshots that hold a student's unfinished work, by name, oldest first.
 
-    A user's snapshot with such a name is not among them, nor is one whose label cannot be read.
+    A user's snapshot with such a name is not among them, nor is one whose label cannot be used. Those are
+    therefore never deleted as surplus.
     """
     found = {}
     for name in snapshot.numbered(paths, PREFIX):
-        with contextlib.suppress(OSError, ValidationError):
-            found[name] = WorkLabel.model_validate_json((snapshot.folder(paths, name) / LABEL).read_bytes())
+        with contextlib.suppress(LabError, PermissionError):
+            if label := label_of(paths, name):
+                found[name] = label
     return found
 
 
@@ -65,7 +80,7 @@ def commit(paths: LabPaths, label: WorkLabel) -> str:
     # Use the current lab.json if the previous files include none.
     record = resolved.load(paths, paths.undo / undo.TREE) or resolved.known(paths)
     undo.record_power_off(paths)  # lets a restore bring back the nodes' saved run-time state
-    (paths.undo / LABEL).write_text(label.model_dump_json(indent=1) + "\n")
+    LABEL_FILE.write(paths.undo / LABEL, label.model_dump())
     capture.write_metadata(record, paths.undo, name, note, StateDuringCopy(), created=label.created)
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
     paths.undo.rename(snapshot.folder(paths, name))

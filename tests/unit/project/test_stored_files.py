@@ -1,9 +1,12 @@
 """No owner of a stored file takes one of a newer labctl for a missing one."""
 
+import re
+from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
 
+import labctl
 from labctl.base.errors import BadFile
 from labctl.bubble.faults import record as faults
 from labctl.bubble.faults.server import FaultServer
@@ -17,11 +20,12 @@ from labctl.image.store import ImageStore
 from labctl.image.transaction import Transaction
 from labctl.lab import power_cycle, resolved
 from labctl.lab.host_network import HostNetwork
-from labctl.lab.snapshots import snapshot
+from labctl.lab.snapshots import saved_work, snapshot
 from labctl.lab.up import defaults
 from labctl.lab.up.options import LabOptions
 from labctl.trials.drills import cleanup
 
+PACKAGE = Path(labctl.__file__).parent
 NEWER = '{"format": 99, "version": "9.9"}'
 
 
@@ -47,6 +51,7 @@ USES = {
         ),
     ],
     "labs/x/snapshots/a/meta.json": [lambda paths: snapshot.load(paths, "a")],
+    "labs/x/snapshots/unfinished-1/work.json": [lambda paths: saved_work.label_of(paths, "unfinished-1")],
     "labs/x/power-off.json": [record_boot, lambda paths: power_cycle.confirm_saved_state(paths, Mock())],
     "labs/x/log/boot.json": [record_boot, lambda paths: power_cycle.pending_boot(paths, lab())],
     "labs/x/conf/host-files-node1.json": [
@@ -96,3 +101,19 @@ def test_the_daemon_keeps_running_beside_a_newer_fault(paths):
     stop = Mock(wait=Mock(side_effect=[False, True]))  # after one round
     FaultServer(paths, Mock()).watch(stop)
     assert file.read_text() == NEWER
+
+
+def test_only_the_one_reader_checks_the_format_of_a_json_file():
+    handles_format = re.compile(r"""["']format["']|^ +format: (int|Literal\[1)""", re.MULTILINE)
+    uses_reader = re.compile(r"StoredFile|\.FILE\b")
+    sources = {str(path.relative_to(PACKAGE)): path.read_text() for path in PACKAGE.rglob("*.py")}
+    others = {name for name, text in sources.items() if handles_format.search(text)}
+    others -= {name for name, text in sources.items() if uses_reader.search(text)}
+    assert {name for name in others if not name.startswith("guest/")} == {
+        # Results and messages, which labctl does not store.
+        "api/course/results.py", "api/snapshots.py", "course/records/gradebook.py", "nodes/facts.py",
+        "trials/acceptance/report.py",
+        "nodes/fault_history.py",  # a log: each line has its format, and none is ever replaced
+        "image/cloud_file.py",  # qemu-img's key
+        "labfile/key_rules.py",  # the format that a key needs
+    }  # fmt: skip

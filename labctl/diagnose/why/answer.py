@@ -20,7 +20,10 @@ Effect = Literal["stopped", "unpromoted", "moved", "missing"]
 
 @dataclass(frozen=True)
 class AnswerLine:
-    """A sentence, and the command in a node that changes what it says. command: one for the host instead."""
+    """One sentence of an answer, with the command that remedies what it describes.
+
+    argv: a command to run in a node. command: a command to run on the host instead.
+    """
 
     text: str
     argv: tuple[str, ...] = ()
@@ -54,9 +57,11 @@ class NodeScore(Result):
 
 @dataclass(frozen=True)
 class ResourceAccount:
-    """runs, promoted: the nodes, now.  will_run, will_promote: after the scheduler's transition.
+    """The explanation of one resource: the sentences for the user, and the same facts as data.
 
-    waits: its unfinished start, or the fencing or unfencing that precedes it in a running cluster.
+    runs, promoted: the nodes on which it runs and is promoted now. will_run, will_promote: those nodes after
+    the scheduler's transition. waits: its unfinished start, or the fencing or unfencing that must precede the
+    start.
     """
 
     lines: tuple[AnswerLine, ...]
@@ -76,11 +81,12 @@ class ResourceAccount:
 
 
 def reason(text: str, argv: tuple[str, ...] = ()) -> AnswerLine:
+    """Make the line "Reason: ..." from a clause, with the command in a node that removes the reason."""
     return AnswerLine(Text("Reason: {reason}.", reason=text), argv)
 
 
 def fence_line(node: str, why: str) -> AnswerLine:
-    """why: in Pacemaker's words."""
+    """Say that the scheduler fences a node. why: the reason in Pacemaker's words."""
     text = Text("The scheduler decides to fence {node}: {reason}.", node=node, reason=why_fenced(why))
     return AnswerLine(text)
 
@@ -102,7 +108,7 @@ def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
 
 
 def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
-    """Describe the links on the way to a cause; of many, only the first and the last."""
+    """Describe the dependencies that lead to a cause, one clause each. A long path loses its middle."""
     clauses: list[str] = []
     for (kind, _), same in groupby(path, key=lambda step: (step.link.kind, step.link.id)):
         steps = list(same)
@@ -117,7 +123,7 @@ def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
 
 
 def merged(suspects: Iterable[Suspect]) -> list[Suspect]:
-    """One for all whose texts differ only in their nodes, with the command of the first."""
+    """Merge the suspects whose texts differ only in their nodes. Each result keeps its first's command."""
     similar: dict[object, list[Suspect]] = {}
     for suspect in suspects:
         similar.setdefault(_without_nodes(suspect.text), []).append(suspect)
@@ -127,6 +133,7 @@ def merged(suspects: Iterable[Suspect]) -> list[Suspect]:
 
 
 def _without_nodes(text: str) -> object:
+    """Return a key that is equal for texts that differ only in their placeholder {nodes}."""
     if isinstance(text, Joined):
         return tuple(map(_without_nodes, text.parts))
     if isinstance(text, Text):
@@ -135,6 +142,7 @@ def _without_nodes(text: str) -> object:
 
 
 def _with_nodes(texts: Sequence[str]) -> str:
+    """Return the first of several texts of one form, with the nodes of all in its placeholder {nodes}."""
     first = texts[0]
     if isinstance(first, Joined):
         columns = zip(*(text.parts for text in texts if isinstance(text, Joined)), strict=True)

@@ -19,10 +19,12 @@ from labctl.pacemaker.status import ClusterView, Resource
 
 
 class ExplainedCluster:
-    """cib: with its status section.  view: Pacemaker's status for it.
+    """The configuration and status of the cluster that `why` explains, indexed by resource and node.
 
-    now: where the resources run.  after: where they run after the scheduler's transition, if that is known.
-    standby: the nodes that are meant to be in standby, which is then no cause.
+    cib: the CIB with its status section. view: Pacemaker's status for that CIB.
+
+    The attributes `now` and `after` say where the resources run now, and after the scheduler's transition if
+    that is known. standby: the nodes that are meant to be in standby, which therefore is no cause.
     """
 
     def __init__(
@@ -53,15 +55,15 @@ class ExplainedCluster:
         self._meta: dict[str, CibOptions] = {}
 
     def names(self, primitive: str) -> tuple[str, ...]:
-        """The ids by which a constraint can refer to a primitive: its own, then those around it."""
+        """List the ids by which a constraint can refer to a primitive: its own, then its parents'."""
         return (primitive, *reversed(self.parents.get(primitive, ())))
 
     def members(self, name: str) -> list[str]:
-        """The primitives in a resource, in their order."""
+        """List the primitives in a group, clone or bundle in their order. A primitive has only itself."""
         return self._members.get(name, [])
 
     def top(self, name: str) -> str:
-        """The outermost resource around this one."""
+        """Return the outermost group, clone or bundle around a resource, or else the resource itself."""
         return self.names(members[0])[-1] if (members := self.members(name)) else name
 
     def where(self, name: str, *, promoted: bool = False) -> tuple[str, ...]:
@@ -75,7 +77,7 @@ class ExplainedCluster:
         return all(map(self.after.nodes, self.members(name)))
 
     def locations(self) -> Iterator[constraints.LocationScores]:
-        """Dates are left open: the scheduler has the last word."""
+        """Evaluate the location constraints for each node. Rules about dates are left to the scheduler."""
         nodes = {node: RuleContext(attributes=self.attributes(node)) for node in self.nodes}
         tops = tuple(dict.fromkeys(map(self.top, self.parents)))
         return constraints.locations(self.configuration, nodes, tops)
@@ -94,6 +96,7 @@ class ExplainedCluster:
         return next(filter(None, map(self._meta[name].get, options)), "")
 
     def number(self, name: str, *options: str, default: int) -> int:
+        """Return a meta-attribute as a number, as meta() finds it. INFINITY is read as Pacemaker reads it."""
         value = self.meta(name, *options)
         return score(value) if value else default
 
@@ -117,6 +120,7 @@ class ExplainedCluster:
         top = self.top(name)
         element = self.elements.get(top)
         if element is not None and element.tag == "bundle":
+            # A bundle has the option on its <podman> or <docker> element. Its former name is "masters".
             values = (runtime.get("promoted-max") or runtime.get("masters") for runtime in element)
             return score(next(filter(None, values), "0")) or None
         if element is None or not self.is_clone(top):
@@ -139,7 +143,7 @@ class ExplainedCluster:
         return [*(record.attributes if record else ()), *permanent]
 
     def attributes(self, node: str) -> dict[str, str]:
-        """The attributes that rules see."""
+        """Return a node's attributes as the rules of constraints see them, including the built-in ones."""
         if node not in self._attributes:
             member = self.nodes[node]
             kind = "container" if node in self.guests else "remote" if member.remote else "cluster"
@@ -148,7 +152,7 @@ class ExplainedCluster:
 
     @cached_property
     def guests(self) -> dict[str, str]:
-        """The resource that provides each guest node: a primitive with remote-node, or a bundle."""
+        """Map each guest node to the resource that provides it: a primitive with remote-node, or a bundle."""
         tops = {name: self.top(name) for name, node in self.nodes.items() if node.remote}
         providers = {name: top for name, top in tops.items() if self.is_bundle(top)}
         for name, element in self.elements.items():
@@ -157,12 +161,16 @@ class ExplainedCluster:
         return providers
 
     def is_connection(self, primitive: str) -> bool:
-        """Whether it provides a remote or guest node, and so runs only on cluster nodes."""
+        """Whether a primitive provides a remote or guest node, and so runs only on cluster nodes."""
         node = self.nodes.get(primitive)
         return bool(node and node.remote) or primitive in self.guests.values()
 
     def inseparable(self, primitive: str) -> list[str]:
-        """The primitives that are tied to this one: those of a bundle, or a guest and its connection."""
+        """List the primitives that only work together with this one.
+
+        These are all parts of its bundle, or else a guest node's connection and the resource that provides
+        the guest.
+        """
         if self.is_bundle(top := self.top(primitive)):
             return self.members(top)
         return [
@@ -178,12 +186,16 @@ class ExplainedCluster:
 
     @cached_property
     def _short(self) -> dict[str, str]:
+        """Map the nodes to their names without a domain. The map is empty if two would get the same name."""
         names = {node: short(node) for node in self.nodes}
         return names if len(set(names.values())) == len(names) else {}
 
 
 def _omitted(configuration: CibConfiguration, view: ClusterView) -> Iterator[Resource]:
-    """The configured primitives that the status lacks; e.g. a clone that is blocked on a lost node."""
+    """Yield a stopped resource for each configured primitive that Pacemaker's status does not list.
+
+    An example is the primitive of a clone that is blocked on a lost node.
+    """
     listed = {primitive_of(resource.id) for resource in view.resources}
     for primitive in configuration.primitives():
         if (name := primitive.get("id", "")) not in listed:

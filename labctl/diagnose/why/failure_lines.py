@@ -13,9 +13,13 @@ from labctl.diagnose.why.answer import AnswerLine, ResourceAccount
 def with_failure_causes(
     account: ResourceAccount, operations: Sequence[FailedOperation], addressed: Callable[[str], str]
 ) -> ResourceAccount:
-    """Name the causes first, with the commands that show them. Each cleanup comes last, after the repair.
+    """Add the causes of failed operations to the explanation of a resource.
 
-    operations: those of the resource, and of what it depends on.  addressed: adds the lab to a command.
+    The causes follow the first line, each with the command that shows it. The cleanups come last, because
+    they only help after the repair.
+
+    operations: the failed ones of the resource and of what it depends on. addressed: adds the lab's name to a
+    command.
     """
     state, *rest = account.lines
     causes, cleanups = [], []
@@ -32,7 +36,10 @@ def with_failure_causes(
 
 
 def _before_repair(line: AnswerLine, operation: FailedOperation, command: str) -> AnswerLine:
-    """Drop a command that cannot help yet: the action would fail again, also on another node."""
+    """Remove a line's command if it cannot help before the repair, because the operation would fail again.
+
+    If the failure's cause is unknown, the line about it gets `command` instead, which shows the details.
+    """
     is_about_failure = line.argv == operation.cleanup
     if is_about_failure and operation.cause and not operation.cause.text:
         return replace(line, argv=(), command=command)

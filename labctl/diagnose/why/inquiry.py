@@ -22,7 +22,10 @@ BATCH_BYTES = 8_000_000  # of the copies that one command gets; they are stored 
 
 
 class Inquiry:
-    """Without a runner, no cause is found. error: why there is none."""
+    """Runs Pacemaker's scheduler on modified copies of one cluster's CIB, to find and confirm causes.
+
+    runner: runs the scheduler; without it, no cause is found. error: the reason why there is no runner.
+    """
 
     def __init__(
         self,
@@ -46,16 +49,24 @@ class Inquiry:
         view: ClusterView | None = None,
         standby: Collection[str] = (),
     ) -> Inquiry:
-        """view: that of the running cluster, which also knows its pending actions and fencing history."""
+        """Create an inquiry about a decision that the scheduler has already made.
+
+        view: the status of the running cluster. Unlike the decision's, it has the pending actions and the
+        fencing history.
+        """
         cluster = ExplainedCluster(decision.cib, view or decision.view, decision.after, standby)
         return cls(cluster, decision.scores, runner, decision.changes)
 
     def find(self, effect: Effect, goal: Goal) -> GoalFinding:
-        """If the primitives cannot all reach the goal, the causes for the first. Raises LabError."""
+        """Search for the causes that keep a goal from being reached. Raises LabError.
+
+        If nothing lets all of the goal's primitives reach it together, only the first primitive is examined.
+        """
         search = Search(self.suspects, goal, self._schedule, self._placements)
         causes = search.causes() if self._runner else []
         if not causes and len(goal.primitives) > 1:
             first = self.find(effect, replace(goal, primitives=goal.primitives[:1]))
+            # The other primitives may have causes of their own.
             return replace(first, is_complete=not first.causes)
         error = self.error
         if not causes and search.has_failed:
@@ -63,10 +74,11 @@ class Inquiry:
         return GoalFinding(effect, goal, tuple(causes), search.is_complete, error)
 
     def without(self, trial: Trial) -> ET.Element:
+        """Return a copy of the CIB from which these suspects are removed."""
         return without(self.cluster.cib, trial)
 
     def changes_without(self, trial: Trial) -> Sequence[Change]:
-        """The transition's summary without these suspects. Raises LabError."""
+        """List the actions that the scheduler would plan without these suspects. Raises LabError."""
         return decide(self._runner, self.without(trial)).changes if self._runner else self.changes
 
     def _schedule(self, trials: Sequence[Trial]) -> list[Placement | None]:

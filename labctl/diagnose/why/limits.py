@@ -11,7 +11,10 @@ from labctl.diagnose.why.answer import ResourceAccount, reason
 
 
 def with_limits(account: ResourceAccount, limits: Sequence[KernelLimit]) -> ResourceAccount:
-    """Name the limits that stop the resource or what it depends on, and drop futile commands."""
+    """Add the limits of container nodes that stop a resource, or its primaries, to its explanation.
+
+    Commands that cannot help against such a limit are removed from the other lines.
+    """
     involved = account.involved
     is_waiting = bool(account.will_run) and not account.runs
     relevant = [

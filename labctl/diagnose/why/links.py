@@ -15,7 +15,10 @@ from labctl.pacemaker.cib.constraints import ResourceLink
 
 
 def describe_link(link: ResourceLink, name: str, other: str) -> Text:
-    """The link between a dependent and a primary, as a clause."""
+    """Describe a link as a clause such as "web is colocated with vip".
+
+    name: the dependent. other: its primary.
+    """
     values = {"name": name, "other": other, "id": link.id}
     if link.kind == "group":
         return Text("{name} comes after {other} in the group {id}", **values)
@@ -38,7 +41,11 @@ def describe_link(link: ResourceLink, name: str, other: str) -> Text:
 
 @dataclass(frozen=True)
 class DependencyStep:
-    """One link on the way from a resource to a cause. source: the primitive at which the step begins."""
+    """One link on the way from a resource to a cause.
+
+    source: the primitive at which the step begins. forward: the step leads from the dependent to its primary,
+    and not the other way.
+    """
 
     link: ResourceLink
     dependent: str
@@ -48,6 +55,7 @@ class DependencyStep:
 
     @property
     def target(self) -> str:
+        """The resource to which the step leads."""
         return self.primary if self.forward else self.dependent
 
 
@@ -97,7 +105,10 @@ class DependencyGraph:
 
 
 class Reach:
-    """The primitives that are linked with some, nearest first, and the step that led to each."""
+    """The primitives that can be reached from some starting primitives by following dependencies.
+
+    `steps` maps each one, nearest first, to the step that led to it; that is None for the starting ones.
+    """
 
     def __init__(self, cluster: ExplainedCluster, start: Iterable[str]) -> None:
         self._cluster = cluster
@@ -105,9 +116,14 @@ class Reach:
         self.promoted: set[str] = set()  # those that another one needs to be promoted
 
     def extend(self, steps: Callable[[str], Iterable[DependencyStep]]) -> None:
+        """Add all primitives that can be reached from the known ones, by a breadth-first search.
+
+        steps: gives the dependencies to follow from a primitive.
+        """
         cluster, waiting = self._cluster, deque(self.steps)
         while waiting:
             current = waiting.popleft()
+            # The parts of a bundle or guest node are reached together, by the same step.
             reached: dict[str, DependencyStep | None] = dict.fromkeys(
                 cluster.inseparable(current), self.steps[current]
             )
@@ -122,10 +138,11 @@ class Reach:
                     waiting.append(name)
 
     def path(self, name: str) -> tuple[DependencyStep, ...]:
-        """The shortest way to a resource; empty if it is one of the first, or was not reached."""
+        """Return the steps that lead to a resource; none if it is a starting one, or was not reached."""
         members = set(self._cluster.members(name))
         step = next((via for name, via in self.steps.items() if name in members), None)
         steps = []
+        # Walk back from the resource to a starting primitive.
         while step:
             steps.append(step)
             step = self.steps[step.source]
@@ -133,6 +150,7 @@ class Reach:
 
 
 def _groups(cluster: ExplainedCluster) -> Iterator[ResourceLink]:
+    """Yield the links that are not constraints: the meta-attribute container, and the order within groups."""
     for name, element in cluster.elements.items():
         if container := cluster.configuration.declared(element, META).get("container"):
             yield ResourceLink("container", name, (name,), (container,))

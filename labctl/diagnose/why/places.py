@@ -21,7 +21,11 @@ Obstacle = tuple[str, str]  # code and clause
 
 
 class Places:
-    """The nodes as candidates for `name`, which `resource` represents."""
+    """Judges each node as a place for one resource.
+
+    name: the primitive, group, clone or bundle that is explained. resource: the instance that represents it,
+    whose scores are used.
+    """
 
     def __init__(self, suspects: Suspects, scores: Scores, name: str, resource: Resource) -> None:
         self._suspects, self._cluster, self._resource = suspects, suspects.cluster, resource
@@ -31,6 +35,7 @@ class Places:
         parts = cluster.members(name) or [name]
         self._now, self._after = cluster.now.any_nodes(parts), cluster.after.any_nodes(parts)
         self._top = cluster.top(self._primitive)
+        # The nodes of a bundle run only that bundle's own primitive.
         foreign = {
             node for node, top in cluster.guests.items() if cluster.is_bundle(top) and top != self._top
         }
@@ -38,6 +43,7 @@ class Places:
         self._own = [*suspects.general, *suspects.of([self._primitive])]
 
     def candidates(self, findings: Sequence[GoalFinding]) -> tuple[NodeScore, ...]:
+        """Say for each node whether the resource can run there, with the node's score and its obstacles."""
         return tuple(self._candidate(node, findings) for node in self.nodes)
 
     def _candidate(self, node: str, findings: Sequence[GoalFinding]) -> NodeScore:
@@ -131,7 +137,10 @@ class Places:
                 yield "with", Text("{link}, which runs on {where}", link=link, where=where)
 
     def _by_role(self, node: str) -> Iterator[Obstacle]:
-        """Obstacles in what the resource is for: other resources depend on it, or it needs a full node."""
+        """Yield at most one obstacle for a node that the scores exclude for no direct reason.
+
+        The obstacle lies in the kind of the resource, or in another resource that must run with it.
+        """
         cluster = self._cluster
         if cluster.nodes[node].remote and (self._resource.fences or cluster.is_connection(self._primitive)):
             yield "node-type", Text("the resource cannot run on a remote or guest node")
@@ -155,6 +164,7 @@ class Places:
 
     @cached_property
     def _dependents(self) -> Reach:
+        """The resource's primitive, and all that are colocated with it directly or through others."""
         reach = Reach(self._cluster, [self._primitive])
         reach.extend(lambda name: filter(_is_together, self._suspects.links.dependents(name)))
         return reach

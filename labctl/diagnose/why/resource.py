@@ -47,7 +47,11 @@ def of_live(
     *,
     standby: Collection[str] = (),
 ) -> ResourceAccount:
-    """The scheduler runs only if something is amiss, or the scores are missing. name: must be in the view."""
+    """Explain a resource of a running cluster. name: must be in the view.
+
+    Running the scheduler takes time, so it is run only if something is amiss or the scores are missing. If it
+    fails, the explanation says so and has no causes.
+    """
     cluster = ExplainedCluster(cib, view, standby=standby)
     story = Story(Inquiry(cluster, scores), name, is_live=True)
     if scores and not any(story.questions()):
@@ -59,7 +63,10 @@ def of_live(
 
 
 class Story:
-    """What there is to say about one name."""
+    """Explains where one primitive, group, clone or bundle runs, and why. account() gives the result.
+
+    is_live: the cluster is running, and not a saved CIB.
+    """
 
     def __init__(self, inquiry: Inquiry, name: str, *, is_live: bool = False) -> None:
         self._inquiry, self._name, self._is_live = inquiry, name, is_live
@@ -160,6 +167,7 @@ class Story:
         )
 
     def _state(self) -> Iterator[AnswerLine]:
+        """Say where the resource runs, has failed or is promoted now, and what is pending."""
         agent = self._resource.agent if self._is_primitive else Text("a group or clone")
         if self._cluster.is_bundle(self._name):
             agent = Text("a bundle")
@@ -193,7 +201,7 @@ class Story:
         return any(item.nodes[1:] for item in self._matches)
 
     def _plan(self) -> Iterator[AnswerLine]:
-        """What the transition changes."""
+        """Say what the scheduler's transition does to the resource, and to the nodes that run it."""
         cluster = self._cluster
         hosts = {node for item in self._matches for node in item.nodes}
         for change in self._inquiry.changes:
@@ -239,6 +247,10 @@ class Story:
         )
 
     def _introduction(self, finding: GoalFinding) -> Iterator[AnswerLine]:
+        """Yield the sentence that says what is amiss, and so precedes the causes of a finding.
+
+        A resource that is stopped everywhere needs none: the first line of the answer has said so.
+        """
         goal = finding.goal
         node = self._cluster.short(goal.node)
         if finding.effect == "stopped" and self._after:
@@ -294,6 +306,7 @@ class Story:
 
     @cached_property
     def _states(self) -> dict[str, PlacementReason]:
+        """The reasons why instances may still be active and so cannot start, by code: "lost" or "blocked"."""
         obstacles = (stuck(self._cluster.view, resource) for resource in self._matches)
         return {obstacle.code: obstacle for obstacle in obstacles if obstacle}
 
@@ -304,7 +317,10 @@ class Story:
 
     @cached_property
     def _wait(self) -> Suspect | None:
-        """What the scheduler takes for granted."""
+        """The fencing of a lost node, or the unfencing, that must succeed before the resource can start.
+
+        The scheduler assumes that both succeed, so a search for causes would not find them.
+        """
         if lost := self._states.get("lost"):
             nodes = (item.nodes[0] for item in self._matches if is_held(self._cluster.view, item))
             return Suspect("unfenced", lost.text, (), nodes=tuple(dict.fromkeys(nodes)))
@@ -315,6 +331,7 @@ class Story:
         return None
 
     def _required(self) -> tuple[str, ...]:
+        """List the resource's primitives, and all those without which it cannot start."""
         links = self._inquiry.suspects.links
         reach = Reach(self._cluster, map(primitive_of, self._parts))
         reach.extend(lambda name: (step for step in links.primaries(name) if step.link.is_needed))

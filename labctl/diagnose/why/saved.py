@@ -20,9 +20,10 @@ MOST_EXAMINED = 5  # resources in an overview; each takes several runs of the sc
 
 
 class SavedCluster:
-    """notes: the assumptions that apply to every answer. Raises BadFile if Pacemaker rejects the CIB.
+    """A saved CIB, with the scheduler's decision about it. Raises BadFile if Pacemaker rejects the CIB.
 
-    feature_set: the newest that the runner's Pacemaker supports.
+    feature_set: the newest that the runner's Pacemaker supports. The attribute `notes` has the assumptions
+    that apply to every answer.
     """
 
     def __init__(
@@ -47,6 +48,7 @@ class SavedCluster:
                 )
             )
         use_old_words(cib)
+        # An agent's exit reason may quote a password from the configuration.
         mask = masker(CibConfiguration(cib))
         for operation in cib.iterfind("status//lrm_rsc_op[@exit-reason]"):
             operation.set("exit-reason", mask(operation.attrib["exit-reason"]))
@@ -54,6 +56,7 @@ class SavedCluster:
         self.inquiry = Inquiry.of(decide_saved(runner, cib, path), runner)
 
     def names(self) -> list[str]:
+        """List the names that can be explained: all resources, outermost first, and then the nodes."""
         cluster = self.inquiry.cluster
         resources = (name for primitive in cluster.parents for name in reversed(cluster.names(primitive)))
         return list(dict.fromkeys([*resources, *cluster.nodes]))
@@ -94,10 +97,16 @@ class SavedCluster:
         return [name for name in cluster.parents if not cluster.after.nodes(name)]
 
     def of_resource(self, name: str) -> ResourceAccount | None:
+        """Explain the resource of this name; None if there is none."""
         return Story(self.inquiry, name).account() if find(self.inquiry.cluster.view, name) else None
 
     def of_node(self, name: str) -> ResourceAccount | None:
-        """The account's `runs` and `will_run` are resources."""
+        """Explain the node of this name: its state, and what runs, stops and starts there.
+
+        None if there is none.
+
+        The result's `runs` and `will_run` list resources, and not nodes.
+        """
         cluster = self.inquiry.cluster
         same = (node for node in cluster.nodes if name.lower() in (node.lower(), cluster.short(node).lower()))
         if (node := next(same, None)) is None:

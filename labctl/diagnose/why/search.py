@@ -25,7 +25,10 @@ Scheduler = Callable[[Sequence[Trial]], Sequence[Placement | None]]
 
 @dataclass(frozen=True)
 class Goal:
-    """Each of the primitives runs, or is promoted: on `node`, or else on `count` nodes."""
+    """A state that is wanted: each of the primitives runs, or is promoted if `promoted` is set.
+
+    It must do so on `node` if one is given, and otherwise on at least `count` nodes.
+    """
 
     primitives: tuple[str, ...]
     promoted: bool = False
@@ -48,7 +51,10 @@ class ConfirmedCause:
 
 
 class Search:
-    """One goal's search. `placements` holds the scheduler's answers, and can be shared between searches."""
+    """The search for the causes that keep one goal from being reached.
+
+    placements: the scheduler's answers so far, by the set of removed suspects. Searches can share it.
+    """
 
     def __init__(
         self,
@@ -179,19 +185,21 @@ class Search:
         return bool(self._verdict(trial))
 
     def _verdict(self, trial: Trial) -> bool | None:
-        """None if the scheduler failed."""
+        """Whether the goal is reached without a trial's suspects; None if the scheduler failed."""
         self._ask([trial])
         placement = self._placements[frozenset(trial)]
         self.has_failed |= placement is None
         return None if placement is None else self._goal.is_reached(placement)
 
     def _ask(self, trials: Iterable[Trial]) -> None:
+        """Run the scheduler in one batch for the trials that have no answer yet, and store the answers."""
         new = {frozenset(trial): trial for trial in trials if frozenset(trial) not in self._placements}
         if new:
             self._runs += len(new)
             self._placements.update(zip(new, self._scheduler(list(new.values())), strict=True))
 
     def _cause(self, suspect: Suspect, remedy: Trial) -> ConfirmedCause:
+        """Make a cause of a suspect, with the nearest resource that it affects."""
         cluster = self._suspects.cluster
         reached = (
             name

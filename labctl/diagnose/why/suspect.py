@@ -22,7 +22,10 @@ class Rank(IntEnum):
 
 @dataclass(frozen=True)
 class Edit:
-    """Sets attributes of an element, gives it a last child, or with neither removes it."""
+    """A change to one element of the CIB: set attributes, or append a child.
+
+    With neither, remove the element.
+    """
 
     element: ET.Element
     attributes: Mapping[str, str] = field(default_factory=dict)
@@ -55,7 +58,10 @@ class Suspect:
 
 
 def option(owner: ET.Element, kind: str, values: Mapping[str, str]) -> Edit:
-    """Add a set of options that takes precedence over the owner's other sets."""
+    """Return an edit that gives an element a set of options that overrides its other sets.
+
+    kind: the set's tag, e.g. meta_attributes.
+    """
     return Edit(owner, child=option_set(kind, "labctl-why", values, score=str(INFINITY)))
 
 

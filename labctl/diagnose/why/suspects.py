@@ -14,6 +14,8 @@ from labctl.diagnose.why.suspects_resources import of_resources
 
 
 class Suspects:
+    """Everything in a cluster that might keep a resource off a node. A search tests which does."""
+
     def __init__(self, cluster: ExplainedCluster) -> None:
         self.cluster = cluster
         self.links = DependencyGraph(cluster)
@@ -33,12 +35,15 @@ class Suspects:
         ]
         self._by_resource: dict[str, list[Suspect]] = {}
         for suspect in self.all:
+            # The key "" has the suspects that apply to every resource.
             for name in suspect.resources or [""]:
                 self._by_resource.setdefault(name, []).append(suspect)
 
     @property
     def general(self) -> list[Suspect]:
-        """Those that apply to every resource, including failures that took a whole node out of service."""
+        """The suspects that apply to every resource, including failures that took a whole node out of
+        service.
+        """
         out = {
             name
             for name, node in self.cluster.nodes.items()
@@ -52,6 +57,6 @@ class Suspects:
         return [*failures, *self._by_resource.get("", ())]
 
     def of(self, primitives: Iterable[str]) -> list[Suspect]:
-        """Those of the primitives and of the resources around them, in this order."""
+        """List the suspects of these primitives, each followed by those of its group, clone or bundle."""
         names = dict.fromkeys(name for primitive in primitives for name in self.cluster.names(primitive))
         return list(dict.fromkeys(suspect for name in names for suspect in self._by_resource.get(name, ())))

@@ -17,9 +17,11 @@ from labctl.pacemaker.status import ClusterNode
 
 
 def of_cluster(cluster: ExplainedCluster) -> Iterator[Suspect]:
+    """Yield the suspects that affect the whole cluster: lost quorum, cluster properties and tickets."""
     properties = cluster.properties
 
     def by_property(code: str, text: str, name: str, value: str, *, advise: bool = True) -> Suspect:
+        """Make a suspect that is removed by setting a cluster property. advise: suggest that to the user."""
         section = cluster.configuration.section("crm_config")
         edits = [Edit(pair, {"value": value}) for pair in cluster.configuration.property_pairs(name)]
         argv = ("pcs", "property", "set", f"{name}={value}") if advise else ()
@@ -49,6 +51,7 @@ def of_cluster(cluster: ExplainedCluster) -> Iterator[Suspect]:
 
 
 def _tickets(cluster: ExplainedCluster) -> Iterator[Suspect]:
+    """Yield a suspect for each required ticket that is not granted, or is in standby."""
     states = ticket_states(cluster.cib)
     needed: dict[str, list[str]] = {}
     for item in cluster.configuration.constraints("rsc_ticket"):
@@ -71,10 +74,12 @@ def _tickets(cluster: ExplainedCluster) -> Iterator[Suspect]:
 
 
 def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
+    """Yield the states and attributes of a node that keep resources off it, e.g. offline or standby."""
     name, pairs = cluster.short(node.name), cluster.attribute_pairs(node.name)
     suspect = partial(Suspect, nodes=(node.name,), bars=True)
 
     def removal(*names: str) -> tuple[Edit, ...]:
+        """Return the edits that delete the node's attributes of these names."""
         return tuple(Edit(pair.element) for pair in pairs if pair.name in names)
 
     values = cluster.attributes(node.name)
@@ -111,11 +116,13 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
             text = Text(
                 "the health attribute {name} is {value} on {nodes}", name=attribute, value=value, nodes=name
             )
+            # Under migrate-on-red, only red keeps resources off the node.
             bars = value.lower() == "red" or strategy != "migrate-on-red"
             yield suspect("health", text, removal(attribute), id=attribute, bars=bars)
 
 
 def _online(cluster: ExplainedCluster, node: ClusterNode) -> Edit:
+    """Return the edit that makes a node an online member in the CIB's status."""
     if record := cluster.node_record(node.name):
         return Edit(record.element, {**ONLINE, "node_fenced": "0"})
     return Edit(cluster.status, child=ET.Element("node_state", {"id": node.id, "uname": node.name, **ONLINE}))

@@ -19,13 +19,14 @@ _PROTECTIONS: WeakKeyDictionary[ExplainedCluster, Protections] = WeakKeyDictiona
 
 
 def _protections(cluster: ExplainedCluster) -> Protections:
+    """Return the constraints that protect the cluster's data or service, cached per cluster."""
     if cluster not in _PROTECTIONS:
         _PROTECTIONS[cluster] = Protections(cluster.configuration, cluster.cib)
     return _PROTECTIONS[cluster]
 
 
 def _protected(suspect: Suspect, protection: Protection | None) -> Suspect:
-    """A protection is still a cause, but gets advice in place of the command that removes it."""
+    """If a suspect is a protective constraint, replace the command that would delete it by advice."""
     if protection is None or not suspect.argv:
         return suspect
     text = suspect.text if suspect.code == "preference" else Joined("; ", [suspect.text, protection.advice])
@@ -33,13 +34,16 @@ def _protected(suspect: Suspect, protection: Protection | None) -> Suspect:
 
 
 def of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
+    """Yield the suspects in a location constraint, without advising to delete one that is a protection."""
     for suspect in _of_location(cluster, location):
         yield _protected(suspect, _protections(cluster).of_location(location))
 
 
 def _of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
+    """Yield a location constraint as a ban or a preference, and again if its discovery is exclusive."""
     if not location.resources:
         return
+    # `pcs resource ban` and `move` leave such constraints.
     by_command = location.id.startswith(BY_COMMAND)
     argv = ("pcs", "constraint", "delete", location.id)
     if by_command:
@@ -84,7 +88,10 @@ def _of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterato
 
 
 def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[str]) -> Text:
-    """What a location constraint says about these nodes, whose scores have the same sign."""
+    """Describe, as a clause, what a location constraint does on these nodes.
+
+    Their scores must have one sign.
+    """
     scores = [location.scores[node] for node in nodes]
     values = {
         "id": location.id,
@@ -109,7 +116,10 @@ def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[st
 
 
 def condition(cluster: ExplainedCluster, location: LocationScores, nodes: list[str]) -> str:
-    """The rule and the values that it sees on these nodes, to be appended to a clause."""
+    """Describe a constraint's rule and the attribute values that it reads on these nodes, in parentheses.
+
+    The result is meant to be appended to a clause. It is empty for a constraint without a rule.
+    """
     if not location.rule:
         return ""
     parts: list[str] = [Text("rule: {rule}", rule=location.rule)]
@@ -124,7 +134,10 @@ def condition(cluster: ExplainedCluster, location: LocationScores, nodes: list[s
 
 
 def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) -> Iterator[Suspect]:
-    """With symmetric-cluster=false, one suspect per resource for the nodes that no constraint selects."""
+    """In a cluster with symmetric-cluster=false, yield a suspect for each node that a resource may not use.
+
+    There a resource runs only on the nodes that one of its location constraints selects.
+    """
     if is_true(cluster.properties.get("symmetric-cluster", "true")):
         return
     allowed: dict[str, set[str]] = {}

@@ -29,6 +29,7 @@ FATAL = "not configured"
 
 
 def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
+    """Yield the suspects in a node's history: failures, pending operations and shutdown locks."""
     record = cluster.node_record(node)
     if record is None:
         return
@@ -68,6 +69,7 @@ def _removal(records: Sequence[ResourceRecord | OperationRecord | CibPair]) -> t
 
 
 def _result(operation: OperationRecord) -> str:
+    """Return the result of a failed operation in Pacemaker's words, e.g. "timed out"."""
     return STATUSES.get(operation.status) or RESULTS.get(operation.code, "error")
 
 
@@ -84,7 +86,11 @@ def failed_results(cluster: ExplainedCluster, name: str, node: str) -> list[str]
 def _failure(
     cluster: ExplainedCluster, name: str, node: str, failed: Sequence[OperationRecord], count: int
 ) -> tuple[str, bool]:
-    """What failed and how Pacemaker responds; and whether that keeps the resource off the node."""
+    """Describe a resource's last failure on a node, and Pacemaker's response to it.
+
+    The second value says whether there is such a response, which keeps the resource off the node. count: the
+    resource's fail count there.
+    """
     values = {"name": name, "nodes": cluster.short(node)}
     what, response = Text("{name} failed on {nodes}", **values), ""
     if failed:
@@ -108,6 +114,10 @@ def _failure(
 
 
 def _response(cluster: ExplainedCluster, name: str, operation: OperationRecord, count: int) -> str:
+    """Say why Pacemaker does not simply restart a resource after this failed operation; "" if it does.
+
+    count: the resource's fail count on the node.
+    """
     task, result, element = operation.task, _result(operation), cluster.element_of(name)
     policy = cluster.configuration.operation(element, operation.name, operation.interval).get("on-fail")
     if policy == "ignore":

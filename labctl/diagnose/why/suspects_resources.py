@@ -15,6 +15,7 @@ from labctl.pacemaker.cib.elements import INFINITY, UNPROMOTED, is_true, score
 
 
 def of_resources(cluster: ExplainedCluster) -> Iterator[Suspect]:
+    """Yield the suspects in the resource defaults, and in each resource's options and scores."""
     devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
     for pair in cluster.configuration.defaults():
         yield from _by_option(pair, "", "resource")
@@ -36,7 +37,11 @@ def of_resources(cluster: ExplainedCluster) -> Iterator[Suspect]:
 
 
 def _by_option(pair: CibPair, name: str, kind: str, *, is_shared: bool = False) -> Iterator[Suspect]:
-    """name: empty for a resource default.  is_shared: the pair is a template's, or in a referenced set."""
+    """Yield a suspect if a meta-attribute disables a resource, forbids its promotion or makes it unmanaged.
+
+    name: the resource, or "" for a resource default. is_shared: the attribute belongs to a template or to a
+    referenced set, and not to the resource itself.
+    """
     key, value = pair.name, pair.value
     argv: tuple[str, ...]
     if key == "target-role" and value.lower() == "stopped":
@@ -63,6 +68,7 @@ def _by_option(pair: CibPair, name: str, kind: str, *, is_shared: bool = False) 
 
 
 def _utilization(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    """Yield a suspect if a resource needs capacity of a node, and the placement strategy counts it."""
     values = cluster.configuration.values(element, "utilization")
     used = [key for key, value in values.items() if score(value) > 0]
     if used and cluster.properties.get("placement-strategy", "default") != "default":
@@ -77,11 +83,13 @@ def _utilization(cluster: ExplainedCluster, name: str, element: ET.Element) -> I
 
 
 def _limit(name: str, key: str, value: int, edit: Edit, rank: Rank = Rank.OBSTACLE) -> Suspect:
+    """Make the suspect for an option that limits a resource's instances. edit: lifts the limit."""
     text = Text("{name} is limited by {option}={value}", name=name, option=key, value=value)
     return Suspect("limit", text, (edit,), (name,), id=key, rank=rank, promotion=key.startswith("promoted"))
 
 
 def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    """Yield a suspect for each option that restricts a clone's instances, such as clone-max."""
     nodes = len(cluster.nodes)
     most = cluster.number(name, "clone-max", default=nodes)
     per_node = cluster.number(name, "clone-node-max", default=1)
@@ -104,6 +112,7 @@ def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> 
 
 
 def _bundle_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    """Yield a suspect if replicas-per-host may be what keeps some replicas of a bundle stopped."""
     for container in element:
         replicas = score(container.get("replicas", "1"))
         per_host = score(container.get("replicas-per-host", "1"))
@@ -113,7 +122,7 @@ def _bundle_limits(cluster: ExplainedCluster, name: str, element: ET.Element) ->
 
 
 def _stickiness(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
-    """Only for a resource that the transition moves."""
+    """If the transition moves a resource, yield its too low stickiness as a suspect."""
     members = cluster.members(name)
     if cluster.runs(name) and not set(cluster.now.any_nodes(members)) <= set(cluster.where(name)):
         value = cluster.number(name, "resource-stickiness", default=int(cluster.is_clone(name)))
@@ -192,7 +201,11 @@ def _promotion_scores(cluster: ExplainedCluster, name: str, element: ET.Element)
 
 
 def _attributes(cluster: ExplainedCluster, node: str, values: dict[str, str]) -> Edit:
-    """Set permanent attributes: Pacemaker ignores the transient ones of a guest node that is not running."""
+    """Return an edit that sets attributes of a node.
+
+    They are permanent ones, because Pacemaker ignores the transient attributes of a guest node that is not
+    running.
+    """
     if (element := cluster.node_element(node)) is not None:
         return option(element, "instance_attributes", values)
     element = ET.Element("node", id=node, uname=node, type="remote")
@@ -201,6 +214,7 @@ def _attributes(cluster: ExplainedCluster, node: str, values: dict[str, str]) ->
 
 
 def _multiple_active(cluster: ExplainedCluster) -> Iterator[Suspect]:
+    """Yield a suspect for each resource that its multiple-active policy blocks or stops."""
     several = dict.fromkeys(
         primitive_of(resource.id) for resource in cluster.view.resources if resource.nodes[1:]
     )

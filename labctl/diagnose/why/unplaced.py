@@ -32,9 +32,10 @@ def diagnose(
     runner: CommandRunner,
     standby: Collection[str] = (),
 ) -> Diagnoses:
-    """Ask the scheduler for the causes of a running cluster's gaps. Raises LabError.
+    """Ask the scheduler why a running cluster's resources are stopped, unpromoted or lack instances.
 
-    standby: see ExplainedCluster.
+    Each of these gaps gets one diagnosis, up to a limit. standby: the nodes that are meant to be in standby.
+    Raises LabError.
     """
     inquiry = Inquiry.of(decide(runner, cib), runner, view, standby)
     diagnoses = {}
@@ -42,6 +43,7 @@ def diagnose(
     for gap in gaps:
         goal = _goal(inquiry, gap)
         if goal.is_reached(inquiry.cluster.after):
+            # The scheduler is about to close the gap, so the cluster is only waiting for something.
             nodes = inquiry.cluster.after.any_nodes(gap.names)
             wait = awaited_unfencing(inquiry.cluster, nodes) or BUSY
             diagnoses[gap.key] = PlacementDiagnosis(wait.text, (wait,))
@@ -63,7 +65,10 @@ def diagnose_absence(
 
 
 def _goal(inquiry: Inquiry, gap: PlacementGap) -> Goal:
-    """Return the state without a gap, or without the part of it that the scheduler is not about to close."""
+    """Return the goal that closes a gap.
+
+    It leaves out the parts that the scheduler is about to start anyway.
+    """
     after = inquiry.cluster.after
     if gap.kind == "unpromoted":
         return Goal(gap.names, promoted=True)
@@ -85,7 +90,11 @@ def _shortened(finding: GoalFinding) -> PlacementDiagnosis:
 
 
 def _reason(cause: ConfirmedCause) -> PlacementReason:
-    """Convert a cause. Its command is dropped if an obstacle without one, e.g. a protection, remains."""
+    """Convert a cause to a reason for a check.
+
+    The reason keeps the cause's command only if all obstacles of its remedy have one. Otherwise the command
+    would not help: a protective constraint, for example, would remain.
+    """
     suspect = cause.suspect
     is_removable = all(obstacle.argv for obstacle in cause.obstacles)
     argv = suspect.argv if is_removable else ()

@@ -92,17 +92,18 @@ def fence_line(node: str, why: str) -> AnswerLine:
 
 
 def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
-    """Each cause, after the links that lead to it."""
+    """Yield a line for each cause, after lines for the dependencies that lead to it."""
     if not finding.causes:
         yield AnswerLine(Text("The cause is unknown."))
-    named: set[tuple[str, str, str]] = set()
+    # The paths to several causes often begin alike, and each dependency is described only once.
+    described: set[tuple[str, str, str]] = set()
     for path, causes in groupby(finding.causes, key=lambda cause: cause.path):
-        new = [step for step in path if (step.link.id, step.dependent, step.primary) not in named]
-        named.update((step.link.id, step.dependent, step.primary) for step in new)
-        yield from (AnswerLine(Joined("", [clause, "."])) for clause in path_clauses(new))
-        yield from (
-            reason(suspect.text, suspect.argv) for suspect in merged(cause.suspect for cause in causes)
-        )
+        new_steps = [step for step in path if (step.link.id, step.dependent, step.primary) not in described]
+        described.update((step.link.id, step.dependent, step.primary) for step in new_steps)
+        for clause in path_clauses(new_steps):
+            yield AnswerLine(Joined("", [clause, "."]))
+        for suspect in merged(cause.suspect for cause in causes):
+            yield reason(suspect.text, suspect.argv)
     if not finding.is_complete:
         yield AnswerLine(Text("There may be more causes."))
 
@@ -110,10 +111,11 @@ def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
 def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
     """Describe the dependencies that lead to a cause, one clause each. A long path loses its middle."""
     clauses: list[str] = []
-    for (kind, _), same in groupby(path, key=lambda step: (step.link.kind, step.link.id)):
-        steps = list(same)
-        # The members of a group depend on all earlier ones.
-        for first, last in [(steps[0], steps[-1])] if kind == "group" else zip(steps, steps, strict=True):
+    for (kind, _), same_link in groupby(path, key=lambda step: (step.link.kind, step.link.id)):
+        steps = list(same_link)
+        # A member of a group depends on all earlier ones, so one clause covers all steps within a group.
+        spans = [(steps[0], steps[-1])] if kind == "group" else [(step, step) for step in steps]
+        for first, last in spans:
             dependent, primary = (first, last) if first.forward else (last, first)
             clauses.append(describe_link(first.link, dependent.dependent, primary.primary))
     if len(clauses) > MOST_STEPS:
@@ -126,27 +128,28 @@ def merged(suspects: Iterable[Suspect]) -> list[Suspect]:
     """Merge the suspects whose texts differ only in their nodes. Each result keeps its first's command."""
     similar: dict[object, list[Suspect]] = {}
     for suspect in suspects:
-        similar.setdefault(_without_nodes(suspect.text), []).append(suspect)
+        similar.setdefault(_key_without_nodes(suspect.text), []).append(suspect)
     return [
-        replace(same[0], text=_with_nodes([suspect.text for suspect in same])) for same in similar.values()
+        replace(alike[0], text=_text_with_all_nodes([suspect.text for suspect in alike]))
+        for alike in similar.values()
     ]
 
 
-def _without_nodes(text: str) -> object:
+def _key_without_nodes(text: str) -> object:
     """Return a key that is equal for texts that differ only in their placeholder {nodes}."""
     if isinstance(text, Joined):
-        return tuple(map(_without_nodes, text.parts))
+        return tuple(map(_key_without_nodes, text.parts))
     if isinstance(text, Text):
         return text.template, *(value for name, value in text.values.items() if name != "nodes")
     return text
 
 
-def _with_nodes(texts: Sequence[str]) -> str:
+def _text_with_all_nodes(texts: Sequence[str]) -> str:
     """Return the first of several texts of one form, with the nodes of all in its placeholder {nodes}."""
     first = texts[0]
     if isinstance(first, Joined):
         columns = zip(*(text.parts for text in texts if isinstance(text, Joined)), strict=True)
-        return Joined(first.between, map(_with_nodes, columns))
+        return Joined(first.between, map(_text_with_all_nodes, columns))
     if not isinstance(first, Text) or "nodes" not in first.values:
         return first
     nodes = listed([text.values["nodes"] for text in texts if isinstance(text, Text)], 8)

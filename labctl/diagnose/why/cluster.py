@@ -36,7 +36,9 @@ class ExplainedCluster:
     ) -> None:
         self.intended_standby = standby
         self.cib, self.configuration = cib, CibConfiguration(cib)
-        self.view = view = replace(view, resources=(*view.resources, *_omitted(self.configuration, view)))
+        self.view = view = replace(
+            view, resources=(*view.resources, *_resources_missing_from_status(self.configuration, view))
+        )
         self.now = Placement.of(view)
         self.after = after or self.now
         self.status = next(cib.iter("status"), cib)
@@ -173,25 +175,27 @@ class ExplainedCluster:
         """
         if self.is_bundle(top := self.top(primitive)):
             return self.members(top)
-        return [
-            name for pair in self.guests.items() if primitive in pair for name in pair if name in self.parents
-        ]
+        partners: list[str] = []
+        for connection, provider in self.guests.items():  # a connection has the name of its guest node
+            if primitive in (connection, provider):
+                partners += [name for name in (connection, provider) if name in self.parents]
+        return partners
 
     def is_bundle(self, name: str) -> bool:
         return name in self.elements and self.elements[name].tag == "bundle"
 
     def short(self, node: str) -> str:
         """A node's name without its domain, unless that is ambiguous or the name is an address."""
-        return self._short.get(node, node)
+        return self._short_names.get(node, node)
 
     @cached_property
-    def _short(self) -> dict[str, str]:
+    def _short_names(self) -> dict[str, str]:
         """Map the nodes to their names without a domain. The map is empty if two would get the same name."""
         names = {node: short(node) for node in self.nodes}
         return names if len(set(names.values())) == len(names) else {}
 
 
-def _omitted(configuration: CibConfiguration, view: ClusterView) -> Iterator[Resource]:
+def _resources_missing_from_status(configuration: CibConfiguration, view: ClusterView) -> Iterator[Resource]:
     """Yield a stopped resource for each configured primitive that Pacemaker's status does not list.
 
     An example is the primitive of a clone that is blocked on a lost node.
@@ -199,7 +203,8 @@ def _omitted(configuration: CibConfiguration, view: ClusterView) -> Iterator[Res
     listed = {primitive_of(resource.id) for resource in view.resources}
     for primitive in configuration.primitives():
         if (name := primitive.get("id", "")) not in listed:
-            parents = tuple(parent.get("id", "") for parent in configuration.lineage(primitive)[:0:-1])
+            outermost_first = reversed(configuration.lineage(primitive)[1:])
+            parents = tuple(parent.get("id", "") for parent in outermost_first)
             yield Resource(
                 name, str(configuration.agent(primitive)), "Stopped", nodes=(), active=False, managed=True,
                 failed=False, blocked=False, disabled=False, pending="", parents=parents,

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
-from labctl.base.text import Text
-from labctl.diagnose.checks.resource_state import is_up
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.resource_state import find, is_up
 from labctl.diagnose.why.answer import AnswerLine, merged, reason
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.suspects_history import failed_results
 from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.scheduler.decision import Change
 from labctl.pacemaker.status import Resource
 
 MOST_FAILURES = 3
@@ -49,8 +50,8 @@ def failure_lines(
     failures = [failure for failure in failures if failure.nodes[0] in nodes]
     lines = []
     for failure in merged(failures)[:MOST_FAILURES]:
-        is_told = any(failure.text in line.text for line in earlier)
-        if not is_told:
+        is_already_said = any(failure.text in line.text for line in earlier)
+        if not is_already_said:
             lines.append(reason(failure.text))
     for primitive in primitives:
         results = [result for node in nodes for result in failed_results(inquiry.cluster, primitive, node)]
@@ -70,3 +71,38 @@ def parameter_advice(resource: str) -> str:
         "Correct the parameters of {resource}, and test them with `crm_resource --validate`.",
         resource=resource,
     )
+
+
+def recovery_line(inquiry: Inquiry, primitives: Collection[str]) -> AnswerLine | None:
+    """Say why the scheduler restarts one of these primitives in place, or recovers it; None if neither."""
+    cluster = inquiry.cluster
+    changes = [change for change in inquiry.changes if change.subject in primitives]
+    for change in changes:
+        name = change.subject
+        stays_on_its_node = not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))
+        if change.action in ("restart", "recover") and stays_on_its_node:
+            why = (
+                _recovered_failures(inquiry, change)
+                or change.reason
+                or Text("it has failed, or its node has")
+            )
+            return AnswerLine(
+                Text("The scheduler decides to restart {name}: {reason}.", name=name, reason=why)
+            )
+    for change in changes:
+        if failures := _recovered_failures(inquiry, change):
+            return AnswerLine(Text("It has to be recovered: {reason}.", reason=failures))
+    return None
+
+
+def _recovered_failures(inquiry: Inquiry, change: Change) -> str:
+    """Describe the failures from which the scheduler recovers a resource; "" if the change is no recovery.
+
+    Older failures are left out: only the nodes on which the status shows the resource as failed count.
+    """
+    if change.action != "recover":
+        return ""
+    instances = find(inquiry.cluster.view, change.subject)
+    nodes = {node for instance in instances if instance.failed for node in instance.nodes}
+    failures = [suspect for suspect in inquiry.suspects.of([change.subject]) if suspect.code == "failed"]
+    return Joined("; ", [failure.text for failure in failures if nodes.intersection(failure.nodes)])

@@ -29,13 +29,13 @@ def with_failure_causes(
         command = addressed(operation.cause.command)
         if operation.cause.text:
             causes.append(AnswerLine(Text("Cause: {cause}.", cause=operation.cause.text), command=command))
-        rest = [_before_repair(line, operation, command) for line in rest]
+        rest = [_without_premature_command(line, operation, command) for line in rest]
         advice = Text("After the repair, let the cluster try {resource} again.", resource=operation.resource)
         cleanups.append(AnswerLine(advice, operation.cleanup))
     return replace(account, lines=(state, *causes, *rest, *dict.fromkeys(cleanups)))
 
 
-def _before_repair(line: AnswerLine, operation: FailedOperation, command: str) -> AnswerLine:
+def _without_premature_command(line: AnswerLine, operation: FailedOperation, command: str) -> AnswerLine:
     """Remove a line's command if it cannot help before the repair, because the operation would fail again.
 
     If the failure's cause is unknown, the line about it gets `command` instead, which shows the details.

@@ -82,10 +82,12 @@ class Inquiry:
         return decide(self._runner, self.without(trial)).changes if self._runner else self.changes
 
     def _schedule(self, trials: Sequence[Trial]) -> list[Placement | None]:
+        """Return, for each trial, where the resources would run without its suspects; None if unknown."""
         if self._runner is None:
             return [None] * len(trials)
-        size = max(1, BATCH_BYTES // len(ET.tostring(self.cluster.cib)))
-        batches = (trials[start : start + size] for start in range(0, len(trials), size))
-        return [
-            after for batch in batches for after in placements(self._runner, list(map(self.without, batch)))
-        ]
+        batch_size = max(1, BATCH_BYTES // len(ET.tostring(self.cluster.cib)))
+        results: list[Placement | None] = []
+        for start in range(0, len(trials), batch_size):
+            copies = [self.without(trial) for trial in trials[start : start + batch_size]]
+            results += placements(self._runner, copies)
+        return results

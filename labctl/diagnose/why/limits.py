@@ -16,17 +16,21 @@ def with_limits(account: ResourceAccount, limits: Sequence[KernelLimit]) -> Reso
     Commands that cannot help against such a limit are removed from the other lines.
     """
     involved = account.involved
-    is_waiting = bool(account.will_run) and not account.runs
+    is_waiting_to_start = bool(account.will_run) and not account.runs
     relevant = [
-        limit for limit in limits if involved.intersection(limit.resources) or (limit.blocker and is_waiting)
+        limit
+        for limit in limits
+        if involved.intersection(limit.resources) or (limit.blocker and is_waiting_to_start)
     ]
     if not relevant:
         return account
-    futile = {"--wait", "history", *(name for limit in relevant for name in limit.resources)}
+    # It is no use to wait, to read the fencing history, or to act on a resource that cannot run here.
+    futile_words = {"--wait", "history", *(name for limit in relevant for name in limit.resources)}
+    busy_line = reason(BUSY.text, BUSY.argv)
     state, *rest = (
-        replace(line, argv=()) if futile.intersection(line.argv) else line
+        replace(line, argv=()) if futile_words.intersection(line.argv) else line
         for line in account.lines
-        if line != reason(BUSY.text, BUSY.argv)
+        if line != busy_line
     )
     reasons = (replace(reason(limit.text), command=limit.command) for limit in relevant)
     return replace(account, lines=(state, *reasons, *rest))

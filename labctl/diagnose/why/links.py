@@ -59,49 +59,66 @@ class DependencyStep:
         return self.primary if self.forward else self.dependent
 
 
+def is_colocation(step: DependencyStep) -> bool:
+    """Whether a link draws two resources to the same node, as a colocation or a group does."""
+    link = step.link
+    # With node-attribute, another node with the same value of that attribute does as well.
+    by_attribute = link.element is not None and "node-attribute" in link.element.attrib
+    return (
+        link.kind in ("with", "group", "container")
+        and link.score > 0
+        and not (link.to_promote or by_attribute)
+    )
+
+
 class DependencyGraph:
     """All links of a cluster, by the names at their ends."""
 
     def __init__(self, cluster: ExplainedCluster) -> None:
         self._cluster = cluster
-        self.all = [*_groups(cluster), *constraints.links(cluster.configuration)]
-        self._from: dict[str, list[ResourceLink]] = {}
-        self._to: dict[str, list[ResourceLink]] = {}
+        self.all = [*_implicit_links(cluster), *constraints.links(cluster.configuration)]
+        self._by_dependent: dict[str, list[ResourceLink]] = {}
+        self._by_primary: dict[str, list[ResourceLink]] = {}
         for link in self.all:
-            for index, names in ((self._from, link.dependents), (self._to, link.primaries)):
-                for name in names:
-                    index.setdefault(name, []).append(link)
+            for name in link.dependents:
+                self._by_dependent.setdefault(name, []).append(link)
+            for name in link.primaries:
+                self._by_primary.setdefault(name, []).append(link)
 
     def primaries(self, primitive: str) -> Iterator[DependencyStep]:
-        """The steps to the resources that a primitive depends on."""
-        names = self._cluster.names(primitive)
-        for name in names:
-            for link in self._from.get(name, ()):
-                yield from (
-                    DependencyStep(link, name, primary, primitive)
-                    for primary in link.primaries
-                    if primary not in names
-                )
+        """Yield a step to each resource on which a primitive, or its group or clone, depends."""
+        own_names = self._cluster.names(primitive)
+        for name in own_names:
+            for link in self._by_dependent.get(name, ()):
+                for primary in link.primaries:
+                    if primary not in own_names:
+                        yield DependencyStep(link, name, primary, primitive)
 
     def dependents(self, primitive: str) -> Iterator[DependencyStep]:
-        names = self._cluster.names(primitive)
-        for name in names:
-            for link in self._to.get(name, ()):
-                others = (dependent for dependent in link.dependents if dependent not in names)
-                yield from (
-                    DependencyStep(link, dependent, name, primitive, forward=False) for dependent in others
-                )
+        """Yield a step to each resource that depends on a primitive, or on its group or clone."""
+        own_names = self._cluster.names(primitive)
+        for name in own_names:
+            for link in self._by_primary.get(name, ()):
+                for dependent in link.dependents:
+                    if dependent not in own_names:
+                        yield DependencyStep(link, dependent, name, primitive, forward=False)
 
     def providers(self, primitive: str, only: str = "") -> Iterator[DependencyStep]:
-        """The steps to the resources behind the remote and guest nodes that might run a primitive."""
+        """Yield a step to each resource that provides a remote or guest node on which a primitive might run.
+
+        only: consider just the node of this name.
+        """
         if self._cluster.is_connection(primitive):
             return
         cluster, top = self._cluster, self._cluster.top(primitive)
         for name, node in cluster.nodes.items():
-            guest = cluster.guests.get(name, "")
-            if node.remote and only in ("", name) and not cluster.is_bundle(guest):
-                for other in filter(None, (name, guest)):
-                    yield DependencyStep(ResourceLink("node", name, (top,), (other,)), top, other, primitive)
+            guest_resource = cluster.guests.get(name, "")
+            # The nodes of a bundle run only the bundle's own primitive.
+            if node.remote and only in ("", name) and not cluster.is_bundle(guest_resource):
+                # The connection resource has the node's name. Only a guest node has a second resource.
+                for provider in filter(None, (name, guest_resource)):
+                    link = ResourceLink("node", name, (top,), (provider,))
+                    yield DependencyStep(link, top, provider, primitive)
 
 
 class Reach:
@@ -140,7 +157,7 @@ class Reach:
     def path(self, name: str) -> tuple[DependencyStep, ...]:
         """Return the steps that lead to a resource; none if it is a starting one, or was not reached."""
         members = set(self._cluster.members(name))
-        step = next((via for name, via in self.steps.items() if name in members), None)
+        step = next((via for primitive, via in self.steps.items() if primitive in members), None)
         steps = []
         # Walk back from the resource to a starting primitive.
         while step:
@@ -149,7 +166,7 @@ class Reach:
         return tuple(reversed(steps))
 
 
-def _groups(cluster: ExplainedCluster) -> Iterator[ResourceLink]:
+def _implicit_links(cluster: ExplainedCluster) -> Iterator[ResourceLink]:
     """Yield the links that are not constraints: the meta-attribute container, and the order within groups."""
     for name, element in cluster.elements.items():
         if container := cluster.configuration.declared(element, META).get("container"):

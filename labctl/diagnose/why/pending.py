@@ -27,11 +27,16 @@ TASKS = {
 def pending_operations(
     cluster: ExplainedCluster, resources: Iterable[Resource], *, is_live: bool
 ) -> Iterator[Suspect]:
-    """One for each instance that is changing its role. Its id is the operation's name."""
+    """Yield a suspect for each instance that is starting, stopping or otherwise changing its role.
+
+    A suspect's id is the operation's name. is_live: the cluster is running, and not a saved CIB.
+    """
     for resource in resources:
-        for node in resource.nodes if resource.role in TASKS else ():
+        if resource.role not in TASKS:
+            continue
+        for node in resource.nodes:
             if node not in cluster.view.lost:
-                yield _pending(cluster, resource, node, is_live=is_live)
+                yield _pending_suspect(cluster, resource, node, is_live=is_live)
 
 
 def awaited_unfencing(cluster: ExplainedCluster, nodes: Sequence[str]) -> PlacementReason | None:
@@ -40,13 +45,26 @@ def awaited_unfencing(cluster: ExplainedCluster, nodes: Sequence[str]) -> Placem
     return unfencing(cluster.view, nodes, listed(devices))
 
 
-def _pending(cluster: ExplainedCluster, resource: Resource, node: str, *, is_live: bool) -> Suspect:
-    name, task, began = primitive_of(resource.id), TASKS[resource.role], ""
+def _unfinished_operation(cluster: ExplainedCluster, resource: Resource, node: str) -> tuple[str, str]:
+    """Return the name of an instance's unfinished operation on a node, and its start as a Unix time.
+
+    If the node's history has no such operation, the name follows from the role, and the time is "".
+    """
+    task, began = TASKS[resource.role], ""
     record = cluster.node_record(node)
     for history in record.resources if record else ():
-        for operation in history.operations if history.id in (name, resource.id) else ():
+        if history.id not in (primitive_of(resource.id), resource.id):
+            continue
+        for operation in history.operations:
             if operation.status == PENDING and operation.name not in ("monitor", "notify"):
                 task, began = operation.name, operation.element.get("last-rc-change", "")
+    return task, began
+
+
+def _pending_suspect(cluster: ExplainedCluster, resource: Resource, node: str, *, is_live: bool) -> Suspect:
+    """Describe an instance's unfinished operation on a node, with its start and its timeout."""
+    name = primitive_of(resource.id)
+    task, began = _unfinished_operation(cluster, resource, node)
     options = cluster.configuration.operation(cluster.element_of(name), task, 0)
     timeout = seconds(options.get("timeout")) or DEFAULT_TIMEOUT
     text = Text(
@@ -56,7 +74,8 @@ def _pending(cluster: ExplainedCluster, resource: Resource, node: str, *, is_liv
         nodes=cluster.short(node),
     )
     values = {"operation": text, "timeout": timeout}
-    if not began.isdecimal() or len(began) > len(str(2**32)):
+    is_unix_time = began.isdecimal() and len(began) <= len(str(2**32))
+    if not is_unix_time:
         text = Text("{operation}; its timeout is {timeout:g} s", **values)
     elif is_live:
         elapsed = max(0, time.time() - int(began))

@@ -7,7 +7,7 @@ from functools import cached_property
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed, summary
-from labctl.base.text import Joined, Text, listed
+from labctl.base.text import Text, listed
 from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, not_examined, stuck
 from labctl.diagnose.checks.resource_state import find, is_held, is_starting, is_up
 from labctl.diagnose.why.answer import (
@@ -21,16 +21,17 @@ from labctl.diagnose.why.answer import (
     reason,
 )
 from labctl.diagnose.why.cluster import ExplainedCluster
-from labctl.diagnose.why.failed import failed_nodes, failure_lines
+from labctl.diagnose.why.failed import failed_nodes, failure_lines, recovery_line
 from labctl.diagnose.why.inquiry import Inquiry
-from labctl.diagnose.why.links import Reach
+from labctl.diagnose.why.links import DependencyStep, Reach
 from labctl.diagnose.why.pending import awaited_unfencing, pending_operations
 from labctl.diagnose.why.places import Places
+from labctl.diagnose.why.preferences import NodePreferences
 from labctl.diagnose.why.search import Goal
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.scheduler.decision import Change, decide
+from labctl.pacemaker.scheduler.decision import decide
 from labctl.pacemaker.scheduler.simulation import Scores
 from labctl.pacemaker.status import ClusterView
 
@@ -53,16 +54,18 @@ def of_live(
     fails, the explanation says so and has no causes.
     """
     cluster = ExplainedCluster(cib, view, standby=standby)
-    story = Story(Inquiry(cluster, scores), name, is_live=True)
-    if scores and not any(story.questions()):
-        return story.account()
+    explainer = ResourceExplainer(Inquiry(cluster, scores), name, is_live=True)
+    if scores and not any(explainer.questions()):
+        return explainer.account()
     try:
-        return Story(Inquiry.of(decide(runner, cib), runner, view, standby), name, is_live=True).account()
+        return ResourceExplainer(
+            Inquiry.of(decide(runner, cib), runner, view, standby), name, is_live=True
+        ).account()
     except ActionFailed as error:
-        return Story(Inquiry(cluster, scores, error=summary(error)), name, is_live=True).account()
+        return ResourceExplainer(Inquiry(cluster, scores, error=summary(error)), name, is_live=True).account()
 
 
-class Story:
+class ResourceExplainer:
     """Explains where one primitive, group, clone or bundle runs, and why. account() gives the result.
 
     is_live: the cluster is running, and not a saved CIB.
@@ -71,90 +74,123 @@ class Story:
     def __init__(self, inquiry: Inquiry, name: str, *, is_live: bool = False) -> None:
         self._inquiry, self._name, self._is_live = inquiry, name, is_live
         self._cluster = cluster = inquiry.cluster
-        self._matches = find(cluster.view, name)
-        self._parts = cluster.members(name) or [name]
+        self._instances = find(cluster.view, name)  # the entries of the status that the name stands for
         self._top = cluster.top(primitive_of(name))
+        # The parts are the resource's primitives. In a globally unique clone, each instance is a part.
+        self._parts = cluster.members(name) or [name]
         if cluster.is_unique(self._top):
-            self._parts = list(dict.fromkeys(item.id for item in self._matches))
-        self._now, self._after = cluster.now.any_nodes(self._parts), cluster.after.any_nodes(self._parts)
-        self._pending = list(pending_operations(cluster, self._matches, is_live=is_live))
-        starting = {node for item in self._matches if is_starting(item) for node in item.nodes}
-        starting -= {node for item in self._matches if is_up(item) for node in item.nodes}
-        self._failed = failed_nodes(cluster, self._matches, self._now)
+            self._parts = list(dict.fromkeys(item.id for item in self._instances))
+        # A bundle also has containers, addresses and connections, which are not in the configuration.
+        self._configured_parts = [part for part in self._parts if primitive_of(part) in cluster.elements]
+        self._most_promoted = cluster.most_promoted(self._top) if self._configured_parts else None
+
+        # The nodes at present. Pacemaker also counts an instance as active while it starts or has failed.
+        self._now = cluster.now.any_nodes(self._parts)
+        self._pending = list(pending_operations(cluster, self._instances, is_live=is_live))
+        starting = {node for item in self._instances if is_starting(item) for node in item.nodes}
+        starting -= {node for item in self._instances if is_up(item) for node in item.nodes}
+        self._failed = failed_nodes(cluster, self._instances, self._now)
         self._running = tuple(node for node in self._now if node not in {*starting, *self._failed})
         self._promoted = cluster.now.any_nodes(self._parts, promoted=True)
+
+        # The nodes after the scheduler's transition.
+        self._after = cluster.after.any_nodes(self._parts)
         self._will_promote = cluster.after.any_nodes(self._parts, promoted=True)
-        self._left = [node for node in self._now if node not in self._after]
+        self._left_nodes = [node for node in self._now if node not in self._after]
         self._demoted = [
             node for node in self._promoted if node in self._after and node not in self._will_promote
         ]
-        self._stopped = [part for part in self._parts if not cluster.after.nodes(part)]
-        # A bundle also has containers, addresses and connections.
-        self._configured = [part for part in self._parts if primitive_of(part) in cluster.elements]
-        self._most_promoted = cluster.most_promoted(self._top) if self._configured else None
+        self._stopped_parts = [part for part in self._parts if not cluster.after.nodes(part)]
+
+        # One instance represents the resource; if possible, one that runs after the transition.
         self._resource = next(
-            (item for item in self._matches if cluster.after.nodes(item.id)), self._matches[0]
+            (item for item in self._instances if cluster.after.nodes(item.id)), self._instances[0]
         )
         self._places = Places(inquiry.suspects, inquiry.scores, name, self._resource)
 
     def questions(self) -> Iterator[tuple[Effect, Goal]]:
-        """What the scheduler has to be asked about."""
-        cluster, first = self._cluster, (primitive_of(self._resource.id),)
-        if self._stopped and self._top in {*cluster.elements, *cluster.guests}:
-            yield "stopped", Goal(tuple(self._stopped))
+        """Yield each thing that is amiss with the resource, with the goal whose causes will explain it."""
+        cluster = self._cluster
+        if self._stopped_parts and self._is_configured:
+            yield "stopped", Goal(tuple(self._stopped_parts))
         if not self._after:
             return
-        for node in () if self._is_multiply_active else self._left[:MOST_NODES]:
-            there = [part for part in self._parts if node in cluster.now.nodes(part)]
-            yield "moved", Goal(tuple(there[:1]), node=node)
-        running = tuple(part for part in self._configured if cluster.after.nodes(part))[:1]
-        if self._most_promoted is not None and running:
-            count = len(self._will_promote)
-            whole = running[0] == primitive_of(running[0])
-            if count < min(max(1, self._most_promoted), len(cluster.after.nodes(running[0]))):
-                yield "unpromoted", Goal(running, promoted=True, count=count + 1 if whole else 1)
-            elif self._demoted:
-                yield "moved", Goal(running, promoted=True, node=self._demoted[0])
-        if cluster.is_clone(self._top) and self._parts == cluster.members(self._name):
-            missing = [node for node in self._places.nodes if node not in (*self._after, *self._left)]
-            for node in [node for node in missing if not self._places.obstacles(node)][:MOST_NODES]:
-                yield "missing", Goal(first, node=node)
+        if not self._is_multiply_active:
+            for node in self._left_nodes[:MOST_NODES]:
+                parts_there = [part for part in self._parts if node in cluster.now.nodes(part)]
+                yield "moved", Goal(tuple(parts_there[:1]), node=node)
+        yield from self._promotion_questions()
+        is_whole_clone = cluster.is_clone(self._top) and self._parts == cluster.members(self._name)
+        if is_whole_clone:
+            unused = [node for node in self._places.nodes if node not in (*self._after, *self._left_nodes)]
+            unexplained = [node for node in unused if not self._places.obstacles(node)]
+            for node in unexplained[:MOST_NODES]:
+                yield "missing", Goal((primitive_of(self._resource.id),), node=node)
+
+    def _promotion_questions(self) -> Iterator[tuple[Effect, Goal]]:
+        """Yield a goal if fewer instances are promoted than could be, or if the promoted role moves."""
+        after = self._cluster.after
+        part = next((part for part in self._configured_parts if after.nodes(part)), None)
+        if self._most_promoted is None or part is None:
+            return
+        promoted_count = len(self._will_promote)
+        possible_count = min(max(1, self._most_promoted), len(after.nodes(part)))
+        if promoted_count < possible_count:
+            is_single_instance = part != primitive_of(part)  # NAME:NUMBER of a globally unique clone
+            wanted_count = 1 if is_single_instance else promoted_count + 1
+            yield "unpromoted", Goal((part,), promoted=True, count=wanted_count)
+        elif self._demoted:
+            yield "moved", Goal((part,), promoted=True, node=self._demoted[0])
 
     def account(self) -> ResourceAccount:
+        """Search for the causes of whatever is amiss, and put the whole explanation together."""
         findings = tuple(self._inquiry.find(effect, goal) for effect, goal in self.questions())
-        places = tuple(map(self._unless_running, self._places.candidates(findings)))
-        lines = [*self._state(), *self._plan()]
-        examined = (finding for finding in findings if not finding.error)
-        causes = [
-            line for finding in examined for line in (*self._introduction(finding), *finding_lines(finding))
-        ]
-        errors = dict.fromkeys([self._inquiry.error, *(finding.error for finding in findings)])
-        causes += [AnswerLine(not_examined(error)) for error in errors if error]
-        # These sentences say why it is running there.
-        if self._after and self._running == self._now and (self._inquiry.scores or not self._inquiry.error):
-            promotion = self._places.promotion(self._will_promote) if self._will_promote else ()
-            named = {line.text for line in causes}
-            lines += [
-                line for line in (*self._places.preferences(places), *promotion) if line.text not in named
-            ]
-        lines += causes
-        lines += failure_lines(self._inquiry, self._matches, self._failed, lines)
-        lines += [*self._remarks(findings), *self._dependents()]
-        waits: tuple[Suspect, ...] = (self._wait,) if self._is_live and self._wait else ()
-        waits = (*waits, *(operation for operation in self._pending if operation.id == "start"))
+        places = tuple(map(self._corrected_place, self._places.candidates(findings)))
+        cause_lines = self._cause_lines(findings)
+        lines = [*self._state_lines(), *self._transition_lines()]
+        already_said = {line.text for line in cause_lines}
+        lines += [line for line in self._preference_lines(places) if line.text not in already_said]
+        lines += cause_lines
+        lines += failure_lines(self._inquiry, self._instances, self._failed, lines)
+        lines += self._remark_lines(findings)
+        lines += self._dependents_lines()
+        waits = [self._awaited_fencing] if self._is_live and self._awaited_fencing else []
+        waits += [operation for operation in self._pending if operation.id == "start"]
         return ResourceAccount(
-            tuple(lines),
-            self._running,
-            self._promoted,
-            self._after,
-            self._will_promote,
-            places,
-            findings,
-            waits,
-            self._required(),
+            lines=tuple(lines),
+            runs=self._running,
+            promoted=self._promoted,
+            will_run=self._after,
+            will_promote=self._will_promote,
+            places=places,
+            findings=findings,
+            waits=tuple(waits),
+            required=self._required_primitives(),
         )
 
-    def _unless_running(self, place: NodeScore) -> NodeScore:
+    def _cause_lines(self, findings: Sequence[GoalFinding]) -> list[AnswerLine]:
+        """Describe each finding with its causes, and then each error that prevented a search."""
+        lines: list[AnswerLine] = []
+        for finding in findings:
+            if not finding.error:
+                lines += [*self._introduction(finding), *finding_lines(finding)]
+        errors = dict.fromkeys([self._inquiry.error, *(finding.error for finding in findings)])
+        return lines + [AnswerLine(not_examined(error)) for error in errors if error]
+
+    def _preference_lines(self, places: Sequence[NodeScore]) -> list[AnswerLine]:
+        """Say why the resource runs and is promoted where it is; nothing if it is not running properly."""
+        is_running_properly = bool(self._after) and self._running == self._now
+        lacks_scores = bool(self._inquiry.error) and not self._inquiry.scores
+        if not is_running_properly or lacks_scores:
+            return []
+        inquiry, primitive = self._inquiry, primitive_of(self._resource.id)
+        preferences = NodePreferences(inquiry.suspects, inquiry.scores, self._name, primitive)
+        lines = preferences.placement_lines(places)
+        if self._will_promote:
+            lines += preferences.promotion_lines(self._will_promote)
+        return lines
+
+    def _corrected_place(self, place: NodeScore) -> NodeScore:
         """Correct the entry of a node on which the resource counts as active, but does not run."""
         if place.node in self._running or place.node not in self._now:
             return place
@@ -166,29 +202,29 @@ class Story:
             update={"runs": False, "message": Text("the resource has failed on this node")}
         )
 
-    def _state(self) -> Iterator[AnswerLine]:
+    def _state_lines(self) -> Iterator[AnswerLine]:
         """Say where the resource runs, has failed or is promoted now, and what is pending."""
         agent = self._resource.agent if self._is_primitive else Text("a group or clone")
         if self._cluster.is_bundle(self._name):
             agent = Text("a bundle")
         nodes = self._running or self._failed or self._now
-        values = {"name": self._name, "agent": agent, "nodes": self._names(nodes)}
+        values = {"name": self._name, "agent": agent, "nodes": self._node_list(nodes)}
         if self._running:
             yield AnswerLine(Text("{name} ({agent}) is running on {nodes}.", **values))
             if self._failed:
-                yield AnswerLine(Text("It has failed on {nodes}.", nodes=self._names(self._failed)))
+                yield AnswerLine(Text("It has failed on {nodes}.", nodes=self._node_list(self._failed)))
         elif self._failed:
             yield AnswerLine(Text("{name} ({agent}) has failed on {nodes}.", **values))
         elif self._now:
             yield AnswerLine(Text("{name} ({agent}) is still starting on {nodes}.", **values))
-        elif any(is_held(self._cluster.view, item) for item in self._matches):
+        elif any(is_held(self._cluster.view, item) for item in self._instances):
             yield AnswerLine(Text("{name} ({agent}) is not running on any reachable node.", **values))
         else:
             yield AnswerLine(Text("{name} ({agent}) is stopped.", **values))
         for operation in self._pending[:MOST_NODES]:
             yield AnswerLine(Text("Pending: {operation}.", operation=operation.text))
         if self._promoted:
-            yield AnswerLine(Text("It is promoted on {nodes}.", nodes=self._names(self._promoted)))
+            yield AnswerLine(Text("It is promoted on {nodes}.", nodes=self._node_list(self._promoted)))
         elif self._now and self._most_promoted is not None:
             yield AnswerLine(Text("No instance is promoted."))
 
@@ -197,54 +233,35 @@ class Story:
         return self._name not in self._resource.parents
 
     @property
-    def _is_multiply_active(self) -> bool:
-        return any(item.nodes[1:] for item in self._matches)
+    def _is_configured(self) -> bool:
+        """False for a resource that has been removed from the configuration, but is still in the status."""
+        return self._top in {*self._cluster.elements, *self._cluster.guests}
 
-    def _plan(self) -> Iterator[AnswerLine]:
+    @property
+    def _is_multiply_active(self) -> bool:
+        return any(len(item.nodes) > 1 for item in self._instances)
+
+    def _transition_lines(self) -> Iterator[AnswerLine]:
         """Say what the scheduler's transition does to the resource, and to the nodes that run it."""
         cluster = self._cluster
-        hosts = {node for item in self._matches for node in item.nodes}
+        hosts = {node for item in self._instances for node in item.nodes}
         for change in self._inquiry.changes:
             if change.action == "fence" and change.subject in hosts:
                 yield fence_line(cluster.short(change.subject), change.reason)
         if set(self._after) - set(self._now):
-            nodes = self._names(self._after)
+            nodes = self._node_list(self._after)
             yield AnswerLine(Text("The scheduler decides to run it on {nodes}.", nodes=nodes))
-        elif self._left:
-            nodes = self._names(self._left)
+        elif self._left_nodes:
+            nodes = self._node_list(self._left_nodes)
             yield AnswerLine(Text("The scheduler decides to stop it on {nodes}.", nodes=nodes))
         if set(self._will_promote) - set(self._promoted):
-            nodes = self._names(self._will_promote)
+            nodes = self._node_list(self._will_promote)
             yield AnswerLine(Text("The scheduler decides to promote it on {nodes}.", nodes=nodes))
         elif self._demoted:
-            nodes = self._names(self._demoted)
+            nodes = self._node_list(self._demoted)
             yield AnswerLine(Text("The scheduler decides to demote it on {nodes}.", nodes=nodes))
-
-        def stays(name: str) -> bool:
-            return not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))
-
-        primitives = {primitive_of(part) for part in self._parts}
-        recoveries = (step for step in self._inquiry.changes if step.subject in primitives)
-        restarts = (step for step in self._inquiry.changes if step.action in ("restart", "recover"))
-        if restart := next(
-            (step for step in restarts if step.subject in primitives and stays(step.subject)), None
-        ):
-            why = self._failures(restart) or restart.reason or Text("it has failed, or its node has")
-            yield AnswerLine(
-                Text("The scheduler decides to restart {name}: {reason}.", name=restart.subject, reason=why)
-            )
-        elif why := next(filter(None, (self._failures(step) for step in recoveries)), ""):
-            yield AnswerLine(Text("It has to be recovered: {reason}.", reason=why))
-
-    def _failures(self, change: Change) -> str:
-        """The failures that a recovery is for: those on the nodes where the status has it as failed."""
-        failed = (item for item in find(self._cluster.view, change.subject) if item.failed)
-        nodes = {node for item in failed for node in item.nodes} if change.action == "recover" else set()
-        suspects = self._inquiry.suspects.of([change.subject])
-        return Joined(
-            "; ",
-            [suspect.text for suspect in suspects if suspect.code == "failed" and nodes & set(suspect.nodes)],
-        )
+        if line := recovery_line(self._inquiry, {primitive_of(part) for part in self._parts}):
+            yield line
 
     def _introduction(self, finding: GoalFinding) -> Iterator[AnswerLine]:
         """Yield the sentence that says what is amiss, and so precedes the causes of a finding.
@@ -255,7 +272,7 @@ class Story:
         node = self._cluster.short(goal.node)
         if finding.effect == "stopped" and self._after:
             yield AnswerLine(
-                Text("However, the scheduler does not run {names}.", names=listed(self._stopped))
+                Text("However, the scheduler does not run {names}.", names=listed(self._stopped_parts))
             )
         elif finding.effect == "moved":
             yield AnswerLine(
@@ -274,55 +291,54 @@ class Story:
                 else Text("The scheduler promotes no instance.")
             )
 
-    def _remarks(self, findings: Sequence[GoalFinding]) -> Iterator[AnswerLine]:
-        """States that the scheduler reports itself."""
-        cluster = self._cluster
-        if self._top not in {*cluster.elements, *cluster.guests}:
+    def _remark_lines(self, findings: Sequence[GoalFinding]) -> Iterator[AnswerLine]:
+        """Mention what the status shows without a search: the resource is removed, waiting or blocked."""
+        if not self._is_configured:
             yield reason(Text("the resource has been removed from the configuration"))
-        # A failed probe or stop only makes it count as active.
+        # After a failed probe or stop, a resource counts as active without running. That is not reported.
         if self._is_multiply_active and self._running and set(self._now) != set(self._after):
             yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
-        states = self._states
-        if wait := self._wait:
+        if wait := self._awaited_fencing:
             yield reason(wait.text, wait.argv)
         elif self._is_starting:
             yield reason(BUSY.text, BUSY.argv)
-        if not set(self._now) & set(self._after):
+        stays_on_a_node = not set(self._now).isdisjoint(self._after)
+        if not stays_on_a_node:
             return
-        if "blocked" in states:
-            yield AnswerLine(
-                Text("However, {reason}.", reason=states["blocked"].text), states["blocked"].argv
-            )
-        if any(not (item.managed or item.blocked) for item in self._matches):
-            named = {cause.suspect for finding in findings for cause in finding.causes}
-            suspects = self._inquiry.suspects
-            for suspect in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
-                if (
-                    suspect.code in HELD
-                    and suspect not in named
-                    and (not suspect.nodes or suspect.nodes[0] in self._now)
-                ):
-                    yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.argv)
+        if blocked := self._stuck_reasons.get("blocked"):
+            yield AnswerLine(Text("However, {reason}.", reason=blocked.text), blocked.argv)
+        if any(not item.managed and not item.blocked for item in self._instances):
+            yield from self._unmanaged_lines(findings)
+
+    def _unmanaged_lines(self, findings: Sequence[GoalFinding]) -> Iterator[AnswerLine]:
+        """Name the settings that make the resource unmanaged, unless a finding has them as causes."""
+        causes = {cause.suspect for finding in findings for cause in finding.causes}
+        suspects = self._inquiry.suspects
+        for suspect in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
+            applies_where_it_runs = not suspect.nodes or suspect.nodes[0] in self._now
+            if suspect.code in HELD and suspect not in causes and applies_where_it_runs:
+                yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.argv)
 
     @cached_property
-    def _states(self) -> dict[str, PlacementReason]:
+    def _stuck_reasons(self) -> dict[str, PlacementReason]:
         """The reasons why instances may still be active and so cannot start, by code: "lost" or "blocked"."""
-        obstacles = (stuck(self._cluster.view, resource) for resource in self._matches)
+        obstacles = (stuck(self._cluster.view, resource) for resource in self._instances)
         return {obstacle.code: obstacle for obstacle in obstacles if obstacle}
 
     @property
     def _is_starting(self) -> bool:
-        cluster = self._cluster
-        return self._is_live and any(cluster.after.nodes(p) and not cluster.now.nodes(p) for p in self._parts)
+        """Whether a running cluster is about to start a part of the resource that is stopped now."""
+        now, after = self._cluster.now, self._cluster.after
+        return self._is_live and any(after.nodes(part) and not now.nodes(part) for part in self._parts)
 
     @cached_property
-    def _wait(self) -> Suspect | None:
+    def _awaited_fencing(self) -> Suspect | None:
         """The fencing of a lost node, or the unfencing, that must succeed before the resource can start.
 
         The scheduler assumes that both succeed, so a search for causes would not find them.
         """
-        if lost := self._states.get("lost"):
-            nodes = (item.nodes[0] for item in self._matches if is_held(self._cluster.view, item))
+        if lost := self._stuck_reasons.get("lost"):
+            nodes = (item.nodes[0] for item in self._instances if is_held(self._cluster.view, item))
             return Suspect("unfenced", lost.text, (), nodes=tuple(dict.fromkeys(nodes)))
         if not self._is_starting:
             return None
@@ -330,31 +346,31 @@ class Story:
             return Suspect("unfencing", waiting.text, (), nodes=self._after, argv=waiting.argv)
         return None
 
-    def _required(self) -> tuple[str, ...]:
+    def _required_primitives(self) -> tuple[str, ...]:
         """List the resource's primitives, and all those without which it cannot start."""
         links = self._inquiry.suspects.links
         reach = Reach(self._cluster, map(primitive_of, self._parts))
         reach.extend(lambda name: (step for step in links.primaries(name) if step.link.is_needed))
         return tuple(reach.steps)
 
-    def _dependents(self) -> Iterator[AnswerLine]:
-        """The stopped resources that cannot run without this one."""
+    def _dependents_lines(self) -> Iterator[AnswerLine]:
+        """Name the stopped resources that cannot run without this one, in one line, if there are any."""
         cluster, links = self._cluster, self._inquiry.suspects.links
+
+        def stopped_dependents(primitive: str) -> Iterator[DependencyStep]:
+            """Yield a step to each resource that is stopped and needs this primitive, which does not run."""
+            for step in links.dependents(primitive):
+                is_needed_to_start = step.link.is_needed and not step.link.to_promote
+                primary_runs = cluster.runs(step.primary, promoted=step.link.promoted)
+                if is_needed_to_start and not primary_runs and not cluster.where(step.dependent):
+                    yield step
+
         reach = Reach(cluster, map(primitive_of, self._parts))
-        reach.extend(
-            lambda name: (
-                step
-                for step in links.dependents(name)
-                if step.link.is_needed
-                and not step.link.to_promote
-                and not cluster.runs(step.primary, promoted=step.link.promoted)
-                and not cluster.where(step.dependent)
-            )
-        )
+        reach.extend(stopped_dependents)
         if names := list(dict.fromkeys(step.dependent for step in reach.steps.values() if step)):
             yield AnswerLine(
                 Text("These resources depend on it and do not run either: {names}.", names=listed(names, 10))
             )
 
-    def _names(self, nodes: Sequence[str]) -> str:
+    def _node_list(self, nodes: Sequence[str]) -> str:
         return ", ".join(map(self._cluster.short, nodes))

@@ -10,7 +10,7 @@ from labctl.diagnose.checks.cluster import trouble
 from labctl.diagnose.checks.resource_state import find
 from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, fence_line, reason
 from labctl.diagnose.why.inquiry import Inquiry
-from labctl.diagnose.why.resource import Story
+from labctl.diagnose.why.resource import ResourceExplainer
 from labctl.labfile.twin.passwords import masker
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.schema import CommandRunner
@@ -62,7 +62,7 @@ class SavedCluster:
         return list(dict.fromkeys([*resources, *cluster.nodes]))
 
     def overview(self) -> list[AnswerLine]:
-        """What the transition does, with the causes of its first stops and moves."""
+        """Describe the scheduler's transition. The first resources that it disrupts are explained in full."""
         cluster, changes = self.inquiry.cluster, self.inquiry.changes
         lines = [
             fence_line(cluster.short(change.subject), change.reason)
@@ -73,16 +73,17 @@ class SavedCluster:
         disrupted = dict.fromkeys(
             action.subject for action in actions if action.action not in ("start", "promote")
         )
-        # One member stands for its group: the others follow it.
-        tops = {cluster.top(name): name for name in reversed(disrupted)}
-        examined = list(reversed(tops.values()))[:MOST_EXAMINED]
+        # The first disrupted member stands for its group, because the others only follow it.
+        first_member_by_top = {cluster.top(name): name for name in reversed(disrupted)}
+        examined = list(reversed(first_member_by_top.values()))[:MOST_EXAMINED]
         for name in examined:
-            lines += account.lines if (account := self.of_resource(name)) else ()
-        others: dict[str, list[str]] = {}
+            if account := self.of_resource(name):
+                lines += account.lines
+        others_by_action: dict[str, list[str]] = {}
         for change in actions:
             if change.subject not in examined:
-                others.setdefault(change.action, []).append(change.subject)
-        for action, subjects in others.items():
+                others_by_action.setdefault(change.action, []).append(change.subject)
+        for action, subjects in others_by_action.items():
             names = listed(list(dict.fromkeys(subjects)), 20)
             lines.append(
                 AnswerLine(Text("The scheduler's action for {names}: {action}.", names=names, action=action))
@@ -98,7 +99,9 @@ class SavedCluster:
 
     def of_resource(self, name: str) -> ResourceAccount | None:
         """Explain the resource of this name; None if there is none."""
-        return Story(self.inquiry, name).account() if find(self.inquiry.cluster.view, name) else None
+        return (
+            ResourceExplainer(self.inquiry, name).account() if find(self.inquiry.cluster.view, name) else None
+        )
 
     def of_node(self, name: str) -> ResourceAccount | None:
         """Explain the node of this name: its state, and what runs, stops and starts there.
@@ -108,8 +111,10 @@ class SavedCluster:
         The result's `runs` and `will_run` list resources, and not nodes.
         """
         cluster = self.inquiry.cluster
-        same = (node for node in cluster.nodes if name.lower() in (node.lower(), cluster.short(node).lower()))
-        if (node := next(same, None)) is None:
+        matching = (
+            node for node in cluster.nodes if name.lower() in (node.lower(), cluster.short(node).lower())
+        )
+        if (node := next(matching, None)) is None:
             return None
         state, now, after = trouble(cluster.nodes[node]), cluster.now.on(node), cluster.after.on(node)
         text = (

@@ -77,8 +77,10 @@ def without(cib: ET.Element, suspects: Iterable[Suspect]) -> ET.Element:
             element.append(copy.deepcopy(edit.child))
         elif not edit.attributes:
             removed.add(element)
-    for parent in copies.values() if removed else ():
-        if not removed.isdisjoint(parent):
-            parent[:] = [child for child in parent if child not in removed]
+    if removed:
+        # An element does not know its parent, so all elements are searched for removed children.
+        for parent in copies.values():
+            if not removed.isdisjoint(parent):
+                parent[:] = [child for child in parent if child not in removed]
     changed.set("validate-with", "none")
     return changed

@@ -44,7 +44,7 @@ class Suspects:
         """The suspects that apply to every resource, including failures that took a whole node out of
         service.
         """
-        out = {
+        out_of_service = {
             name
             for name, node in self.cluster.nodes.items()
             if node.failed_there or (node.unclean and node.online)
@@ -52,7 +52,7 @@ class Suspects:
         failures = [
             suspect
             for suspect in self.all
-            if suspect.code == "failed" and suspect.bars and suspect.nodes[0] in out
+            if suspect.code == "failed" and suspect.bars and suspect.nodes[0] in out_of_service
         ]
         return [*failures, *self._by_resource.get("", ())]
 

@@ -47,10 +47,10 @@ def of_cluster(cluster: ExplainedCluster) -> Iterator[Suspect]:
         state = ET.Element("node_state", {**node.attrib, **ONLINE})
         edits = (Edit(cluster.configuration.section("nodes"), child=node), Edit(cluster.status, child=state))
         yield Suspect("offline", Text("the cluster has no nodes"), edits)
-    yield from _tickets(cluster)
+    yield from _ticket_suspects(cluster)
 
 
-def _tickets(cluster: ExplainedCluster) -> Iterator[Suspect]:
+def _ticket_suspects(cluster: ExplainedCluster) -> Iterator[Suspect]:
     """Yield a suspect for each required ticket that is not granted, or is in standby."""
     states = ticket_states(cluster.cib)
     needed: dict[str, list[str]] = {}
@@ -82,8 +82,8 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
         """Return the edits that delete the node's attributes of these names."""
         return tuple(Edit(pair.element) for pair in pairs if pair.name in names)
 
-    values = cluster.attributes(node.name)
-    rejoin = (_online(cluster, node), *removal("shutdown", "terminate"))
+    attributes = cluster.attributes(node.name)
+    rejoin = (_online_edit(cluster, node), *removal("shutdown", "terminate"))
     if not node.online or node.pending or node.unclean:
         text = (
             Text("{node} is unclean and must be fenced first", node=name)
@@ -91,14 +91,14 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
             else Text("{node} is offline or has not joined the cluster", node=name)
         )
         yield suspect("offline", text, rejoin)
-    elif values.get("shutdown", "0") != "0":
+    elif attributes.get("shutdown", "0") != "0":
         yield suspect("shutdown", Text("{node} is shutting down", node=name), rejoin)
-    if is_true(values.get("standby")) and node.name in cluster.intended_standby:
+    if is_true(attributes.get("standby")) and node.name in cluster.intended_standby:
         yield suspect("standby", Text("{node} is in standby, as intended", node=name), (), is_intended=True)
-    elif is_true(values.get("standby")):
+    elif is_true(attributes.get("standby")):
         argv = ("pcs", "node", "unstandby", node.name)
         yield suspect("standby", Text("{node} is in standby", node=name), removal("standby"), argv=argv)
-    if is_true(values.get("maintenance")):
+    if is_true(attributes.get("maintenance")):
         text = Text("{node} is in maintenance mode", node=name)
         argv = ("pcs", "node", "unmaintenance", node.name)
         yield suspect("node-maintenance", text, removal("maintenance"), argv=argv)
@@ -110,9 +110,9 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
         text = Text("{node} only counts for quorum (its type is ping)", node=name)
         yield suspect("node-type", text, (Edit(element, {"type": "member"}),))
     strategy = cluster.properties.get("node-health-strategy", "none").lower()
-    for attribute, value in values.items():
-        is_bad = value.lower() in ("red", "yellow") or score(value) < 0
-        if strategy != "none" and attribute.startswith("#health") and is_bad:
+    for attribute, value in attributes.items():
+        is_unhealthy = value.lower() in ("red", "yellow") or score(value) < 0
+        if strategy != "none" and attribute.startswith("#health") and is_unhealthy:
             text = Text(
                 "the health attribute {name} is {value} on {nodes}", name=attribute, value=value, nodes=name
             )
@@ -121,7 +121,7 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
             yield suspect("health", text, removal(attribute), id=attribute, bars=bars)
 
 
-def _online(cluster: ExplainedCluster, node: ClusterNode) -> Edit:
+def _online_edit(cluster: ExplainedCluster, node: ClusterNode) -> Edit:
     """Return the edit that makes a node an online member in the CIB's status."""
     if record := cluster.node_record(node.name):
         return Edit(record.element, {**ONLINE, "node_fenced": "0"})

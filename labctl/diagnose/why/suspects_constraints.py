@@ -25,7 +25,7 @@ def _protections(cluster: ExplainedCluster) -> Protections:
     return _PROTECTIONS[cluster]
 
 
-def _protected(suspect: Suspect, protection: Protection | None) -> Suspect:
+def _with_protection_advice(suspect: Suspect, protection: Protection | None) -> Suspect:
     """If a suspect is a protective constraint, replace the command that would delete it by advice."""
     if protection is None or not suspect.argv:
         return suspect
@@ -35,11 +35,11 @@ def _protected(suspect: Suspect, protection: Protection | None) -> Suspect:
 
 def of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
     """Yield the suspects in a location constraint, without advising to delete one that is a protection."""
-    for suspect in _of_location(cluster, location):
-        yield _protected(suspect, _protections(cluster).of_location(location))
+    for suspect in _location_suspects(cluster, location):
+        yield _with_protection_advice(suspect, _protections(cluster).of_location(location))
 
 
-def _of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
+def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
     """Yield a location constraint as a ban or a preference, and again if its discovery is exclusive."""
     if not location.resources:
         return
@@ -54,10 +54,10 @@ def _of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterato
             "ban" if by_command else "constraint",
             describe(cluster, location, banned),
             edits,
-            location.resources,
-            tuple(banned),
-            location.id,
-            argv,
+            resources=location.resources,
+            nodes=tuple(banned),
+            id=location.id,
+            argv=argv,
             bars=location.is_certain and not location.role,
             promotion=promotion,
         )
@@ -66,11 +66,10 @@ def _of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterato
             "preference",
             describe(cluster, location, preferred),
             edits,
-            location.resources,
-            (),
-            location.id,
-            argv,
-            Rank.PREFERENCE,
+            resources=location.resources,
+            id=location.id,
+            argv=argv,
+            rank=Rank.PREFERENCE,
             promotion=promotion,
         )
     others = tuple(node for node in cluster.nodes if node not in location.scores)
@@ -161,6 +160,7 @@ def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) ->
 
 
 def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
+    """Yield the suspect for a colocation, an ordering, or the order within a group."""
     if link.element is None or not (link.score and link.dependents and link.primaries):
         return
     if link.kind == "group":
@@ -182,6 +182,7 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
     if link.score >= 0 or not occupied:
         yield suspect
         return
+    # A negative colocation acts like a ban from the nodes on which its primaries run.
     where = listed([cluster.short(node) for node in occupied])
     obstacle = replace(
         suspect,
@@ -191,7 +192,7 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
         rank=Rank.OBSTACLE,
         bars=link.score <= -INFINITY and not link.to_promote and "node-attribute" not in link.element.attrib,
     )
-    yield _protected(obstacle, _protections(cluster).of_link(link))
+    yield _with_protection_advice(obstacle, _protections(cluster).of_link(link))
 
 
 def _nodes_of_primaries(cluster: ExplainedCluster, link: ResourceLink) -> tuple[str, ...]:

@@ -34,23 +34,23 @@ def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
     if record is None:
         return
     histories: dict[str, list[ResourceRecord]] = {}
-    counters: dict[str, list[CibPair]] = {}
+    failure_attributes: dict[str, list[CibPair]] = {}
     for instance in record.resources:
         histories.setdefault(primitive_of(instance.id), []).append(instance)
     for pair in cluster.attribute_pairs(node):
         if match := FAILURE_ATTRIBUTE.match(pair.name):
-            counters.setdefault(match[2], []).append(pair)
-    devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
-    for name in {**histories, **counters}:
-        history, pairs = histories.get(name, []), counters.get(name, [])
+            failure_attributes.setdefault(match[2], []).append(pair)
+    fence_devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
+    for name in {**histories, **failure_attributes}:
+        history, pairs = histories.get(name, []), failure_attributes.get(name, [])
         operations = [op for instance in history for op in instance.operations]
         failed = sorted((op for op in operations if op.has_failed), key=lambda op: op.call)
-        count = sum(score(pair.value) for pair in pairs if pair.name.startswith("fail"))
-        kind = "stonith" if name in devices else "resource"
+        fail_count = sum(score(pair.value) for pair in pairs if pair.name.startswith("fail"))
+        pcs_noun = "stonith" if name in fence_devices else "resource"
         values = {"name": name, "nodes": cluster.short(node)}
-        if failed or count:
-            text, bars = _failure(cluster, name, node, failed, count)
-            edits, cleanup = _removal([*history, *pairs]), ("pcs", kind, "cleanup", name)
+        if failed or fail_count:
+            text, bars = _describe_failure(cluster, name, node, failed, fail_count)
+            edits, cleanup = _removal([*history, *pairs]), ("pcs", pcs_noun, "cleanup", name)
             yield Suspect("failed", text, edits, (name,), (node,), argv=cleanup, bars=bars)
         if pending := [op for op in operations if op.status == PENDING]:
             text = Text(
@@ -83,7 +83,7 @@ def failed_results(cluster: ExplainedCluster, name: str, node: str) -> list[str]
     return results
 
 
-def _failure(
+def _describe_failure(
     cluster: ExplainedCluster, name: str, node: str, failed: Sequence[OperationRecord], count: int
 ) -> tuple[str, bool]:
     """Describe a resource's last failure on a node, and Pacemaker's response to it.
@@ -102,7 +102,7 @@ def _failure(
             reason=reason,
             **values,
         )
-        response = _response(cluster, name, last, count)
+        response = _lasting_consequence(cluster, name, last, count)
     threshold = cluster.number(name, "migration-threshold", default=INFINITY)
     if not response and 0 < threshold <= count:
         response = Text(
@@ -113,7 +113,7 @@ def _failure(
     return Joined("; ", filter(None, (what, response))), bool(response)
 
 
-def _response(cluster: ExplainedCluster, name: str, operation: OperationRecord, count: int) -> str:
+def _lasting_consequence(cluster: ExplainedCluster, name: str, operation: OperationRecord, count: int) -> str:
     """Say why Pacemaker does not simply restart a resource after this failed operation; "" if it does.
 
     count: the resource's fail count on the node.

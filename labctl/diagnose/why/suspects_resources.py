@@ -16,27 +16,29 @@ from labctl.pacemaker.cib.elements import INFINITY, UNPROMOTED, is_true, score
 
 def of_resources(cluster: ExplainedCluster) -> Iterator[Suspect]:
     """Yield the suspects in the resource defaults, and in each resource's options and scores."""
-    devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
+    fence_devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
     for pair in cluster.configuration.defaults():
-        yield from _by_option(pair, "", "resource")
+        yield from _option_suspects(pair, "", "resource")
     for name, element in cluster.elements.items():
-        contained = set(element.iter())
+        own_elements = set(element.iter())
         for pair in cluster.configuration.pairs(element, META):
-            kind = "stonith" if name in devices else "resource"
-            yield from _by_option(pair, name, kind, is_shared=pair.element not in contained)
-        yield from _utilization(cluster, name, element)
+            pcs_noun = "stonith" if name in fence_devices else "resource"
+            yield from _option_suspects(pair, name, pcs_noun, is_shared=pair.element not in own_elements)
+        yield from _utilization_suspects(cluster, name, element)
         if cluster.is_clone(name):
             yield from _clone_limits(cluster, name, element)
         elif element.tag == "bundle":
             yield from _bundle_limits(cluster, name, element)
         if cluster.top(name) == name:
-            yield from _stickiness(cluster, name, element)
+            yield from _stickiness_suspects(cluster, name, element)
             if cluster.most_promoted(name) is not None:
-                yield from _promotion_scores(cluster, name, element)
+                yield from _promotion_score_suspects(cluster, name, element)
     yield from _multiple_active(cluster)
 
 
-def _by_option(pair: CibPair, name: str, kind: str, *, is_shared: bool = False) -> Iterator[Suspect]:
+def _option_suspects(
+    pair: CibPair, name: str, pcs_noun: str, *, is_shared: bool = False
+) -> Iterator[Suspect]:
     """Yield a suspect if a meta-attribute disables a resource, forbids its promotion or makes it unmanaged.
 
     name: the resource, or "" for a resource default. is_shared: the attribute belongs to a template or to a
@@ -45,16 +47,16 @@ def _by_option(pair: CibPair, name: str, kind: str, *, is_shared: bool = False) 
     key, value = pair.name, pair.value
     argv: tuple[str, ...]
     if key == "target-role" and value.lower() == "stopped":
-        code, wanted, argv = "disabled", "Started", ("pcs", kind, "enable", name)
+        code, normal_value, argv = "disabled", "Started", ("pcs", pcs_noun, "enable", name)
         text = Text("{name} is disabled (target-role=Stopped)", name=name)
     elif key == "target-role" and value.capitalize() in UNPROMOTED:
-        code, wanted, argv = "target-role", "Started", ("pcs", kind, "meta", name, "target-role=")
+        code, normal_value, argv = "target-role", "Started", ("pcs", pcs_noun, "meta", name, "target-role=")
         text = Text("{name} may not be promoted (target-role={role})", name=name, role=value)
     elif key == "is-managed" and not is_true(value) and "default" not in value:
-        code, wanted, argv = "unmanaged", "true", ("pcs", "resource", "manage", name)
+        code, normal_value, argv = "unmanaged", "true", ("pcs", "resource", "manage", name)
         text = Text("{name} is unmanaged (is-managed=false)", name=name)
     elif key == "maintenance" and is_true(value):
-        code, wanted, argv = "unmanaged", "false", ("pcs", "resource", "meta", name, "maintenance=")
+        code, normal_value, argv = "unmanaged", "false", ("pcs", "resource", "meta", name, "maintenance=")
         text = Text("{name} is in maintenance mode (maintenance=true)", name=name)
     else:
         return
@@ -62,12 +64,12 @@ def _by_option(pair: CibPair, name: str, kind: str, *, is_shared: bool = False) 
         text = Text("the resource defaults set {option}={value}", option=key, value=value)
         argv = ("pcs", "resource", "defaults", "update", f"{key}=")
     elif is_shared:  # `enable` and `manage` only remove the resource's own pair
-        argv = ("pcs", kind, "meta", name, f"{key}={wanted}")
-    edits, resources = (Edit(pair.element, {"value": wanted}),), (name,) if name else ()
+        argv = ("pcs", pcs_noun, "meta", name, f"{key}={normal_value}")
+    edits, resources = (Edit(pair.element, {"value": normal_value}),), (name,) if name else ()
     yield Suspect(code, text, edits, resources, id=key, argv=argv, promotion=code == "target-role")
 
 
-def _utilization(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+def _utilization_suspects(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     """Yield a suspect if a resource needs capacity of a node, and the placement strategy counts it."""
     values = cluster.configuration.values(element, "utilization")
     used = [key for key, value in values.items() if score(value) > 0]
@@ -82,7 +84,7 @@ def _utilization(cluster: ExplainedCluster, name: str, element: ET.Element) -> I
         yield Suspect("room", text, (edit,), (name,), id="placement-strategy")
 
 
-def _limit(name: str, key: str, value: int, edit: Edit, rank: Rank = Rank.OBSTACLE) -> Suspect:
+def _limit_suspect(name: str, key: str, value: int, edit: Edit, rank: Rank = Rank.OBSTACLE) -> Suspect:
     """Make the suspect for an option that limits a resource's instances. edit: lifts the limit."""
     text = Text("{name} is limited by {option}={value}", name=name, option=key, value=value)
     return Suspect("limit", text, (edit,), (name,), id=key, rank=rank, promotion=key.startswith("promoted"))
@@ -90,23 +92,29 @@ def _limit(name: str, key: str, value: int, edit: Edit, rank: Rank = Rank.OBSTAC
 
 def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     """Yield a suspect for each option that restricts a clone's instances, such as clone-max."""
-    nodes = len(cluster.nodes)
-    most = cluster.number(name, "clone-max", default=nodes)
-    per_node = cluster.number(name, "clone-node-max", default=1)
-    if most < nodes:
-        rank = Rank.PREFERENCE if most else Rank.OBSTACLE
-        yield _limit(name, "clone-max", most, option(element, META, {"clone-max": str(nodes)}), rank)
-    if not per_node or (per_node < most and cluster.is_unique(name)):
-        edit = option(element, META, {"clone-node-max": str(most if per_node else 1)})
-        yield _limit(name, "clone-node-max", per_node, edit, Rank.LINK if per_node else Rank.OBSTACLE)
+    node_count = len(cluster.nodes)
+    clone_max = cluster.number(name, "clone-max", default=node_count)
+    clone_node_max = cluster.number(name, "clone-node-max", default=1)
+    if clone_max < node_count:
+        rank = Rank.PREFERENCE if clone_max else Rank.OBSTACLE
+        yield _limit_suspect(
+            name, "clone-max", clone_max, option(element, META, {"clone-max": str(node_count)}), rank
+        )
+    if not clone_node_max or (clone_node_max < clone_max and cluster.is_unique(name)):
+        edit = option(element, META, {"clone-node-max": str(clone_max if clone_node_max else 1)})
+        yield _limit_suspect(
+            name, "clone-node-max", clone_node_max, edit, Rank.LINK if clone_node_max else Rank.OBSTACLE
+        )
     for key, former in (("promoted-max", "master-max"), ("promoted-node-max", "master-node-max")):
         if not cluster.number(name, key, former, default=1):
-            yield _limit(name, key, 0, option(element, META, {key: "1"}))
-    promoted = len(cluster.now.any_nodes(cluster.members(name), promoted=True))
-    if 0 < (allowed := cluster.most_promoted(name) or 0) < promoted:
-        yield _limit(name, "promoted-max", allowed, option(element, META, {"promoted-max": str(promoted)}))
-    if (least := cluster.number(name, "clone-min", default=0)) > len(cluster.where(name)):
-        text = Text("{name} has fewer active instances than clone-min={value}", name=name, value=least)
+            yield _limit_suspect(name, key, 0, option(element, META, {key: "1"}))
+    promoted_count = len(cluster.now.any_nodes(cluster.members(name), promoted=True))
+    if 0 < (promoted_max := cluster.most_promoted(name) or 0) < promoted_count:
+        yield _limit_suspect(
+            name, "promoted-max", promoted_max, option(element, META, {"promoted-max": str(promoted_count)})
+        )
+    if (clone_min := cluster.number(name, "clone-min", default=0)) > len(cluster.where(name)):
+        text = Text("{name} has fewer active instances than clone-min={value}", name=name, value=clone_min)
         edits = (option(element, META, {"clone-min": "0"}),)
         yield Suspect("limit", text, edits, (name,), id="clone-min", rank=Rank.LINK)
 
@@ -118,24 +126,27 @@ def _bundle_limits(cluster: ExplainedCluster, name: str, element: ET.Element) ->
         per_host = score(container.get("replicas-per-host", "1"))
         if per_host < replicas and not cluster.runs(name):
             edit = Edit(container, {"replicas-per-host": str(replicas)})
-            yield _limit(name, "replicas-per-host", per_host, edit, Rank.LINK)
+            yield _limit_suspect(name, "replicas-per-host", per_host, edit, Rank.LINK)
 
 
-def _stickiness(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     """If the transition moves a resource, yield its too low stickiness as a suspect."""
     members = cluster.members(name)
-    if cluster.runs(name) and not set(cluster.now.any_nodes(members)) <= set(cluster.where(name)):
+    leaves_a_node = not set(cluster.now.any_nodes(members)) <= set(cluster.where(name))
+    if cluster.runs(name) and leaves_a_node:
+        # The default stickiness is 1 for a clone, and otherwise 0.
         value = cluster.number(name, "resource-stickiness", default=int(cluster.is_clone(name)))
         text = Text(
             "resource-stickiness={value} is too low to keep {name} on its node", name=name, value=value
         )
         owners = [part for part in element.iter() if part.tag == "primitive" or part is element]
         edits = [option(owner, META, {"resource-stickiness": "INFINITY"}) for owner in owners]
-        # A cleanup also removes the record of where it runs, so its nodes get a preference instead.
+        # A trial that also removes a failure loses the record of where the resource runs, and with it the
+        # effect of stickiness. A small preference for the present nodes takes its place.
         section = cluster.configuration.section("constraints")
         for node in cluster.now.any_nodes(members):
-            wish = ET.Element("rsc_location", id="labctl-why", rsc=name, node=node, score="1")
-            edits.append(Edit(section, child=wish))
+            preference = ET.Element("rsc_location", id="labctl-why", rsc=name, node=node, score="1")
+            edits.append(Edit(section, child=preference))
         yield Suspect(
             "stickiness", text, tuple(edits), (name,), id="resource-stickiness", rank=Rank.LINK, follows=True
         )
@@ -164,43 +175,64 @@ def _host(cluster: ExplainedCluster, guest: str) -> str:
     return next(iter(cluster.now.any_nodes(containers)), "")
 
 
-def _promotion_scores(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+def _promotion_score_suspects(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    """Yield the promotion score of a promotable clone or bundle on each node as a suspect."""
     primitives = cluster.configuration.members(element)
     instances = {
         resource.id for resource in cluster.view.resources if primitive_of(resource.id) in primitives
     }
-    keys = [f"master-{resource_id}" for resource_id in dict.fromkeys([*primitives, *sorted(instances)])]
+    # An agent stores its score in the node attribute master-PRIMITIVE, or master-INSTANCE.
+    attributes = [f"master-{resource_id}" for resource_id in dict.fromkeys([*primitives, *sorted(instances)])]
+    if not attributes:
+        return
     guests = [node for node, provider in cluster.guests.items() if provider == name]
-    for node in (guests if element.tag == "bundle" else cluster.nodes) if keys else ():
-        value, attribute = promotion_score(cluster, name, node), keys[0]
-        values = {"name": name, "nodes": cluster.short(node), "attribute": attribute, "score": value}
-        text = (
-            Text(
+    for node in guests if element.tag == "bundle" else cluster.nodes:
+        value = promotion_score(cluster, name, node)
+        values = {"name": name, "nodes": cluster.short(node), "attribute": attributes[0], "score": value}
+        if value is None:
+            text = Text(
                 "the agent of {name} has set no promotion score on {nodes} (attribute {attribute})", **values
             )
-            if value is None
-            else Text(
+        else:
+            text = Text(
                 "the promotion score of {name} is only {score} on {nodes} (attribute {attribute})", **values
             )
+        yield Suspect(
+            "promotion",
+            text,
+            _highest_promotion_score(cluster, name, node, attributes),
+            resources=(name,),
+            nodes=(node,),
+            id=attributes[0],
+            rank=Rank.PREFERENCE if (value or 0) > 0 else Rank.OBSTACLE,
+            promotion=True,
+            follows=node not in cluster.now.any_nodes(primitives),  # only a running agent can set a score
         )
-        holder, edits = node, []
-        if node in cluster.guests and _uses_host(cluster, name) and not (holder := _host(cluster, node)):
+
+
+def _highest_promotion_score(
+    cluster: ExplainedCluster, name: str, node: str, attributes: list[str]
+) -> tuple[Edit, ...]:
+    """Return the edits that give a clone or bundle the promotion score INFINITY on a node.
+
+    attributes: the names of the node attributes that hold the score.
+    """
+    holder = node  # the node whose attributes count
+    edits = []
+    if node in cluster.guests and _uses_host(cluster, name):
+        if host := _host(cluster, node):
+            holder = host
+        else:
             # The guest has no host yet, so the score can only be tried on the guest itself.
             target = {"container-attribute-target": "guest"}
-            holder, edits = (
-                node,
-                [option(cluster.elements[primitive], META, target) for primitive in primitives],
-            )
-        edits += [Edit(pair.element) for pair in cluster.attribute_pairs(holder) if pair.name in keys]
-        edits.append(_attributes(cluster, holder, dict.fromkeys(keys, "INFINITY")))
-        yield Suspect(
-            "promotion", text, tuple(edits), (name,), (node,), attribute,
-            rank=Rank.PREFERENCE if (value or 0) > 0 else Rank.OBSTACLE,
-            promotion=True, follows=node not in cluster.now.any_nodes(primitives),
-        )  # fmt: skip
+            primitives = cluster.configuration.members(cluster.elements[name])
+            edits = [option(cluster.elements[primitive], META, target) for primitive in primitives]
+    edits += [Edit(pair.element) for pair in cluster.attribute_pairs(holder) if pair.name in attributes]
+    edits.append(_node_attributes_edit(cluster, holder, dict.fromkeys(attributes, "INFINITY")))
+    return tuple(edits)
 
 
-def _attributes(cluster: ExplainedCluster, node: str, values: dict[str, str]) -> Edit:
+def _node_attributes_edit(cluster: ExplainedCluster, node: str, values: dict[str, str]) -> Edit:
     """Return an edit that sets attributes of a node.
 
     They are permanent ones, because Pacemaker ignores the transient attributes of a guest node that is not
@@ -215,10 +247,12 @@ def _attributes(cluster: ExplainedCluster, node: str, values: dict[str, str]) ->
 
 def _multiple_active(cluster: ExplainedCluster) -> Iterator[Suspect]:
     """Yield a suspect for each resource that its multiple-active policy blocks or stops."""
-    several = dict.fromkeys(
-        primitive_of(resource.id) for resource in cluster.view.resources if resource.nodes[1:]
+    on_several_nodes = dict.fromkeys(
+        primitive_of(resource.id) for resource in cluster.view.resources if len(resource.nodes) > 1
     )
-    for name in filter(cluster.elements.__contains__, several):
+    for name in on_several_nodes:
+        if name not in cluster.elements:
+            continue
         if (policy := cluster.meta(name, "multiple-active")) in ("block", "stop_only"):
             text = Text(
                 "{name} is active on several nodes, and has multiple-active={policy}",

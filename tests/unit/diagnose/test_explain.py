@@ -16,7 +16,7 @@ from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.inquiry import BATCH_BYTES, Inquiry
 from labctl.diagnose.why.limits import with_limits
 from labctl.diagnose.why.links import DependencyGraph
-from labctl.diagnose.why.resource import Story, of_live
+from labctl.diagnose.why.resource import ResourceExplainer, of_live
 from labctl.diagnose.why.search import MOST_PARTS, Goal, Search
 from labctl.diagnose.why.suspect import without
 from labctl.diagnose.why.suspects import Suspects
@@ -140,7 +140,7 @@ class Mute:
 
 def test_copies_that_the_scheduler_fails_on_are_not_an_unknown_cause():
     inquiry = Inquiry(cluster_of(primitive("a"), location("a", "n1"), location("a", "n2")), {}, Mute())
-    [cause] = account_fields(Story(inquiry, "a").account())["causes"]
+    [cause] = account_fields(ResourceExplainer(inquiry, "a").account())["causes"]
     assert cause.code == "not-examined"
 
 
@@ -156,7 +156,7 @@ def test_a_command_gets_only_as_many_copies_as_fit_in_a_node():
 def story(root, view, name):
     """For a scheduler that starts the resource on n2."""
     cluster = ExplainedCluster(root, view, Placement({name: {"n2": [(name, False)]}}))
-    return Story(Inquiry(cluster, {}), name, is_live=True).account()
+    return ResourceExplainer(Inquiry(cluster, {}), name, is_live=True).account()
 
 
 @pytest.mark.parametrize(("code_on_n2", "runs"), [(6, ()), (0, ("n2",))])
@@ -165,7 +165,7 @@ def test_a_resource_does_not_run_where_its_parameters_were_rejected(code_on_n2, 
     root = cib(primitive("db"), *states)
     view = view_of(root, db="n1")
     view = replace(view, resources=(replace(view.resources[0], nodes=("n1", "n2"), failed=True),))
-    account = Story(Inquiry(ExplainedCluster(root, view), {}), "db", is_live=True).account()
+    account = ResourceExplainer(Inquiry(ExplainedCluster(root, view), {}), "db", is_live=True).account()
     assert account.runs == runs == tuple(place.node for place in account.places if place.runs)
     assert any("crm_resource --validate" in line.text for line in account.lines)
 
@@ -195,7 +195,7 @@ def test_a_start_that_waits_for_unfencing_names_the_device(status, command):
     history = (FenceEvent("n1", "on", "failed", at=1), FenceEvent("n1", "on", status, at=2))
     view = replace(view_of(root), fencings=history)
     cluster = ExplainedCluster(root, view, Placement.of(view_of(root, app="n1")))
-    account = Story(Inquiry(cluster, {}), "app", is_live=True).account()
+    account = ResourceExplainer(Inquiry(cluster, {}), "app", is_live=True).account()
     assert "".join(line.argv[0] for line in account.lines if "gate" in line.text) == command
     assert [(wait.code, wait.nodes) for wait in account.waits] == [("unfencing", ("n1",))] * bool(command)
 
@@ -350,7 +350,7 @@ def test_a_pending_start_is_not_running(is_live):
     root = cib(primitive("db", operations), node("n1", ("db", pending)))
     view = view_of(root, db="n1")
     view = replace(view, resources=(replace(view.resources[0], role="Starting"),))
-    account = Story(Inquiry(ExplainedCluster(root, view), {}), "db", is_live=is_live).account()
+    account = ResourceExplainer(Inquiry(ExplainedCluster(root, view), {}), "db", is_live=is_live).account()
     [wait] = account.waits
     assert (account.runs, [place.runs for place in account.places]) == ((), [False])
     assert (wait.code, wait.nodes, wait.text.values["timeout"]) == ("busy", ("n1",), 600)

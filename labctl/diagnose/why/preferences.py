@@ -1,0 +1,171 @@
+"""Why a running resource is on its nodes and not on others: preferences, colocations and stickiness."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from labctl.base.text import Joined, Text, listed
+from labctl.diagnose.why.answer import AnswerLine, NodeScore, reason
+from labctl.diagnose.why.links import DependencyStep, Reach, describe_link, is_colocation
+from labctl.diagnose.why.suspects import Suspects
+from labctl.diagnose.why.suspects_constraints import describe
+from labctl.diagnose.why.suspects_resources import promotion_score
+from labctl.pacemaker.cib.constraints import LocationScores
+from labctl.pacemaker.cib.elements import score_text
+from labctl.pacemaker.scheduler.simulation import Scores
+
+MOST_PREFERENCES = 6
+
+
+class NodePreferences:
+    """Explains the scheduler's choice among the nodes that could run one resource.
+
+    name: the primitive, group, clone or bundle that is explained. primitive: the one that represents it.
+    """
+
+    def __init__(self, suspects: Suspects, scores: Scores, name: str, primitive: str) -> None:
+        self._cluster = cluster = suspects.cluster
+        self._links, self._locations = suspects.links, suspects.locations
+        self._primitive, self._top = primitive, cluster.top(primitive)
+        self._scores = scores.get(primitive, {})
+        parts = cluster.members(name) or [name]
+        self._now, self._after = cluster.now.any_nodes(parts), cluster.after.any_nodes(parts)
+
+    def placement_lines(self, places: Sequence[NodeScore]) -> list[AnswerLine]:
+        """Name the preferences that the resource's nodes do not meet, and then the reasons for these nodes.
+
+        places: the verdict on each node that is a candidate.
+        """
+        met, unmet = self._location_lines(places)
+        chosen = set(self._after)
+        if len(chosen) != len(places):
+            reasons = [*met, *self._colocation_lines()] or [self._line_without_preference(places)]
+        elif chosen == set(self._now):
+            reasons = [AnswerLine(Text("The resource is running on every node."))]
+        else:
+            reasons = []
+        return [*unmet[:MOST_PREFERENCES], *reasons[:MOST_PREFERENCES]]
+
+    def _colocation_lines(self) -> Iterator[AnswerLine]:
+        """Name each colocation whose primary runs on one of the resource's nodes."""
+        for step in filter(is_colocation, self._links.primaries(self._primitive)):
+            primary_nodes = self._cluster.where(step.primary, promoted=step.link.promoted)
+            if set(self._after).intersection(primary_nodes):
+                yield reason(describe_link(step.link, step.dependent, step.primary))
+
+    def _line_without_preference(self, places: Sequence[NodeScore]) -> AnswerLine:
+        """Say why the resource is on its nodes when no constraint draws it there."""
+        chosen = set(self._after)
+        barred = {place.node for place in places if place.codes or self._scores.get(place.node, 0) < 0}
+        allowed = [place.node for place in places if place.node in chosen or place.node not in barred]
+        if len(allowed) == len(chosen):
+            return AnswerLine(Text("No other node is currently allowed to run this resource."))
+        stickiness = self._cluster.number(self._primitive, "resource-stickiness", default=0)
+        if stickiness > 0 and chosen <= set(self._now):
+            value = score_text(stickiness)
+            return reason(Text("resource-stickiness={value} keeps it on its node", value=value))
+        if len({self._scores.get(node) for node in allowed}) > 1:
+            return AnswerLine(Text("Of the nodes that can run the resource, this one has the highest score."))
+        return AnswerLine(
+            Text(
+                "The nodes that can run the resource have the same score, so the cluster balances"
+                " resources across them."
+            )
+        )
+
+    def _location_lines(self, places: Sequence[NodeScore]) -> tuple[list[AnswerLine], list[AnswerLine]]:
+        """Describe the location preferences that are met, and those that are not, in two lists.
+
+        The met ones include those of the resources that are colocated with this one.
+        """
+        own_names = self._cluster.names(self._primitive)
+        colocated_names = self._colocated_names()
+        score_of_chosen_nodes = self._location_score_of_chosen_nodes()
+        met, unmet = [], []
+        for location in self._locations:
+            preferred = [node for node, score in location.scores.items() if score > 0]
+            concerned = [name for name in location.resources if name in colocated_names]
+            if location.role or not (location.is_certain and preferred and concerned):
+                continue
+            is_own = any(name in own_names for name in concerned)
+            if chosen := [node for node in preferred if node in self._after]:
+                text: str = describe(self._cluster, location, chosen)
+                if not is_own:
+                    text = Text(
+                        "{preference}, and {other} runs with this resource",
+                        preference=text,
+                        other=concerned[0],
+                    )
+                met.append(reason(text))
+            # A preference that is weaker than those for the chosen nodes needs no explanation.
+            elif is_own and max(location.scores.values()) >= score_of_chosen_nodes:
+                unmet.append(self._unmet_line(location, preferred, places))
+        return met, unmet
+
+    def _colocated_names(self) -> set[str]:
+        """Return the ids of the resource and of all that run with it because of colocations."""
+        cluster, links = self._cluster, self._links
+
+        def steps_to_same_nodes(name: str) -> Iterator[DependencyStep]:
+            steps = filter(is_colocation, (*links.primaries(name), *links.dependents(name)))
+            return (step for step in steps if set(cluster.where(step.target)) == set(self._after))
+
+        reach = Reach(cluster, [self._primitive])
+        reach.extend(steps_to_same_nodes)
+        return {name for primitive in reach.steps for name in cluster.names(primitive)}
+
+    def _location_score_of_chosen_nodes(self) -> int:
+        """Add up the scores that the resource's own location constraints give to the nodes that run it."""
+        own_names = set(self._cluster.names(self._primitive))
+        total = 0
+        for location in self._locations:
+            if location.is_certain and not location.role and own_names.intersection(location.resources):
+                total += sum(score for node, score in location.scores.items() if node in self._after)
+        return total
+
+    def _unmet_line(
+        self, location: LocationScores, preferred: list[str], places: Sequence[NodeScore]
+    ) -> AnswerLine:
+        """Say why the resource runs on none of the nodes that a location constraint prefers."""
+        obstacles = [place.message for place in places if place.node in preferred and place.codes]
+        if len(obstacles) == len(preferred):
+            why: str = Joined("; ", dict.fromkeys(obstacles))
+        else:
+            why = Text("its total score there is not higher")
+        preference = describe(self._cluster, location, preferred)
+        return AnswerLine(
+            Text("Although {preference}, it does not run there: {reason}.", preference=preference, reason=why)
+        )
+
+    def promotion_lines(self, promoted: Sequence[str]) -> Iterator[AnswerLine]:
+        """Name the promotion scores and the constraints that make the scheduler promote on these nodes."""
+        cluster = self._cluster
+        score_by_node = {node: promotion_score(cluster, self._top, node) for node in self._after}
+        known_scores = [
+            f"{cluster.short(node)}={score_text(value)}"
+            for node, value in score_by_node.items()
+            if value is not None
+        ]
+        if known_scores:
+            scores = listed(known_scores, 8)
+            yield AnswerLine(Text("The agent's promotion scores are {scores}.", scores=scores))
+        yield from self._promoted_location_lines(promoted)
+        for step in self._links.primaries(self._primitive):
+            link = step.link
+            draws_promoted_role = link.kind == "with" and link.to_promote and link.score > 0
+            if draws_promoted_role and set(promoted) & set(cluster.where(step.primary)):
+                yield reason(describe_link(link, step.dependent, step.primary))
+
+    def _promoted_location_lines(self, promoted: Sequence[str]) -> Iterator[AnswerLine]:
+        """Name the location constraints that draw the promoted role to these nodes, or keep it off others."""
+        cluster = self._cluster
+        for location in self._locations:
+            is_for_resource = self._top in map(cluster.top, location.resources)
+            if location.role != "promoted" or not location.is_certain or not is_for_resource:
+                continue
+            scores = location.scores.items()
+            preferred = [node for node, score in scores if score > 0 and node in promoted]
+            avoided = [node for node, score in scores if score < 0 and node not in promoted]
+            for nodes in (preferred, avoided):
+                if nodes:
+                    yield reason(describe(cluster, location, nodes))

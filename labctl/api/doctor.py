@@ -92,6 +92,10 @@ def check_host(
 
 
 def _findings() -> list[HostFinding]:
+    """Examine the host: its basic requirements, its storage drivers, virtual machines and the families.
+
+    The trials that start something need root, and are left out if a basic requirement is missing.
+    """
     kernel = lio_host.lacks(lio_host.inspect("", labs_root(), ""))
     guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in load_lab("doctor").nodes]
     machines = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
@@ -142,6 +146,9 @@ def _acceptance(
 
 
 def _tolerated_units() -> list[HostFinding]:
+    """Return a warning for each passed acceptance test in which systemd units failed that a lab does not
+    need.
+    """
     from labctl.lab import verdicts
     from labctl.trials.acceptance import units
 

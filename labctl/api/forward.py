@@ -26,6 +26,7 @@ class Forward:
         self.address = address
         self.port = port
         bubble = lab.require_running()
+        # close() writes to this descriptor, which makes serve() return.
         self._stop: int | None = os.eventfd(0)
         self._thread = ThreadPool(1)  # serve() moves its thread into the lab's network namespace
         self._serving: Future[None] = self._thread.submit(serve, bubble, listener, address, port, self._stop)
@@ -63,6 +64,7 @@ def forward(lab: LabHandle, address: str, port: int, host_port: int | None = Non
     try:
         address = str(IPv4Address(address))
     except ValueError:
+        # It is the name of a node.
         description = lab.description()
         address = str(description.node(address).address(description.cluster.links[0]))
     return Forward(lab, listen(host_port or 0, host_port or 0), address, port)

@@ -115,8 +115,10 @@ class Node:
                     node=self.name,
                     seconds=timeout,
                 ),
+                # Keep only the command's output. The text before it describes the wrapped command.
                 details=error.details.partition("\nexit code -1")[2].strip(),
             ) from None
+        # podman or ssh has failed, and not the command. A node that is off explains that best.
         if done.rc in CLIENT_FAILED:
             self._require_on()
         result = RunResult(argv, done.rc, done.stdout, done.stderr)

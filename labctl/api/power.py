@@ -55,6 +55,7 @@ def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
                 code="node.missing",
             )
     if action != "on" and before is State.ON:
+        # The node's own journal cannot record the loss of power, so the lab's history does.
         fault_history.append(lab.paths, LogEvent(time.time(), "power-off", name, name))
     switch(lab.paths, action, name)
     if action == "on" and before is State.FROZEN:  # it never lost power, so it is still frozen
@@ -73,7 +74,7 @@ def states(lab: LabHandle, names: Iterable[str]) -> dict[str, State]:
 
 
 def report_stopped_nodes(lab: LabHandle, names: Iterable[str]) -> None:
-    """Send a note for each of these nodes that is not running; podman and ssh do not name the fix."""
+    """Tell the user which of these nodes are not running, and how to start them. podman and ssh do not."""
     up = f"labctl up{lab.flag}"
     for name, state in states(lab, names).items():
         if state is State.OFF:

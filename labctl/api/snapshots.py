@@ -41,6 +41,7 @@ class SnapshotInfo(Result):
 
     @classmethod
     def of(cls, stored: snapshot.Snapshot) -> Self:
+        # Most fields have the same name in the stored snapshot. A note of labctl's own is translated.
         values = {name: getattr(stored, name) for name in cls.model_fields if hasattr(stored, name)}
         values |= {"note": recognised(stored.note, snapshot.NOTES), "size_text": format_size(stored.size)}
         return cls.model_validate(values)

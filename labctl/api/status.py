@@ -58,6 +58,7 @@ def status(lab: LabHandle, *, events: bool = False) -> Status:
     full_disk.warn_if_full(lab.paths, lab.context.warn)
     if not lab.running:
         off = {node.name: ObservedMachine(node.name, State.OFF) for node in known.lab.nodes}
+        # A lab that is off has no problems, unless one of its services has crashed.
         problems = list(map(Check.of, after_internal_failure((), crashes.lasting(lab.paths))))
         return Status(
             **dict(lab_status(known.lab, off, {})),

@@ -50,10 +50,12 @@ class TemporaryLab:
         self._removal = ExitStack()
 
     def provide(self, options: Mapping[str, Any], **at_creation: Any) -> bool:
-        """Make the lab one with these options of `up`. Returns whether it is new. Raises LabError.
+        """Make sure that the lab exists with these options of `up`. Returns whether it had to be created.
 
-        at_creation: further options, for which an existing lab is not replaced.
-        A lab that fails to start is kept for its logs until it is replaced or removed.
+        A lab with other options is replaced. One that fails to start is kept for its logs until it is
+        replaced or removed. Raises LabError.
+
+        at_creation: further options, which apply only if the lab is created.
         """
         if options == self._options and self._lab.exists:
             return False

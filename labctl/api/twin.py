@@ -74,6 +74,7 @@ def import_cluster(
     with blaming_the_image(sandbox):
         cib = checked(source.root, sandbox, str(file), report)
         promotions = _ensure_status(cib, str(file), sandbox, catalog)
+    # A CIB with the schema of Pacemaker 3 needs nodes that have that version.
     if family == AUTO and schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
         family = families_with("pacemaker3")[0] if sandbox.family == HOST else sandbox.family
     twin = convert(

@@ -161,6 +161,10 @@ def bring_up(request: UpRequest, progress: UpProgress) -> UpOutcome:
 
 
 def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
+    """Plan and carry out `up`.
+
+    For a new lab, the acceptance test first selects the family and storage driver.
+    """
     prepared = prepare(request, progress)
     if prepared.before is None and not prepared.asked.lab.is_plain:  # plain nodes need no family's test
         from labctl.trials.acceptance.selection import complete, select  # slow to import
@@ -185,6 +189,10 @@ def active_exercise(lab: LabHandle) -> str:
 
 
 def _default_until(lab: LabHandle, exercise: str) -> Until:
+    """Return the stage up to which `up` builds without --until.
+
+    That is everything, unless an exercise has begun at an earlier stage: the rest is then the student's task.
+    """
     before = resolved.load(lab.paths) if exercise else None
     if before is None or before.until == Until.ALL:
         return Until.ALL
@@ -200,6 +208,7 @@ def _default_until(lab: LabHandle, exercise: str) -> Until:
 
 
 def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
+    """Remove what an interrupted drill has left in the lab, if there was one. A failure is only logged."""
     if dry_run or not lab.paths.drill.exists():
         return
     from labctl.trials.drills import cleanup
@@ -212,6 +221,10 @@ def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
 
 
 def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
+    """Check that the host can run the requested lab, and install the packages that it lacks.
+
+    A dry run installs nothing. Raises HostLacks.
+    """
     wsl_needs.require_usable(state_root())
     if request.options.mode == "vm":
         from labctl.host import vm_needs  # labs of containers need none of its imports
@@ -235,6 +248,7 @@ def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
 
 
 def _result(outcome: UpOutcome, progress: UpProgress, exercise: str, *, in_exam: bool) -> UpResult:
+    """Convert the outcome of `up` to its result. exercise: the id of the one in progress, or ""."""
     lab = outcome.lab
     return UpResult(
         lab=lab.name,

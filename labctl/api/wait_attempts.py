@@ -49,6 +49,7 @@ class WaitAttempt:
             ):
                 roster = roster_of(rosters_from(self.description, self.query.known), node.name)
                 covered.update(roster.machines if roster else ())
+        # The loop has only made the query collect answers; the clusters follow from all of them.
         return rosters_from(self.description, self.query.known)
 
     def view(self, roster: Roster, *, seen_by: str = "") -> ClusterView:

@@ -111,6 +111,7 @@ def _restore_preparation(
         lab.context.cancel.check()
         return not preparation.solved_checks(exercise, results, state.solved).issubset(state.solved)
 
+    # Find the nodes on which to repeat the preparation, and whether some of its steps cannot be repeated.
     if is_replaced:
         nodes: Collection[str] = exercise.nodes
         has_unrepeated_steps = not all(step.volatile for step in exercise.prepare)

@@ -47,6 +47,7 @@ def hand_in(lab: LabHandle, exam: OpenExam, at: float, *, lock_timeout: float) -
     _save_work(lab, exam, lock_timeout)
     if lab.running:
         with connected(lab) as env:
+            # With a snapshot, the grading restores the disks anyway, so the power can simply be cut.
             _power_off(lab, env, exam.paper, clean=exam.snapshot not in env.control.snapshots())
 
 
@@ -80,6 +81,7 @@ def _restore_submitted_work(lab: LabHandle, exam: OpenExam, lock_timeout: float)
             control.restore_snapshot(exam.snapshot, discard_first=True)
         except ActionFailed:
             # Once the files are back, a cluster that does not start is for the checks to report.
+            # The files are back if the lab's last restore is of this snapshot, and happened during this call.
             name, age = control.restored()
             if name != exam.snapshot or age > time.monotonic() - began:
                 raise

@@ -81,6 +81,7 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
         resolved = lab.resolved()
         preflight.claim(Members(engine, resolved.lab), lab.paths, resolved, context.say)
         members = Members(engine, resolved.lab)  # as they are after the cleanup of an interrupted drill
+        # A twin imitates a production cluster. Its warnings say which figures may differ from that cluster's.
         twin = read_configuration(service.configuration(members)) if resolved.lab.cib_text else None
         warnings = limits(twin) if twin else []
         drill = DrillRun(

@@ -24,6 +24,7 @@ def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
             check, host.name, Text("No cluster node is running, so the quorum server cannot be tested.")
         )
     reasons: dict[str, list[str]] = {}
+    # A member's answer is the error of its connection, and empty if it could connect.
     for node, reason in answers.items():
         if reason:
             reasons.setdefault(reason, []).append(node)
@@ -44,6 +45,7 @@ def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
     answer = facts.get(host.name)
     daemon = answer.unit("corosync-qnetd") if isinstance(answer, NodeFacts) else None
     hint: str | Fix = "labctl up"
+    # If the daemon runs, a packet filter is the likely cause.
     if daemon and daemon.active == "active":
         hint = in_node(host.name, "nft", "list", "ruleset")
     good = Text(

@@ -66,6 +66,7 @@ def members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> 
         for number, name in present.items()
         if number not in {member.id for member in roster.members}
     ]
+    # The hint removes members that have no machine, or else starts those that are not running.
     hint = look = in_node(node.name, "corosync-quorumtool", "-s")
     others = [facts.get(member.machine) for member in absent]
     if gone := [member.name for member in absent if not member.machine]:
@@ -137,6 +138,7 @@ def quorum(roster: Roster, facts: Facts) -> CheckResult:
             problems.append(
                 CheckProblem(_waits_for_all_text(roster, found, ", ".join(names)), quorum_part, voters)
             )
+        # The expected votes are too high, e.g. after a node was removed. A quorum device would add votes.
         elif 0 < found.votes < found.expected_votes and not found.device:
             text = Text(
                 "{node} expects {expected} quorum votes, but the cluster's nodes have only {count}",

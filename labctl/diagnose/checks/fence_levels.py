@@ -35,6 +35,7 @@ def _levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
     problems, doubts = [], []
     hint = look = in_node(machine, "pcs", "stonith", "config")
     for node in nodes:
+        # The other members carry out the fencing. A node fences itself only if it is the only member.
         attempt = fencer.attempt(node.name, members - {node.name} or members)
         if attempt.succeeds is None:
             doubts.append(attempt.obstacle)
@@ -71,6 +72,8 @@ def _unused(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
         ]
         replacements = [name for name in added if fencer.is_sufficient(name)]
         values = {"devices": listed(added), "host": node.name, "device": labs_device}
+        # The lab's device takes their place if it is the only level, or if there are no levels and it is
+        # enabled.
         if added and levels == ((labs_device,),):
             text = Text(
                 "{devices} is never used, because the only fencing level of {host} names {device}", **values

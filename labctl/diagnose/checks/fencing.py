@@ -48,6 +48,7 @@ def fencer_of(roster: Roster, facts: Facts, machine: str, cib: FenceSetup) -> Fe
     """Build the model that predicts which devices Pacemaker's fencer uses. machine, cib: from setup()."""
     source = facts.get(machine)
     policy = (source.configuration if isinstance(source, NodeFacts) else None) or ClusterPolicy()
+    # The status adds each device's agent and whether it is disabled, and the policy its location constraints.
     states = dict.fromkeys((device.id for device in cib.devices), DeviceState(agent=""))
     for resource in roster.view.resources if roster.view else ():
         if resource.fences:
@@ -58,7 +59,10 @@ def fencer_of(roster: Roster, facts: Facts, machine: str, cib: FenceSetup) -> Fe
 
 
 def is_labs(device: FenceDevice, machine: str) -> bool:
-    """Whether labctl.nodes.cluster.cib wrote this device for the machine; a user may choose the same id."""
+    """Whether this is the device that labctl.nodes.cluster.cib wrote for the machine.
+
+    A user may choose the same id, so labctl's unusual power_wait=0 must be there, too.
+    """
     return device.id == f"fence-{machine}" and device.options.get("power_wait") == "0"
 
 
@@ -159,6 +163,7 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
     if roster.lab.cib_text:  # `up` adds no device to a lab with its own CIB
         create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
         hint, restorable = in_node(asked, "pcs", "stonith", *create), False
+    # The user's own levels are at fault, and `up` does not rewrite them.
     if target and not restorable:
         hint = in_node(asked, "pcs", "stonith", "level", "clear", "target", target)
     good = Text("Fence devices for this node: {devices}.", devices=", ".join(usable))

@@ -36,5 +36,6 @@ def guards(node: NodeSpec, facts: NodeFacts) -> CheckResult:
         repairs.append((DIVERT,))
     if missing.mounts:
         repairs.append(MOUNT_AGAIN)
+    # A guard that only a boot can put in place cannot be repaired in the running node.
     hint = Fix(node.name, in_order(repairs)) if repairs and not missing.of_boot else RECREATE
     return judged(CHECK, node.name, problems, good=Text("The guards for the host are in place."), hint=hint)

@@ -118,6 +118,7 @@ def name_problems(lab: LabSpec, nodes: Iterable[NodeSpec], facts: NodeFacts) -> 
 def resolve(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """names.resolve: each node's names resolve to its address on the first cluster link, and to no other."""
     texts = name_problems(lab, lab.nodes, facts)
+    # Each node has its full name, its short name and its aliases.
     count = sum(2 + len(other.aliases) for other in lab.nodes)
     if node.is_plain and texts:
         # A role may write /etc/hosts, with one name for each node, on any of its networks.
@@ -151,6 +152,7 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         silent = CheckProblem(Text("chronyd is not responding."), clock_parts, clock_parts)
         return failed(check, node.name, silent, f"labctl logs {node.name}")
     if node.name == server.name:
+        # In NTP, the strata 0 and 16 mean that the clock is not synchronised (RFC 5905, section 7.3).
         if 0 < facts.stratum < 16:
             serves = Text("This node is the lab's time server (stratum {stratum}).", stratum=facts.stratum)
             return passed(check, node.name, serves)
@@ -159,6 +161,7 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     addresses = {str(nic.address) for nic in server.interfaces}
     source = next((source for source in facts.sources if source.address in addresses), None)
     values = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
+    # reach records which of the last polls were answered, and "*" marks the selected source (chronyc(1)).
     if source is not None and source.reach > 0:
         selected = Text("The clock is synchronised with {server}.", **values)
         not_selected = Text(

@@ -33,6 +33,7 @@ def partitions(roster: Roster, known: Mapping[str, Membership]) -> tuple[Partiti
     views = {name: view for name in ids if name in known and (view := known[name].view)}
 
     def sees(machine: str, other: str) -> bool:
+        """Whether one machine counts another as a member; according to corosync, or else to Pacemaker."""
         corosync = known[machine].corosync
         if corosync and corosync.members and ids[other]:
             return ids[other] in corosync.members

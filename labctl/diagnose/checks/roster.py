@@ -127,14 +127,17 @@ def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster,
 
     found: list[Roster] = []
     taken: set[str] = set()
+    # Each nodelist, the most credible first, becomes a cluster unless it has a machine of an earlier one.
     for name in sorted(nodelists, key=rank, reverse=True):
         if taken.isdisjoint(listed_machines[name]):
             taken |= listed_machines[name]
             found.append(_found_roster(lab, known[name].cluster_name, nodelists[name], known))
+    # Remote nodes are added afterwards, so that they take no machine that is a member somewhere.
     for index, roster in enumerate(found):
         remotes = machines.remotes(roster, taken)
         found[index] = replace(roster, entries=(*roster.entries, *remotes))
         taken.update(found[index].machines)
+    # A cluster of the lab file whose machines are all unused is still expected.
     found += [
         _described_roster(cluster, known)
         for cluster in lab.clusters

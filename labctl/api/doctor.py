@@ -96,27 +96,27 @@ def _findings() -> list[HostFinding]:
 
     The trials that start something need root, and are left out if a basic requirement is missing.
     """
-    kernel = lio_host.lacks(lio_host.inspect("", labs_root(), ""))
+    lio_obstacles = lio_host.lacks(lio_host.inspect("", labs_root(), ""))
     guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in load_lab("doctor").nodes]
-    machines = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
+    vm_findings = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
     findings = doctor.examine(state_root())
     if os.geteuid() == 0 and not any(finding.blocks for finding in findings):
         findings += host_trial.findings(doctor.existing(state_root()))
         findings += stored_state.findings()
-    return [*findings, choose.finding(kernel), *machines, _families()]
+    return [*findings, choose.finding(lio_obstacles), *vm_findings, _families_finding()]
 
 
-def _families() -> HostFinding:
+def _families_finding() -> HostFinding:
     message = Text(
         "tested distributions: {proven}; untested: {unproven}; --family auto tries: {auto}",
         proven=", ".join(name for name in families() if load_family(name).proven),
         unproven=", ".join(name for name in families() if not load_family(name).proven),
-        auto=Joined(", ", map(_with_end, auto_order.candidates(AUTO, ImageStore(image_store())))),
+        auto=Joined(", ", map(_with_end_of_life, auto_order.candidates(AUTO, ImageStore(image_store())))),
     )
     return HostFinding.of("families", True, message, required=False)
 
 
-def _with_end(name: str) -> str:
+def _with_end_of_life(name: str) -> str:
     end = load_family(name).end_of_life
     return Text("{family} (until {date})", family=name, date=str(end)) if end else name
 

@@ -30,8 +30,6 @@ class PowerResult(Result):
 @operation
 def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
     """Switch a node "off" or "on", or "cycle" it, as its BMC would. Raises UsageError, ActionFailed."""
-    from labctl.bubble.faults.record import active
-    from labctl.bubble.faults.registry import KINDS
 
     if action not in get_args(PowerAction):
         raise unknown(Text("power action"), action, get_args(PowerAction), code="power.unknown_action")
@@ -40,14 +38,7 @@ def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
     name = lab.description().node(node).name
     before = states(lab, [name]).get(name)
     if action != "off":
-        for injected in active(lab.paths):
-            kind = KINDS.get(injected.fault.kind)
-            if kind and kind.prevents_boot and name in injected.fault.nodes:
-                raise ActionFailed(
-                    Text("{node} cannot boot while fault {fault} is active.", node=name, fault=injected.id),
-                    fix=f"labctl fault heal {injected.id}{lab.flag}",
-                    code="power.held_by_fault",
-                )
+        _require_no_fault_against_boot(lab, name)
         if before is State.MISSING:
             raise ActionFailed(
                 Text("The container or VM of {node} does not exist.", node=name),
@@ -61,6 +52,21 @@ def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
     if action == "on" and before is State.FROZEN:  # it never lost power, so it is still frozen
         report_stopped_nodes(lab, [name])
     return PowerResult(lab=lab.name, node=name, power="off" if action == "off" else "on")
+
+
+def _require_no_fault_against_boot(lab: LabHandle, node: str) -> None:
+    """Raise ActionFailed if an active fault keeps this node powered off."""
+    from labctl.bubble.faults.record import active
+    from labctl.bubble.faults.registry import KINDS
+
+    for injected in active(lab.paths):
+        kind = KINDS.get(injected.fault.kind)
+        if kind and kind.prevents_boot and node in injected.fault.nodes:
+            raise ActionFailed(
+                Text("{node} cannot boot while fault {fault} is active.", node=node, fault=injected.id),
+                fix=f"labctl fault heal {injected.id}{lab.flag}",
+                code="power.held_by_fault",
+            )
 
 
 def states(lab: LabHandle, names: Iterable[str]) -> dict[str, State]:

@@ -134,9 +134,8 @@ def restore(lab: LabHandle, name: str, *, save: bool = True, lock_timeout: float
     save: False saves nothing, and deletes the current state first if the disk cannot hold both.
     """
     if in_exam(lab):
-        require_own_work(
-            lab, snapshot.load(lab.paths, name).created if name in snapshot.names(lab.paths) else None
-        )
+        created = snapshot.load(lab.paths, name).created if name in snapshot.names(lab.paths) else None
+        require_own_work(lab, created)
     progress = UpProgress(lab.context.say, lab.context.stage)
     paths, saved = lab.require_exists(), None
     if paths.course.exists() or in_exam(lab):

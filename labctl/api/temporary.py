@@ -60,9 +60,9 @@ class TemporaryLab:
         if options == self._options and self._lab.exists:
             return False
         # A start can take minutes to fail, so each set of options gets one attempt.
-        for failed, earlier in self._failures:
-            if failed == options:
-                raise earlier
+        for failed_options, earlier_error in self._failures:
+            if failed_options == options:
+                raise earlier_error
         self.remove()
         self._lab.context.say(Text("starting the temporary lab {lab}", lab=self._lab.name))
         if self._guarded:

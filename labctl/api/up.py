@@ -93,7 +93,7 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
     else:
         until = Until(options.until) if options.until else _default_until(lab, exercise)
     in_course = bool(exercise or exam)
-    boot_only = in_course and (exam or not options.until)
+    boot_only = in_course and (exam or not options.until)  # in an exercise, --until asks to build more
     request = UpRequest(
         lab.name,
         options,
@@ -172,8 +172,8 @@ def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
         lab = prepared.asked.lab
         if lab.has_vms and not request.dry_run:
             vms.require_host(lab, prepared.hypervisor)  # a lab that does not fit must not cost a build
-        asked = prepared.asked.model_copy(update={"lab": select(lab, request, progress)})
-        outcome = carry_out(replace(prepared, asked=asked), progress)
+        with_selection = prepared.asked.model_copy(update={"lab": select(lab, request, progress)})
+        outcome = carry_out(replace(prepared, asked=with_selection), progress)
         complete(request, progress)
         return outcome
     return carry_out(prepared, progress)

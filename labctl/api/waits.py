@@ -93,7 +93,8 @@ def wait_for_resource(
     """
     _require_choice(state, get_args(ResourceState))
     lab.require_cluster()
-    wanted, avoided = (name and _machine(lab, name).name for name in (on, not_on))
+    wanted = on and _machine(lab, on).name
+    avoided = not_on and _machine(lab, not_on).name
     if (state == "stopped" and (on or not_on)) or (wanted and wanted == avoided):
         raise UsageError(
             Text("The wait conditions contradict each other and can never be met."), code="wait.contradiction"
@@ -149,11 +150,8 @@ def _nodes_in_state(
     """
 
     def reached(instance: Resource) -> bool:
-        if (
-            instance.pending not in ("", "Monitoring")
-            or instance.failed
-            or view.lost.intersection(instance.nodes)
-        ):
+        is_changing = instance.pending not in ("", "Monitoring")
+        if is_changing or instance.failed or view.lost.intersection(instance.nodes):
             return False
         return instance.is_promoted if wanted == "promoted" else instance.is_settled
 
@@ -164,22 +162,16 @@ def _nodes_in_state(
         done = bool(in_state)
     else:
         # Every primitive must be started; of a clone, one instance is enough.
-        done = {_primitive(instance) for instance in in_state} == {
-            _primitive(instance) for instance in instances
-        }
+        done = set(map(_primitive, in_state)) == set(map(_primitive, instances))
     if not done:
-        found = (
-            " ".join(
-                [
-                    instance.id,
-                    "FAILED" if instance.failed else instance.role,
-                    *(_name_of(roster, n) for n in instance.nodes),
-                ]
-            )
-            for instance in instances
-        )
-        raise NotYet(", ".join(found))
+        raise NotYet(", ".join(_describe_instance(roster, instance) for instance in instances))
     return sorted({_name_of(roster, node) for instance in in_state for node in instance.nodes})
+
+
+def _describe_instance(roster: Roster, instance: Resource) -> str:
+    """Return an instance's id, role and nodes, e.g. "web Started node1"."""
+    role = "FAILED" if instance.failed else instance.role
+    return " ".join([instance.id, role, *(_name_of(roster, node) for node in instance.nodes)])
 
 
 def _primitive(instance: Resource) -> str:

@@ -74,12 +74,12 @@ def lost(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
 
 def interleaved(runs: Sequence[Run]) -> list[Run]:
     """Return the runs that an instance wrote after its successor had started, so that both were active."""
-    found, ended, current = [], set(), ""
+    found, replaced_instances, current_instance = [], set(), ""
     for run in runs:
-        if run.life == current:
+        if run.life == current_instance:
             continue
-        if run.life in ended:
+        if run.life in replaced_instances:
             found.append(run)
-        ended.add(current)
-        current = run.life
+        replaced_instances.add(current_instance)
+        current_instance = run.life
     return found

@@ -52,17 +52,17 @@ def warn_if_full(paths: LabPaths, warn: ProgressCallback) -> None:
 def explained(error: LabError | OSError, paths: LabPaths) -> LabError | None:
     """If a full disk has caused the error, return an error that says so and what to delete; else None."""
     if isinstance(error, OSError):
-        known = from_os(error) if is_full(error) else None
+        disk_error = from_os(error) if is_full(error) else None
     elif error.code in NO_SPACE:
-        known = error
+        disk_error = error
     elif error.code.startswith(OF_HELPERS) and (
         reported_full_disk(error.details) or is_disk_full(paths.root)
     ):
-        known = disk_full_error(paths)
+        disk_error = disk_full_error(paths)
     else:
-        known = None
-    if known:
+        disk_error = None
+    if disk_error:
         from labctl.lab.disk_use import what_to_delete  # slow to import
 
-        add_details(known, what_to_delete(paths))
-    return known
+        add_details(disk_error, what_to_delete(paths))
+    return disk_error

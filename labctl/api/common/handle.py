@@ -49,7 +49,9 @@ def operation(function: Callable[Concatenate[Subject, P], T]) -> Callable[Concat
         try:
             return unchecked(subject, *args, **kwargs)
         except (LabError, OSError) as error:
-            if ACTIVE.get() is None and (better := _for_full_disk(error, subject)):  # the outermost one
+            # Operations call each other, and only the outermost one looks for a full disk behind an error.
+            is_outermost = ACTIVE.get() is None
+            if is_outermost and (better := _for_full_disk(error, subject)):
                 raise better from None
             raise
 

@@ -89,21 +89,7 @@ class LabExam:
         with self._exclusive(lock_timeout):
             current = open_exam.load(self.lab.paths)
             if current is None:
-                exam, interrupted = read_exam(file, self.directories), self._interrupted()
-                if interrupted and _is_asked_for(interrupted, exam.id, seed, minutes):
-                    self._continue(exam, interrupted, save, lock_timeout)
-                # A student may give up their own sitting for another paper, but not an assigned one.
-                elif interrupted and (
-                    interrupted.assigned or (file is None and seed in (None, interrupted.seed))
-                ):
-                    raise (
-                        self._in_progress(interrupted)
-                        if interrupted.exam == exam.id
-                        else self._file_needed(interrupted)
-                    )
-                else:
-                    seed = random_seed() if seed is None else seed
-                    self._begin(exam, seed, minutes, assigned=False, save=save, lock_timeout=lock_timeout)
+                self._begin_or_continue(file, seed, minutes, save, lock_timeout)
             else:
                 name = read_exam(file, self.directories).id if file else current.paper.id
                 if not _is_asked_for(current.sitting, name, seed, minutes):
@@ -179,6 +165,29 @@ class LabExam:
                 code="exam.none_open",
             )
         return status
+
+    def _begin_or_continue(
+        self,
+        file: Path | str | None,
+        seed: int | None,
+        minutes: int | None,
+        save: bool | None,
+        lock_timeout: float,
+    ) -> None:
+        """Continue the interrupted sitting if it matches the options of start(), or else begin a new one."""
+        exam, interrupted = read_exam(file, self.directories), self._interrupted()
+        if interrupted:
+            if _is_asked_for(interrupted, exam.id, seed, minutes):
+                self._continue(exam, interrupted, save, lock_timeout)
+                return
+            # A student may give up their own sitting for another paper, but not one that a teacher assigned.
+            wants_other_paper = file is not None or seed not in (None, interrupted.seed)
+            if interrupted.assigned or not wants_other_paper:
+                if interrupted.exam == exam.id:
+                    raise self._in_progress(interrupted)
+                raise self._file_needed(interrupted)
+        seed = random_seed() if seed is None else seed
+        self._begin(exam, seed, minutes, assigned=False, save=save, lock_timeout=lock_timeout)
 
     def _interrupted(self) -> Sitting | None:
         """Return the sitting whose lab was removed while its clock still runs. Call it if no exam is open."""

@@ -14,20 +14,20 @@ PORT = 5403  # corosync-qnetd(8)
 def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
     """qnetd.answers: the corosync-qnetd of this machine answers every member that is running."""
     check, address = "qnetd.answers", str(host.address(lab.cluster.links[0]))
-    answers = {
+    error_by_member = {
         node.name: answer.qnetd[address]
         for node in lab.members
         if isinstance(answer := facts.get(node.name), NodeFacts) and address in answer.qnetd
     }
-    if not answers:
+    if not error_by_member:
         return skipped(
             check, host.name, Text("No cluster node is running, so the quorum server cannot be tested.")
         )
-    reasons: dict[str, list[str]] = {}
+    members_by_error: dict[str, list[str]] = {}
     # A member's answer is the error of its connection, and empty if it could connect.
-    for node, reason in answers.items():
+    for node, reason in error_by_member.items():
         if reason:
-            reasons.setdefault(reason, []).append(node)
+            members_by_error.setdefault(reason, []).append(node)
     values = {"host": host.name, "port": PORT}
     problems = [
         CheckProblem(
@@ -40,7 +40,7 @@ def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
             QUORUM_DEVICE,
             of_machines([host.name, *nodes], "reach") | of_unit(host.name, "corosync-qnetd"),
         )
-        for reason, nodes in reasons.items()
+        for reason, nodes in members_by_error.items()
     ]
     answer = facts.get(host.name)
     daemon = answer.unit("corosync-qnetd") if isinstance(answer, NodeFacts) else None
@@ -50,7 +50,7 @@ def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
         hint = in_node(host.name, "nft", "list", "ruleset")
     good = Text(
         "{count} cluster nodes can connect to corosync-qnetd on TCP port {port}.",
-        count=len(answers),
+        count=len(error_by_member),
         port=PORT,
     )
     return judged(check, host.name, problems, good=good, hint=hint)

@@ -68,10 +68,12 @@ def members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> 
     ]
     # The hint removes members that have no machine, or else starts those that are not running.
     hint = look = in_node(node.name, "corosync-quorumtool", "-s")
-    others = [facts.get(member.machine) for member in absent]
-    if gone := [member.name for member in absent if not member.machine]:
-        hint = in_node(node.name, "pcs", "cluster", "node", "remove", *gone, "--skip-offline", "--force")
-    elif not all(isinstance(other, NodeFacts) and other.corosync for other in others):
+    facts_of_absent = [facts.get(member.machine) for member in absent]
+    if without_machine := [member.name for member in absent if not member.machine]:
+        hint = in_node(
+            node.name, "pcs", "cluster", "node", "remove", *without_machine, "--skip-offline", "--force"
+        )
+    elif not all(isinstance(other, NodeFacts) and other.corosync for other in facts_of_absent):
         hint = "labctl up"
     elif absent:  # corosync runs there, so the links tell more
         hint = links(roster, facts, node, answer, labs_own=False).hint or hint
@@ -87,26 +89,28 @@ def internal_only(roster: Roster, node: NodeSpec, answer: NodeFacts, *, labs_own
     check = "corosync.internal-only"
     if answer.corosync is None or not answer.corosync.links:
         return _not_responding(check, node)
-    wanted = dict(enumerate(roster.lab.cluster.links if labs_own else ()))
-    networks = {str(nic.address): nic.network for nic in node.interfaces}
-    used = {link.number: _resolved(link.address, answer) for link in answer.corosync.links}
+    network_by_link = dict(enumerate(roster.lab.cluster.links if labs_own else ()))
+    network_by_address = {str(nic.address): nic.network for nic in node.interfaces}
+    address_by_link = {link.number: _resolved(link.address, answer) for link in answer.corosync.links}
 
     def is_wrong(number: int, address: str) -> bool:
-        if number in wanted:
-            return networks.get(address) != wanted[number]
+        if number in network_by_link:
+            return network_by_address.get(address) != network_by_link[number]
         return address.startswith("127.")
 
     problems = [
         Text(
             "corosync link {number} uses address {found} instead of {right}",
             number=number,
-            right=node.address(wanted.get(number, roster.lab.cluster.links[0])),
+            right=node.address(network_by_link.get(number, roster.lab.cluster.links[0])),
             found=address,
         )
-        for number, address in used.items()
+        for number, address in address_by_link.items()
         if is_wrong(number, address)
     ]
-    names = ", ".join(dict.fromkeys(networks.get(address, address) for address in used.values()))
+    names = ", ".join(
+        dict.fromkeys(network_by_address.get(address, address) for address in address_by_link.values())
+    )
     good = Text("corosync uses only these networks: {networks}.", networks=names)
     hint = f"labctl exec {node.name} -- cat /etc/corosync/corosync.conf"
     ring = of_machine(node.name, "ring")
@@ -127,11 +131,11 @@ def quorum(roster: Roster, facts: Facts) -> CheckResult:
         return failed("quorum", None, silent, "labctl up")
     problems: list[str | CheckProblem] = []
     hint: str | Fix = "labctl up"
-    alike: dict[tuple[object, ...], list[str]] = {}  # what several nodes say is reported once
+    nodes_by_report: dict[tuple[object, ...], list[str]] = {}  # what several nodes say is reported once
     for name, found in answers.items():
         report = (found.quorate, found.total_votes, found.expected_votes, found.flags, *found.members)
-        alike.setdefault(report, []).append(name)
-    for names in alike.values():
+        nodes_by_report.setdefault(report, []).append(name)
+    for names in nodes_by_report.values():
         found = answers[names[0]]
         values = {"node": ", ".join(names), "votes": found.total_votes, "expected": found.expected_votes}
         if found.waits_for_all:

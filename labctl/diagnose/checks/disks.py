@@ -112,16 +112,16 @@ def session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
 def disks(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """storage.disks: the node has every disk by its name, in its size, and can read it now."""
     problems = []
-    right = {disk.name: disk.size * MIB for disk in lab.storage.disks}
-    if node.runtime.own_kernel and sorted(right.values()) == sorted(
-        seen.size for seen in facts.disks.values()
-    ):
-        right = {name: seen.size for name, seen in facts.disks.items()}  # its kernel chose the names
+    expected_sizes = {disk.name: disk.size * MIB for disk in lab.storage.disks}
+    found_sizes = {name: seen.size for name, seen in facts.disks.items()}
+    # A virtual machine's kernel chooses the device names, so the right sizes may be there under other names.
+    if node.runtime.own_kernel and sorted(expected_sizes.values()) == sorted(found_sizes.values()):
+        expected_sizes = found_sizes
     for disk in lab.storage.disks:
         seen = facts.disks.get(disk.name)
         if seen is None:
             problems.append(Text("/dev/{disk} does not exist", disk=disk.name))
-        elif seen.size != right[disk.name]:
+        elif seen.size != expected_sizes[disk.name]:
             problems.append(
                 Text(
                     "the size of /dev/{disk} is {found:.0f} MiB instead of {right} MiB",
@@ -146,8 +146,8 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
     A virtual machine's kernel names disks in the order in which it finds them (sd(4) is asynchronous). So
     there it is enough that it has the same disks, under any names.
     """
-    seen = {disk.name: _disk_by_node(lab, facts, disk.name) for disk in lab.storage.disks}
-    if not any(len(found) > 1 for found in seen.values()):
+    disks_by_device = {disk.name: _disk_by_node(lab, facts, disk.name) for disk in lab.storage.disks}
+    if not any(len(found) > 1 for found in disks_by_device.values()):
         return skipped(
             "storage.same",
             None,
@@ -156,15 +156,16 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
                 " `storage.disks`."
             ),
         )
-    nodes = {node for found in seen.values() for node, _ in found}
+    nodes = {node for found in disks_by_device.values() for node, _ in found}
     wwns_per_node = [
-        {disk.wwn for found in seen.values() for owner, disk in found if owner == node} for node in nodes
+        {disk.wwn for found in disks_by_device.values() for owner, disk in found if owner == node}
+        for node in nodes
     ]
-    same_disks = all(wwns == wwns_per_node[0] for wwns in wwns_per_node)
+    all_have_same_disks = all(wwns == wwns_per_node[0] for wwns in wwns_per_node)
     containers = {node.name for node in lab.members if not node.runtime.own_kernel}
     problems: list[str] = []
     renamed: list[str] = []
-    for name, found in seen.items():
+    for name, found in disks_by_device.items():
         nodes_by_wwn = {
             wwn: ", ".join(node for node, disk in found if disk.wwn == wwn)
             for wwn in sorted({disk.wwn for _, disk in found})
@@ -177,7 +178,7 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
         if "" in nodes_by_wwn:
             values = {"disk": name, "nodes": nodes_by_wwn[""]}
             problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **values))
-        elif len(nodes_by_wwn) > 1 and same_disks and containers_agree:
+        elif len(nodes_by_wwn) > 1 and all_have_same_disks and containers_agree:
             renamed.append(Joined(": ", [name, where]))
         elif len(nodes_by_wwn) > 1:
             problems.append(

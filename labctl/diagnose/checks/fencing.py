@@ -140,7 +140,8 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
     usable = in_levels or [device.id for device in cib.devices if device.covers(node.name)]
     if not usable and cib.watchdog:
         return passed(check, node.machine, Text("The node fences itself with its watchdog (SBD)."))
-    breaks, needs_level = of_name("fencing", node.name), not in_levels and not has_own_order(node, cib)
+    breaks = of_name("fencing", node.name)
+    needs_level = not in_levels and not has_own_order(node, cib)
     problems = [
         CheckProblem(text, breaks)
         for name in usable
@@ -148,13 +149,14 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
     ]
     look = in_node(asked, "pcs", "stonith", "config")
     if not usable and (misnaming := misnaming_device(cib, node.name)):
+        device_id, wrong_name = misnaming
         text = Text(
             "fence device {device} lists {found}, but the cluster calls that node {host}.",
-            device=misnaming[0],
-            found=misnaming[1],
+            device=device_id,
+            found=wrong_name,
             host=node.name,
         )
-        return failed(check, node.machine, CheckProblem(text, breaks), f"{look} {misnaming[0]}")
+        return failed(check, node.machine, CheckProblem(text, breaks), f"{look} {device_id}")
     if not usable:
         all_devices = of_cluster(roster.name, "devices")  # one `up` adds all that are missing
         text = Text("no fence device is configured to fence {host}", host=node.name)
@@ -209,63 +211,65 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
         return skipped(check, None, NO_CLUSTER)
     asked, cib = fence_setup
     # Started instances are sorted last, so that a clone counts as started if any instance is.
-    state = {
+    status_by_id = {
         resource.id.partition(":")[0]: resource
         for resource in sorted(view.resources, key=lambda instance: instance.is_started)
     }
     active_nodes = {node.name for node in view.nodes if node.online and not (node.standby or node.remote)}
     problems: list[CheckProblem] = []
-    repairs: list[Sequence[str]] = []
+    repairs: list[Sequence[str]] = []  # commands that `up` may run
     hint: str | Fix = "labctl up"
     look = in_node(asked, "pcs", "stonith", "status")
     restorable = False
     fencer = fencer_of(roster, facts, asked, cib)
     needed = [device for device in cib.devices if _is_needed(roster, fencer, device)]
     for device in needed:
-        found = state.get(device.id)
+        status = status_by_id.get(device.id)
+        device_part = of_name("device", device.id)
         is_labs_device = any(is_labs(device, machine) for machine in roster.machines)
-        if found and (banned := _banned_everywhere(asked, facts, found, device)):
+        if status and (banned := _banned_everywhere(asked, facts, status, device)):
             reason, command = banned
-            problems.append(
-                CheckProblem(reason, of_name("device", device.id), of_name("constraint", device.id))
-            )
+            problems.append(CheckProblem(reason, device_part, after=of_name("constraint", device.id)))
             hint = command or hint
-        elif found and not found.runs and not found.disabled and active_nodes <= {*device.banned}:
+        elif status and not status.runs and not status.disabled and active_nodes <= set(device.banned):
             continue  # it has no node to run on at present, but can still fence
-        elif text := _state_problem(device, found, labs=is_labs_device):
-            after = _parts_stopping(roster, cib, view, found) if found and not found.disabled else frozenset()
-            problems.append(CheckProblem(text, of_name("device", device.id), after))
-            look, restorable = f"labctl why {device.id}", restorable or is_labs_device
-            repair = _repair_command(view, found) if found else ()
-            if found and found.disabled and not is_labs_device:  # the user's decision
+        elif text := _state_problem(device, status, labs=is_labs_device):
+            after = (
+                _parts_stopping(roster, cib, view, status) if status and not status.disabled else frozenset()
+            )
+            problems.append(CheckProblem(text, device_part, after))
+            look = f"labctl why {device.id}"
+            restorable = restorable or is_labs_device
+            repair = _repair_command(view, status) if status else ()
+            if status and status.disabled and not is_labs_device:  # the user's decision, which `up` keeps
                 hint = in_node(asked, *repair)
             elif repair:
                 repairs.append(repair)
-            else:
-                hint = hint if is_labs_device else look
+            elif not is_labs_device:
+                hint = look
     if repairs:
         hint = Fix(asked, in_order(repairs))
     if not cib.devices and not cib.watchdog:
         problems.append(
             CheckProblem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))
         )
-    for target in view.being_fenced:
-        actions = {
-            fencing.action
-            for fencing in view.fencings
-            if (fencing.target, fencing.status) == (target, "pending")
-        }
-        text = (
-            Text("{host} is being unfenced", host=target)
-            if actions == {"on"}
-            else Text("{host} is being fenced", host=target)
-        )
-        problems.append(
-            CheckProblem(text, after=of_name("node", target) | of_cluster(roster.name, "unfencing"))
-        )
+    if view.being_fenced:
+        problems += [_pending_fencing_problem(roster, view, target) for target in view.being_fenced]
         hint = in_node(asked, "pcs", "stonith", "history")
     good = Text("{count} fence devices are started.", count=len(needed))
     return replace(judged(check, None, problems, good=good, hint=hint, look=look), restorable=restorable)
+
+
+def _pending_fencing_problem(roster: Roster, view: ClusterView, target: str) -> CheckProblem:
+    """Report that a node is being fenced, or unfenced if "on" is its only pending action."""
+    actions = {
+        fencing.action for fencing in view.fencings if (fencing.target, fencing.status) == (target, "pending")
+    }
+    if actions == {"on"}:
+        text = Text("{host} is being unfenced", host=target)
+    else:
+        text = Text("{host} is being fenced", host=target)
+    return CheckProblem(text, after=of_name("node", target) | of_cluster(roster.name, "unfencing"))
 
 
 def _is_needed(roster: Roster, fencer: FencerModel, device: FenceDevice) -> bool:

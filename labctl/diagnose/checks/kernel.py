@@ -65,8 +65,8 @@ def limits(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
         is_failing = not containers.isdisjoint(_failing_nodes(view, resource))
         # With some virtual machines, the resource may be meant for those. A fence device can be started
         # without being able to fence.
-        is_futile = not lab.has_vms and (resource.fences or not _has_started(view, resource))
-        if not resource.disabled and (is_failing or is_futile):
+        can_never_work = not lab.has_vms and (resource.fences or not _has_started(view, resource))
+        if not resource.disabled and (is_failing or can_never_work):
             affected.setdefault(feature, {})[name] = resource
     return [
         KernelLimit(

@@ -40,7 +40,7 @@ def _faulty_interfaces(
     """
     for wanted in node.interfaces:
         name, network = wanted.name, wanted.network
-        right = f"{wanted.address}/{lab.network(network).subnet.prefixlen}"
+        expected = f"{wanted.address}/{lab.network(network).subnet.prefixlen}"
         nic = facts.nics.get(name)
         if nic is None:
             text = Text("interface {name} (network {network}) is missing", name=name, network=network)
@@ -48,15 +48,15 @@ def _faulty_interfaces(
         elif not nic.up:
             text = Text("interface {name} (network {network}) is down", name=name, network=network)
             yield network, text, Fix(node.name, ("ip", "link", "set", name, "up"))
-        elif right not in nic.addresses:
+        elif expected not in nic.addresses:
             text = Text(
                 "interface {name} (network {network}) should have address {right}, but has {found}",
                 name=name,
                 network=network,
-                right=right,
+                right=expected,
                 found=", ".join(nic.addresses) or Text("no address"),
             )
-            yield network, text, Fix(node.name, ("ip", "address", "replace", right, "dev", name))
+            yield network, text, Fix(node.name, ("ip", "address", "replace", expected, "dev", name))
 
 
 def addresses(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:

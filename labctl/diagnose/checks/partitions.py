@@ -39,6 +39,7 @@ def partitions(roster: Roster, known: Mapping[str, Membership]) -> tuple[Partiti
             return ids[other] in corosync.members
         return roster.name_of(other) in views[machine].online
 
+    # Each round takes the most reliable of the remaining nodes, and all that are together with it.
     found, remaining = [], dict(views)
     while name := authoritative_node(
         {roster.name_of(machine) or machine: view for machine, view in remaining.items()}

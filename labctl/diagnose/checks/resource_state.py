@@ -55,11 +55,11 @@ def stopped(view: ClusterView) -> list[Resource]:
 
 def unmanaged(view: ClusterView) -> list[Resource]:
     """Running resources that are explicitly unmanaged, rather than blocked or in maintenance mode."""
-    resting = {node.name for node in view.nodes if node.maintenance or view.maintenance}
+    in_maintenance = {node.name for node in view.nodes if node.maintenance or view.maintenance}
     found = {
         resource.id: resource
         for resource in view.resources
-        if resource.runs and resting.isdisjoint(resource.nodes)
+        if resource.runs and in_maintenance.isdisjoint(resource.nodes)
     }
     return [resource for resource in found.values() if not (resource.managed or resource.blocked)]
 

@@ -29,6 +29,7 @@ from labctl.diagnose.checks.result import (
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.status import ClusterView
 from labctl.pacemaker.cib.policy import ClusterPolicy
 
 LeftOverKind = Literal["ban", "demotion", "stay"]
@@ -96,16 +97,24 @@ def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) 
             continue
         problems.append(problem(text, resource.id, resource.nodes))
         failed_ids.append(resource.id)
-    devices = {resource.id for resource in view.resources if resource.fences}
-    kind = "stonith" if failed_ids and failed_ids[0] in devices else "resource"
-    only = failed_ids[:1] if len(set(failed_ids)) == 1 else []
-    clean = Fix(node, ("pcs", kind, "cleanup", *only))
     # A user's resource has to be repaired first, so its hint shows the cause.
     evidence = next((operation.cause.command for operation in operations if operation.cause), "")
-    hint = evidence or (clean if (devices | remotes).issuperset(failed_ids) else in_node(node, *clean.argv))
+    hint = evidence or _cleanup_hint(node, view, failed_ids, remotes)
     good = Text("None of the {count} resources has a failed action.", count=len(view.resources))
     look = f"labctl why {failed_ids[0]}" if failed_ids else ""
     return judged("resources.failed", None, problems, good=good, hint=hint, look=look)
+
+
+def _cleanup_hint(node: str, view: ClusterView, failed_ids: list[str], remotes: set[str]) -> str | Fix:
+    """Return the command that clears these resources' failures.
+
+    It is a Fix, which `up` may run, if only fence devices and the connections to remote nodes have failed.
+    """
+    devices = {resource.id for resource in view.resources if resource.fences}
+    pcs_noun = "stonith" if failed_ids and failed_ids[0] in devices else "resource"
+    single_resource = failed_ids[:1] if len(set(failed_ids)) == 1 else []  # without a name, pcs cleans up all
+    argv = ("pcs", pcs_noun, "cleanup", *single_resource)
+    return Fix(node, argv) if (devices | remotes).issuperset(failed_ids) else in_node(node, *argv)
 
 
 def _units(roster: Roster, resource: str, nodes: Sequence[str]) -> frozenset[Part]:
@@ -184,14 +193,12 @@ def boot(roster: Roster, facts: Facts, answer: NodeFacts) -> CheckResult:
         )
         for node, unit, resource in started_twice
     ]
+    units_by_machine: dict[str, list[str]] = {}
+    for machine, unit, _ in started_twice:
+        units_by_machine.setdefault(machine, []).append(unit)
     hint = " && ".join(
-        in_node(
-            machine,
-            "systemctl",
-            "disable",
-            *dict.fromkeys(unit for on, unit, _ in started_twice if on == machine),
-        )
-        for machine in dict.fromkeys(machine for machine, _, _ in started_twice)
+        in_node(machine, "systemctl", "disable", *dict.fromkeys(units))
+        for machine, units in units_by_machine.items()
     )
     good = Text("No service that the cluster manages is also enabled in systemd.")
     return judged("resources.boot", None, problems, good=good, hint=hint)

@@ -37,17 +37,17 @@ def running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagnoses) 
     for gap in placement_gaps(view, config):
         diagnosis = _diagnosis(view, gap, diagnoses)
         problems.append(
-            CheckProblem(describe_gap(view, gap, diagnosis), after=_explaining(roster, gap, diagnosis))
+            CheckProblem(describe_gap(view, gap, diagnosis), after=_explaining_parts(roster, gap, diagnosis))
         )
         reasons += diagnosis.reasons
         names.append(gap.names[0])
     for resource in unmanaged(view):
-        reasons.append(_unmanaged(resource))
+        reasons.append(_unmanaged_reason(resource))
         problems.append(CheckProblem(reasons[-1].text))
         names.append(resource.id)
     look = f"labctl why {names[0]}" if names else ""
     hint = _repair(node, reasons) or look
-    return judged("resources.running", None, problems, good=_all_run(view), hint=hint, look=look)
+    return judged("resources.running", None, problems, good=_passed_message(view), hint=hint, look=look)
 
 
 def _diagnosis(view: ClusterView, gap: PlacementGap, diagnoses: Diagnoses) -> PlacementDiagnosis:
@@ -75,7 +75,7 @@ def describe_gap(view: ClusterView, gap: PlacementGap, diagnosis: PlacementDiagn
     return Joined("", [text, " (", diagnosis.text, ")"]) if diagnosis.text else text
 
 
-def _explaining(roster: Roster, gap: PlacementGap, diagnosis: PlacementDiagnosis) -> frozenset[Part]:
+def _explaining_parts(roster: Roster, gap: PlacementGap, diagnosis: PlacementDiagnosis) -> frozenset[Part]:
     """Return the parts whose repair would remove one of the reasons, and so let the resources start."""
     view = roster.view or NOTHING
     parts = [of_cluster(roster.name, aspect) for aspect in ("quorum", "maintenance", "unfencing")]
@@ -98,7 +98,7 @@ def _explaining(roster: Roster, gap: PlacementGap, diagnosis: PlacementDiagnosis
     return frozenset[Part]().union(*parts)
 
 
-def _unmanaged(resource: Resource) -> PlacementReason:
+def _unmanaged_reason(resource: Resource) -> PlacementReason:
     text = Text(
         "{resource} is running, but is unmanaged, so the cluster will not recover it", resource=resource.id
     )
@@ -117,7 +117,7 @@ def _repair(node: str, reasons: Sequence[PlacementReason]) -> str | Fix:
     return "labctl up" if reason.code in REPAIRED_BY_UP else ""
 
 
-def _all_run(view: ClusterView) -> str:
+def _passed_message(view: ClusterView) -> str:
     """Return the message of the passed check."""
     count = len({resource.id for resource in view.resources if is_up(resource) and not resource.fences})
     text = Text("Running resources, not counting fence devices: {count}.", count=count)

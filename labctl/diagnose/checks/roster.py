@@ -166,12 +166,14 @@ def _found_roster(
     """Return the roster of a cluster whose corosync.conf was found on the machines."""
     names = {member.machine for member in members}
     nodes = [node for node in lab.nodes if node.name in names]
-    view = lab.cluster_of(nodes[0]) if nodes[0].is_member else lab.clusters[0]
+    cluster_spec = lab.cluster_of(nodes[0]) if nodes[0].is_member else lab.clusters[0]
     # The user has built the cluster from other machines than the lab file says.
-    if tuple(nodes) != view.nodes:
-        same = {"role": "member", "cluster": view.nodes[0].cluster}
-        view = view.model_copy(update={"nodes": tuple(node.model_copy(update=same) for node in nodes)})
-    return _with_reference(Roster(view, name, members, found=True), known)
+    if tuple(nodes) != cluster_spec.nodes:
+        as_member = {"role": "member", "cluster": cluster_spec.nodes[0].cluster}
+        cluster_spec = cluster_spec.model_copy(
+            update={"nodes": tuple(node.model_copy(update=as_member) for node in nodes)}
+        )
+    return _with_reference(Roster(cluster_spec, name, members, found=True), known)
 
 
 def _described_roster(cluster: LabSpec, known: Mapping[str, Membership]) -> Roster:
@@ -225,14 +227,14 @@ class _Machines:
 
         It is empty if the machine itself is not in it.
         """
-        by_pacemaker = {
+        pacemaker_name_by_id = {
             node.id: node.name for node in (membership.view.nodes if membership.view else ()) if node.name
         }
         found = []
         for listed in membership.nodelist:
             by_address = (self.at(address, membership) for address in listed.addresses or (listed.name,))
             its_machine = self._machine_running(listed) or next(filter(None, by_address), "")
-            name = by_pacemaker.get(str(listed.id)) or self._node_name(listed, its_machine)
+            name = pacemaker_name_by_id.get(str(listed.id)) or self._node_name(listed, its_machine)
             found.append(ClusterMember(name, its_machine, "member", listed.id, listed.addresses))
         return tuple(found) if any(member.machine == machine for member in found) else ()
 

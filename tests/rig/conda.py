@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
+import os
 import sys
 from pathlib import Path
 
@@ -62,3 +63,5 @@ async def _install(specs, directory, prefix):
 if __name__ == "__main__":
     root, prefix, *specs = sys.argv[1:]
     provide(specs, Path(root + prefix), prefix)
+    # rattler's worker threads may still call into Python, which aborts a process that is finalizing.
+    os._exit(0)

@@ -11,12 +11,12 @@ from labctl.base.text import Text, listed
 from labctl.diagnose.checks.cluster import trouble
 from labctl.diagnose.checks.resource_state import is_starting, is_up
 from labctl.diagnose.checks.result import CheckResult
-from labctl.pacemaker.status import ClusterNode
 from labctl.diagnose.checks.roster import ClusterMember, roster_of, rosters
 from labctl.diagnose.checks.timeline import concerning, last_fencing
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, ProbeFailure
 from labctl.pacemaker.log_events import LogEvent
+from labctl.pacemaker.status import ClusterNode
 
 # Checks of the whole cluster whose messages have the short names; a fence device is called by its node's.
 BY_SHORT_NAME = frozenset(

@@ -210,11 +210,7 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
     if view is None or fence_setup is None:
         return skipped(check, None, NO_CLUSTER)
     asked, cib = fence_setup
-    # Started instances are sorted last, so that a clone counts as started if any instance is.
-    status_by_id = {
-        resource.id.partition(":")[0]: resource
-        for resource in sorted(view.resources, key=lambda instance: instance.is_started)
-    }
+    status_by_id = _status_by_id(view)
     active_nodes = {node.name for node in view.nodes if node.online and not (node.standby or node.remote)}
     problems: list[CheckProblem] = []
     repairs: list[Sequence[str]] = []  # commands that `up` may run
@@ -245,8 +241,8 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
                 hint = in_node(asked, *repair)
             elif repair:
                 repairs.append(repair)
-            elif not is_labs_device:
-                hint = look
+            else:
+                hint = hint if is_labs_device else look  # `up` writes only the lab's own devices again
     if repairs:
         hint = Fix(asked, in_order(repairs))
     if not cib.devices and not cib.watchdog:
@@ -258,6 +254,12 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
         hint = in_node(asked, "pcs", "stonith", "history")
     good = Text("{count} fence devices are started.", count=len(needed))
     return replace(judged(check, None, problems, good=good, hint=hint, look=look), restorable=restorable)
+
+
+def _status_by_id(view: ClusterView) -> dict[str, Resource]:
+    """Map each primitive to its status. A clone has that of a started instance, if there is one."""
+    started_last = sorted(view.resources, key=lambda instance: instance.is_started)
+    return {resource.id.partition(":")[0]: resource for resource in started_last}
 
 
 def _pending_fencing_problem(roster: Roster, view: ClusterView, target: str) -> CheckProblem:

@@ -29,8 +29,8 @@ from labctl.diagnose.checks.result import (
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.status import ClusterView
 from labctl.pacemaker.cib.policy import ClusterPolicy
+from labctl.pacemaker.status import ClusterView
 
 LeftOverKind = Literal["ban", "demotion", "stay"]
 

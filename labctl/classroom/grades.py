@@ -73,6 +73,7 @@ def _student_status(
         exam = None
     elif exam:
         name = ""
+    # `attempt` is the exercise's record, and `activity` has its last grading. Both are None for an exam.
     attempt = export.exercises.get(name)
     activity = export.activity.get(name)
     stage = _progress(attempt, activity) if attempt else None

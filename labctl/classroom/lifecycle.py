@@ -43,6 +43,7 @@ def up(
         _require_students(store.load(command="up"))
 
     def with_changes(record: ClassRecord) -> ClassRecord:
+        """Apply the roster, the class file and the options to a record."""
         if description:
             record = description.merged_into(record).with_roster(description.entries)[0]
         incus = IncusSettings.with_remotes(record.incus, remotes)

@@ -106,6 +106,7 @@ class StartExamTask(ReplacingTask):
     again: bool = False
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
+        """Start the exam, and return the grading of the exercise that it has ended, if it has ended one."""
         graded = _grade_last(lab, spec)
         lab.exam(spec.courses).assign(
             self.exam,
@@ -145,6 +146,7 @@ class Reset(ReplacingTask):
     recreate: bool = False
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
+        """Reset the lab, and return the grading of the exercise that was open in it, if any."""
         exercise, graded = attempt_state(lab).active, _grade_last(lab, spec)
         if self.recreate or not lab.exists:
             lab.down(lock_timeout=LOCK_SECONDS)

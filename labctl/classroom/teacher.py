@@ -107,6 +107,11 @@ class Teacher:
         await asyncio.gather(*filter(None, (self._task, self._survey)), return_exceptions=True)
 
     async def _status(self, request: Request) -> Response:
+        """Answer with the teacher's table.
+
+        A survey of the labs that takes too long finishes in the background.
+        """
+
         async def survey() -> None:
             self._labs = await call(grades.survey, self._context, self._store, self._place)
 

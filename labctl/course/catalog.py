@@ -69,7 +69,7 @@ class Catalog:
         return [exercise.id for exercise in self.exercises]
 
     def of_day(self, day: str) -> tuple[Exercise, ...]:
-        """The exercises of a day or of the beginners' path, in order."""
+        """Return the exercises of a day in order, or those of the beginners' path if `day` is PATH."""
         if day == PATH:
             ranked = sorted(
                 (list(STAGES).index(exercise.stage), exercise.path, exercise.id, exercise)
@@ -84,6 +84,7 @@ class Catalog:
 
         Raises UsageError, or BadFile if it is a teacher's exercise whose file has errors.
         """
+        # The last part is a case only if the part before it names an exercise that has cases.
         without_case, _, case = word.rpartition("/")
         if with_cases := [
             exercise
@@ -103,6 +104,7 @@ class Catalog:
                 fix=f"labctl exercise {named[0].id}",
                 code="exercise.ambiguous_name",
             )
+        # A teacher's invalid file is left out of the catalog, so report its errors instead of "unknown".
         if mistakes := [
             mistake for mistake in self.broken if Path(mistake.where.file).stem == word.rpartition("/")[2]
         ]:
@@ -175,6 +177,7 @@ def read_file(
         return None, None, mistakes
     if day_dirs:
         course_dir = whole_course(course_dir, _day(root))
+    # The cases of an exercise may be in files of their own.
     root, in_cases = cases.with_files(root, path, most=MAX_BYTES)
     is_lesson = isinstance(root.value, Mapping) and "experiment" in root.value
     model = LessonExercise if is_lesson else Exercise
@@ -189,7 +192,11 @@ def to_model(
     check: Callable[[M], Iterable[Problem]],
     mistakes: Sequence[Mistake],
 ) -> tuple[M | None, Item, list[Mistake]]:
-    """Inline a tree's scripts, validate it, and check it. mistakes: those found while reading it."""
+    """Turn a YAML tree into a model: inline its script files, validate it, and then run `check` on it.
+
+    Returns the model or None, the tree with its scripts, and all errors. mistakes: those found while reading
+    the tree; with any, it is not validated.
+    """
     root, in_scripts = script_files.expand(root, course_dir)
     if mistakes or in_scripts:
         return None, root, [*mistakes, *in_scripts]
@@ -238,6 +245,7 @@ def read_all(
     """
     loaded, errors = [], []
     seen: dict[str, Path] = {}
+    # A file that was named twice, e.g. through a link, is read once.
     for path in {path.resolve(): path for path in sources}.values():
         exercise, tree, mistakes = read_file(path, sources[path], variables, day_dirs=day_dirs)
         errors += mistakes

@@ -26,9 +26,10 @@ FENCE_AGENT = re.compile(r"\bstonith create \S+ (fence_\w+)")
 
 
 def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
-    """The contents that the built-in exercises offered on this family rely on.
+    """Collect the units, paths, programs and agents that the built-in exercises need in a family's image.
 
-    machines: include the exercises that need virtual machines.
+    Only the exercises that the family supports count. machines: include those that need virtual machines.
+
     Pass the result through image_contents.promised(), which drops the paths that an exercise creates.
     """
     offered = [

@@ -62,6 +62,7 @@ def _grade(
     proofs: bool,
     wait: bool,
 ) -> list[PointResult]:
+    """Evaluate the plain checks and explain their failures, and then run each proof whose checks have passed."""
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
     if wait:
@@ -163,6 +164,10 @@ def _evaluate_until_stable(
     retries = 0
 
     def busy() -> str:
+        """Evaluate the checks once more.
+
+        Returns the reason to keep waiting, or "" if the results are final.
+        """
         nonlocal observed, results, retries
         observed, results = _evaluate_once(env, exercise, checks, fresh=fresh)
         failed_ids = {result.id for result in results if result.failed}

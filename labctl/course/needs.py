@@ -100,10 +100,11 @@ class OtherLab:
 
     @property
     def family_title(self) -> str:
-        """Only for a lab that is yet to be created with a named family."""
+        """The title of the lab's family. It is known only for a lab that is yet to be created."""
         return load_family(str(self.options["family"])).title
 
     def command(self, exercise: Exercise) -> str:
+        """Return the shell command that creates or starts this lab, and then starts the exercise in it."""
         course = f" --course {shlex.quote(str(exercise.directory))}" if exercise.directory else ""
         return f"labctl {' '.join(self.up)} && labctl exercise {exercise.id} --lab {self.name}{course}"
 
@@ -117,12 +118,15 @@ def other_lab(
     *,
     is_auto: bool = False,
 ) -> OtherLab:
-    """The lab for an exercise that this one cannot run. name: instead of the suggested one.
+    """Plan a second lab for an exercise that the learner's lab cannot run.
 
-    Capabilities are fixed when a lab is created, and this lab holds the learner's work. An existing lab with
-    the suggested name is reused if it fits; otherwise that name is skipped, because `up` would not change it.
-    course: all exercises. A new lab of VMs is sized for those of the same day, so that they can share it.
-    is_auto: `auto` chose this lab's family.
+    That lab is not changed: its capabilities were fixed at its creation, and it holds the learner's work. An
+    existing lab with the suggested name is reused if it fits. Otherwise that name is skipped, because `up`
+    would not change that lab either.
+
+    existing: the labs of this host. name: replaces the suggested name. course: all exercises; a new lab of
+    VMs is sized for those of the same day, so that they can share it. is_auto: `auto` chose the family of the
+    learner's lab.
     """
     kind, options = _options(exercise, lab)
     if needs_vms(exercise) and not scenario_of(exercise):
@@ -141,7 +145,9 @@ def other_lab(
 
 
 def proven_lab(exercise: Exercise, lab: LabSpec) -> OtherLab | None:
-    """A lab for the exercise whose family has been tested with the course; None if this one's has."""
+    """If the course is untested with this lab's family, plan a second lab with a tested one; else return
+    None.
+    """
     family = proven_family(exercise.needs)
     if not family or lab.family == AUTO or load_family(lab.family).proven:
         return None
@@ -155,7 +161,10 @@ def options_for(exercise: Exercise, lab: LabSpec) -> dict[str, str | int]:
 
 
 def require(exercise: Exercise, lab: LabSpec, plan: OtherLab | None = None, forecast: str = "") -> None:
-    """Raises UsageError if the lab lacks something. plan, forecast: the second lab that the error offers."""
+    """Raise UsageError if the lab cannot run the exercise. The error offers a second lab.
+
+    plan: that lab; by default the one of other_lab(). forecast: what its virtual machines would take.
+    """
     if what := unmet(exercise, lab):
         offer = Text(
             "The command below runs it in a second lab, and so does the option --yes. Lab {lab} is not"
@@ -173,7 +182,10 @@ def require(exercise: Exercise, lab: LabSpec, plan: OtherLab | None = None, fore
 
 
 def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int]]:
-    """A word for a lab that fits, and the options of `up` that it needs; "" and none if this one fits."""
+    """Return a word for the name of a lab that can run the exercise, and the options of `up` for that lab.
+
+    The word, such as "vm" or "disks", stands for the first requirement that is found.
+    """
     names = []
     options: dict[str, str | int] = {}
     fitted = sizes.fitted(exercise, lab)
@@ -205,6 +217,7 @@ def _shared_size(exercise: Exercise, course: Iterable[Exercise]) -> dict[str, in
     same_day = [other for other in course if other.day == exercise.day]
     sharing = [exercise, *(other for other in same_day if needs_vms(other) and not scenario_of(other))]
     count = max(MIN_NODES, *map(_nodes_up_to, sharing))
+    # An exercise that expects exactly four members cannot run in a larger lab.
     size = {"nodes": _nodes_up_to(exercise) if _counts_four_members(exercise) else count}
     memory = [other.memory for other in sharing if other.memory]
     if len(memory) == len(sharing):  # any other exercise was written for the lab file's memory
@@ -213,6 +226,7 @@ def _shared_size(exercise: Exercise, course: Iterable[Exercise]) -> dict[str, in
 
 
 def _counts_four_members(exercise: Exercise) -> bool:
+    """Whether a check of the exercise expects a cluster of exactly node1 to node4."""
     checks = [check for check in exercise.checks if isinstance(check, ClusterCheck)]
     return any(set(check.members) == FOUR_NODES for check in checks)
 
@@ -232,7 +246,7 @@ def _missing_nodes(exercise: Exercise, lab: LabSpec) -> list[str]:
 
 
 def _nodes(exercise: Exercise) -> list[str]:
-    """Its own nodes, and those that only a variable, a step or a check names."""
+    """List all nodes that an exercise uses: its key `nodes`, and any that a variable, step or check names."""
     named = [name.partition(".")[0] for name in _variables(exercise)]
     named += [name for step in (*exercise.prepare, *exercise.solution) for name in step.on]
     named += [name for check in exercise.checks for name in texts_with_role(check, Role.NODE, Role.LAB_NODE)]
@@ -255,12 +269,17 @@ def _missing_cluster(exercise: Exercise, lab: LabSpec) -> str:
 
 
 def _variables(exercise: Exercise) -> set[str]:
+    """Return the variables that a learner's run of the exercise uses, which leaves out its test cases."""
     names = set(used(exercise.model_dump_json(exclude={"also_right", "near_miss"})))
     return names | shop.VARIABLES if exercise.experiment else names
 
 
 def _undefined_variables(exercise: Exercise, lab: LabSpec) -> list[str]:
-    """A lab file may leave out networks, disks and virtual addresses."""
+    """List the variables that the exercise uses and the lab lacks.
+
+    Only those for networks, disks, virtual addresses and nodes' addresses count, which a lab file may leave
+    out.
+    """
     known = {*of_lab(lab, {}), *(f"disk.{disk.name}" for disk in lab.storage.disks)}
     kinds = {"vip", "subnet", "prefix", "interface", "disk", *(node.name for node in lab.nodes)}
     return sorted(name for name in _variables(exercise) - known if name.partition(".")[0] in kinds)

@@ -84,6 +84,7 @@ def following(course: Catalog, known: CourseProgress, lab: LabSpec, chosen: Exer
     is_path_done = all(known.of(exercise.id).passed or not _fits(exercise, lab) for exercise in path)
     if is_path_done:
         return day
+    # The student has chosen to follow the path or a day. Without that choice, it is guessed below.
     if known.track:
         return PATH if known.track == PATH else day
     if chosen.path is None:

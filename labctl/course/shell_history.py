@@ -41,6 +41,7 @@ def commands(history: str, began: float = 0.0) -> list[str]:
     """Parse a timestamped history file, dropping immediate repeats and commands such as ls and cd."""
     found: list[str] = []
     _, *parts = TIME.split(history)  # the first part is from shells without timestamps
+    # The parts alternate between a timestamp and its command.
     for time, command in zip(parts[::2], parts[1::2], strict=True):
         words = command.split()
         is_repeat = command.strip() in found[-1:]

@@ -55,7 +55,7 @@ class WorkedExample(Frozen):
         return (*self.steps, *self.failure)
 
     def for_runner(self, exercise: Exercise) -> Exercise:
-        """The exercise that names this example, with the example's nodes in place of its own."""
+        """Return the exercise with the example's nodes in place of its own, for running the example's steps."""
         return exercise.model_copy(update={"nodes": self.nodes})
 
 
@@ -88,7 +88,10 @@ class ExampleFile:
         return self.path.with_suffix(".json")
 
     def recording(self) -> Recording | None:
-        """None if there is none, or if it is unreadable or belongs to other commands."""
+        """Read the example's recorded output.
+
+        Returns None if it is missing, unreadable, or from other commands.
+        """
         recording = RECORDING_FILE.read(self.recording_path)
         if recording is None:
             return None
@@ -132,7 +135,10 @@ def _find(name: str, folder: Path) -> ExampleFile | None:
 def read_file(
     path: Path, course_dir: Path, variables: Collection[str] | None
 ) -> tuple[WorkedExample | None, Item | None, list[Mistake]]:
-    """As catalog.read_file()."""
+    """Read an example file. Returns the example, or None if it is invalid, its YAML tree, and all errors.
+
+    variables: the names that its commands may use; None skips that check.
+    """
     root, mistakes = read_tree(path, most=catalog.MAX_BYTES)
     if root is None:
         return None, None, mistakes
@@ -142,6 +148,7 @@ def read_file(
 
 
 def _problems(example: WorkedExample, variables: Collection[str] | None) -> Iterator[Problem]:
+    """Report the steps of an example that name a wrong node or host command, and unknown variables."""
     steps: list[tuple[KeyPath, ExerciseStep]] = []
     for key in ("prepare", "steps", "failure"):
         steps += [((key, number), step) for number, step in enumerate(getattr(example, key))]

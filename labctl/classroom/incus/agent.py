@@ -86,6 +86,7 @@ class InstanceAgent:
             return
         if (revision := students.revision(self._context, self._name)) != self._revision:
             self._revision = revision
+            # Stream 0 stands for the channel itself.
             self._channel.write(FrameKind.RECORD, 0, students.dump(self._context, self._name))
 
     async def _send_record_periodically(self) -> None:

@@ -134,12 +134,14 @@ class Multiplexer:
         return stream
 
     def accept(self, number: int) -> Stream:
+        """Register a stream under this number. On a closed channel, it is closed at once."""
         self._streams[number] = stream = Stream(self, number)
         if self.closed:
             stream.close(LOST)
         return stream
 
     def forget(self, number: int) -> None:
+        """Remove a stream that has ended. Its unread messages no longer count against the channel's limit."""
         self.queued -= self._streams.pop(number).queued
 
     def write(self, kind: FrameKind, stream: int, payload: bytes) -> None:

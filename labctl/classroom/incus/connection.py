@@ -147,6 +147,7 @@ def run_task(target: AgentEndpoint, task: Task, say: ProgressCallback = lambda _
         connection, loop = AgentConnection(target, current()), asyncio.get_running_loop()
         try:
             async with asyncio.timeout(TASK_SECONDS) as deadline:
+                # A cancellation comes from another thread, and ends the task by making its timeout expire.
                 with cancellation().on_cancel(lambda: loop.call_soon_threadsafe(deadline.reschedule, 0)):
                     await connection.open()
                     return await connection.run(task, say)

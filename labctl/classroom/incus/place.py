@@ -62,6 +62,9 @@ class OnIncus(ClassBackend):
         current().say(Text("checking whether a host is lost"))
 
         def is_settled() -> bool:
+            """Observe again, and return whether the labs' states have stayed the same for a round of
+            heartbeats.
+            """
             nonlocal last, heartbeats
             observed = ClassBackend.pending(self, record)
             if observed != last or any(lab.state == "unknown" for lab in observed.values()):
@@ -75,7 +78,9 @@ class OnIncus(ClassBackend):
         return last
 
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
+        """Raise an error if the class cannot start on this Incus, and warn if its image has another labctl."""
         resources.require_machines(self._instances)
+        # This is done only for its errors: the teacher's files may be missing or too large.
         material.pack(ClassLabSpec.of(record))
         if any(stored.source != source.digest() for stored in image.find(self._instances)):
             current().warn(
@@ -111,6 +116,7 @@ class OnIncus(ClassBackend):
         return [*failed, *done]
 
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
+        """Run a task in a student's instance. A reset with `recreate` replaces the whole instance instead."""
         if isinstance(task, Reset) and task.recreate and student.token:  # the instance itself may be broken
             with self._locked(student) as (stored, found):
                 graded = self._grade_and_remove_lab(self._update_student(stored, ready=False), found)
@@ -120,6 +126,7 @@ class OnIncus(ClassBackend):
         return run_task(self._target(record, student), task)
 
     def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[StudentOutcome]:
+        """Remove or stop these students' instances. The class's image is removed with its last student."""
         self._incus.connect()
         done = self.for_each(
             record, students, "stop" if keep else "remove", self._stop if keep else self._remove

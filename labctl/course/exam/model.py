@@ -149,7 +149,7 @@ class Exam(Frozen):
 
     @property
     def choices(self) -> list[list[ExamTask]]:
-        """For each task of a paper, the tasks that it may be."""
+        """For each task of a paper, list the tasks from which it is drawn: one task and its alternatives."""
         return [
             [task, *(other for other in self.tasks if other.instead_of == task.id)]
             for task in self.tasks
@@ -173,28 +173,37 @@ class Exam(Frozen):
         return [repair for task in self.tasks for repair in task.repairs]
 
     def with_values(self, values: Mapping[str, str]) -> Exam:
-        """They are inserted twice, because a value, or the name of a variable, may contain another one."""
+        """Return the exam with these values in place of their variables, in all its texts and commands.
+
+        They are inserted twice, because a value, or the name of a variable, may contain another variable.
+        """
         text = fill(self.model_dump_json(), values, shell=False)
         return Exam.model_validate_json(fill(text, values, shell=False))
 
     def with_actual(self, values: Mapping[str, str] | None = None) -> Exam:
-        """With these `actual` values, by default the expected ones."""
+        """Return the paper with its variables `actual.*` filled in; by default with the expected values."""
         return self.with_values(values or {name: value.expected for name, value in self.actual.items()})
 
     def without_solution(self) -> Exam:
-        """For a place where the student may be root. Only exercises repeat their preparation."""
+        """Return the exam without its solution, so that it can be stored where the student may be root.
+
+        The keys `volatile` and `breaks` are dropped, too, because only an exercise repeats its preparation.
+        """
         prepare = tuple(step.model_copy(update={"volatile": None, "breaks": None}) for step in self.prepare)
         tasks = tuple(task.model_copy(update={"solution": ()}) for task in self.tasks)
         return self.model_copy(update={"tasks": tasks, "prepare": prepare})
 
     def targeted(self, parts: Iterable[Targeted]) -> tuple[Targeted, ...]:
-        """Steps or checks with "all nodes" spelled out, which does not include the servers."""
+        """Return steps or checks with the student's nodes in place of "all nodes", which leaves out the
+        servers.
+        """
         on = {"on": self.nodes}
         return tuple(part.model_copy(update=on) if part.on in (None, (ALL,)) else part for part in parts)
 
     def with_checks(self, ids: Iterable[str]) -> Exercise:
-        """as_exercise() with only these checks, and those that they require."""
+        """Convert a paper to an exercise that has only these checks, and those that they require."""
         exercise, wanted = self.as_exercise(), set(ids)
+        # A check requires only earlier ones, so one pass from the end finds all that are needed.
         for check in reversed(exercise.checks):
             if check.id in wanted:
                 wanted.update(check.requires)
@@ -202,9 +211,12 @@ class Exam(Frozen):
         return exercise.model_copy(update={"checks": checks})
 
     def as_exercise(self, *, at_boot: bool | None = None) -> Exercise:
-        """A paper as the course's functions take it. It has no hints and near misses, so it is not validated.
+        """Convert a paper to an exercise, so that the course's code can prepare and grade it.
 
-        at_boot: only the checks that are judged before the `recover` steps, or only those after the repairs.
+        The result is not validated, because it lacks the hints and near misses that an exercise must have.
+
+        at_boot: True keeps only the checks that are judged right after the reboot, and False only the others.
+        Both leave out the checks that have a repair, which are judged apart. None keeps all.
         """
         repaired = set() if at_boot is None else {repair.check for repair in self.repairs}
         checks = [

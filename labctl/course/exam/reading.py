@@ -27,10 +27,10 @@ OWN_VALUES: Final = "exam."
 
 
 def read(path: Path, folders: Sequence[Path] = (), variables: Collection[str] | None = None) -> Exam:
-    """Raises BadFile.
+    """Read and validate an exam file. Raises BadFile with all of its errors.
 
-    folders: a teacher's exercises.  variables: the names that a lab provides; None skips the checks of
-    references, which the tests run for the built-in exam.
+    folders: a teacher's course directories, from which the exam may borrow. variables: the names that a lab
+    provides. None skips the checks of references, which the tests run for the built-in exam.
     """
     exam, mistakes = _read(path, folders, variables)
     if exam is None or mistakes:
@@ -41,7 +41,9 @@ def read(path: Path, folders: Sequence[Path] = (), variables: Collection[str] | 
 
 
 def untaught(exercises: Sequence[Exercise]) -> list[Mistake]:
-    """What the built-in exam can ask, although the path through these exercises does not teach it."""
+    """Report what the built-in exam can ask, although the beginners' path of these exercises does not teach
+    it.
+    """
     root, mistakes = read_tree(BUILT_IN, most=catalog.MAX_BYTES)
     return root.mistakes(coverage.gaps(read(BUILT_IN), exercises)) if root else mistakes
 
@@ -49,6 +51,7 @@ def untaught(exercises: Sequence[Exercise]) -> list[Mistake]:
 def _read(
     path: Path, folders: Sequence[Path], variables: Collection[str] | None
 ) -> tuple[Exam | None, list[Mistake]]:
+    """Return the exam, or None if it is not a valid model, and the errors in its file."""
     root, mistakes = read_tree(path, most=catalog.MAX_BYTES)
     if root is None:
         return None, mistakes
@@ -61,6 +64,7 @@ def _read(
     if exam is None or variables is None:
         return exam, mistakes
     problems = [*_values(exam, variables), *_actual(exam, variables), *_tasks(exam, exercises)]
+    # Sample papers can be drawn only from an exam whose values and tasks are right.
     return exam, root.mistakes(problems or _papers(exam, variables))
 
 
@@ -75,6 +79,7 @@ def _actual(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
 
 
 def _values(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
+    """Report wrong names and networks in the key `values`, and values that have too few options."""
     for name, value in exam.values.items():
         where = ("values", name)
         if not name.startswith(OWN_VALUES) and name not in variables:
@@ -82,6 +87,7 @@ def _values(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
         if value.network and f"subnet.{value.network}" not in variables:
             text = Text("the lab has no network {name!r}{near}", name=value.network, near="")
             yield (*where, "network"), "network", text
+        # Values with the same definition must get different options.
         if (count := list(exam.values.values()).count(value)) > len(value.options):
             yield (
                 where,
@@ -91,6 +97,7 @@ def _values(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
 
 
 def _tasks(exam: Exam, exercises: borrow.ExerciseTrees) -> Iterator[Problem]:
+    """Report the errors of each task, including the exercises in its `repeat` that do not exist."""
     for number, task in enumerate(exam.tasks):
         earlier = exam.tasks[:number]
         for key, code, text in _task(exam, task, earlier):
@@ -101,6 +108,7 @@ def _tasks(exam: Exam, exercises: borrow.ExerciseTrees) -> Iterator[Problem]:
 
 
 def _task(exam: Exam, task: ExamTask, earlier: Sequence[ExamTask]) -> Iterator[Problem]:
+    """Report a task's duplicate id and wrong references, with key paths relative to the task."""
     if task.id in (other.id for other in earlier):
         yield ("id",), "duplicate", Text("the id {id} is used twice", id=task.id)
     if task.objective not in exam.objectives:
@@ -165,7 +173,11 @@ def _papers(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
 
 
 def _phases(paper: Exam) -> Iterator[Problem]:
-    """The checks of `at_boot` and of `repairs` are graded apart from the others."""
+    """Report checks that do not fit the phases of the grading.
+
+    The checks of `at_boot`, those with a repair, and all others are graded apart. So a check cannot require
+    one of another phase, and a proof belongs to the last phase.
+    """
     repaired = {repair.check for repair in paper.repairs}
     at_boot = {name for task in paper.tasks for name in task.at_boot}
     for number, check in enumerate(paper.as_exercise().checks):

@@ -60,6 +60,8 @@ def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
     A list there has the common items first, and then those of the case.
     """
     key, *rest = at
+    # The case's aim is appended to the common one. If it has variables, it is taken for the source of an
+    # error.
     if key == "aim" and (aim := exercise.cases[case].aim) and VARIABLE.search(f"{aim.en} {aim.ko}"):
         return (KEY, case, *at)
     if key not in Case.model_fields or not rest or not isinstance(rest[0], int):
@@ -92,7 +94,7 @@ def chosen(exercise: Exercise, word: str) -> Exercise:
 
 
 def last_started(exercise: Exercise, known: CourseProgress) -> Exercise:
-    """The exercise in the case in which it was last started."""
+    """Return the exercise in the case that the student started last; unchanged if there is no such case."""
     last = known.cases.get(exercise.id, "")
     return exercise.in_case(last) if last in exercise.cases else exercise
 

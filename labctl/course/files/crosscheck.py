@@ -27,7 +27,11 @@ HOST_COMMANDS = tuple(f"labctl snapshot {action} NAME" for action in ("create", 
 
 
 def crosscheck(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
-    """All such errors of an exercise. If variables are given, each case is checked, too."""
+    """Yield the errors that involve several values of an exercise, such as a reference to a missing check.
+
+    path: the exercise's file. variables: the names that a lab provides. With None, neither the variables nor
+    the cases are checked.
+    """
     if not exercise.cases or variables is None:
         yield from _check_exercise(exercise, path, variables)
         return
@@ -41,6 +45,7 @@ def crosscheck(exercise: Exercise, path: Path, variables: Collection[str] | None
 
 
 def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
+    """Yield the errors of an exercise, or of one of its cases. See crosscheck()."""
     if path.stem != exercise.name or path.suffix.lower() not in cases.YAML:
         name = f"{exercise.name}.yaml"
         yield (
@@ -78,6 +83,7 @@ def _check_strings(exercise: Exercise) -> Iterator[CheckString]:
 
 
 def _experiment(experiment: Experiment, variables: frozenset[str]) -> Iterator[Problem]:
+    """Report an unknown kind of fault in a lesson's experiment, and unknown variables in its explanation."""
     from labctl.bubble.faults.registry import KINDS
 
     if experiment.fault.kind not in KINDS:
@@ -98,6 +104,7 @@ def _unknown(where: KeyPath, code: str, name: str, known: Collection[str], text:
 
 
 def _broken_checks(exercise: Exercise) -> Iterator[Problem]:
+    """Report wrong uses of the keys `breaks` and `volatile` in the steps of the preparation."""
     for number, step in enumerate(exercise.prepare):
         if step.breaks:
             text = Text("at_start has no check named {name!r}{near}")
@@ -118,6 +125,7 @@ def _check_ids(exercise: Exercise, check_strings: Sequence[CheckString]) -> Iter
     for where, role, name in check_strings:
         if role is not Role.CHECK:
             continue
+        # The key path is ("checks", NUMBER, KEY).
         number, key = int(where[1]), where[2]
         if name not in ids[:number]:
             text = Text("no check named {name!r} is defined before this check{near}")
@@ -198,7 +206,7 @@ def _unlisted_nodes(exercise: Exercise, check_strings: Sequence[CheckString]) ->
 
 
 def step_nodes(where: KeyPath, step: ExerciseStep, nodes: Collection[str]) -> Iterator[Problem]:
-    """The errors in a step's key `on`. `all` and `host` must stand alone."""
+    """Report the names in a step's key `on` that are not among `nodes`. `all` and `host` must stand alone."""
     if step.on not in ((ALL,), (HOST,)):
         yield from (_wrong_node((*where, "on"), name, nodes) for name in step.on if name not in nodes)
 
@@ -209,7 +217,10 @@ def _wrong_node(where: KeyPath, name: str, nodes: Collection[str]) -> Problem:
 
 
 def host_step(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> Iterator[Problem]:
-    """The errors of a step if it runs on the host. allowed: commands, in which NAME is any word."""
+    """If a step runs on the host, report a command that is not allowed there, and keys that need a node.
+
+    allowed: the commands, in which NAME stands for any word.
+    """
     if step.on != (HOST,):
         return
     try:
@@ -217,6 +228,7 @@ def host_step(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> I
     except ValueError as error:
         yield (*where, "run"), "host", Text("is not a valid command line: {reason}", reason=error)
         return
+    # Compare the command with the allowed ones, with NAME for each word after `labctl snapshot ACTION`.
     form = [*words[:3], *("NAME" for _ in words[3:])]
     if form not in [command.split() for command in allowed]:
         text = Text("on the host, an exercise may run only {commands}", commands=", ".join(allowed))

@@ -67,7 +67,7 @@ class Experiment(Frozen):
         return self
 
     def unmeasured(self, measured: Measurements) -> list[str]:
-        """The variables of the explanation that have no value."""
+        """List the variables `measured.*` that the explanation uses, but for which this run has no value."""
         needed = used(self.model_dump_json(include={"explanation"}))
         absent = (f"measured.{name}" for name, value in measured if value is None)
         return [name for name in absent if name in needed]

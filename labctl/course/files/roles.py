@@ -94,6 +94,7 @@ def texts_with_role(model: BaseModel, *roles: Role) -> list[str]:
 
 
 def _strings_in(value: object, roles: tuple[Role, ...], path: KeyPath) -> Iterator[CheckString]:
+    """Yield the strings in a field's value. roles: the field's, of which a mapping's keys take the first."""
     if isinstance(value, str) and roles:  # the value of a Literal has no role
         yield CheckString(path, roles[0], value)
     elif isinstance(value, tuple):
@@ -120,6 +121,7 @@ def with_variables(model: Model, variables: Mapping[str, str]) -> Model:
 
 
 def _filled(value: object, roles: tuple[Role, ...], variables: Mapping[str, str]) -> object:
+    """Return a field's value with the variables inserted into the strings that are commands or values."""
     if isinstance(value, str) and roles and roles[0] in (Role.COMMAND, Role.VALUE):
         return fill(value, variables, shell=roles[0] is Role.COMMAND)
     if isinstance(value, tuple):

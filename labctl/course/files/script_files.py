@@ -38,11 +38,14 @@ def expand(root: Item, course_dir: Path) -> tuple[Item, list[Mistake]]:
 
 
 class _Expander:
+    """Inlines the script files in a YAML tree, and collects the errors in `mistakes`."""
+
     def __init__(self, course_dir: Path) -> None:
         self._course_dir = course_dir
         self.mistakes: list[Mistake] = []
 
     def walk(self, item: Item, path: KeyPath) -> Item:
+        """Return a copy of a tree in which every step and check has its script files inlined."""
         if isinstance(item.value, tuple):
             children = (self.walk(child, (*path, index)) for index, child in enumerate(item.value))
             return replace(item, value=tuple(children))
@@ -56,6 +59,7 @@ class _Expander:
         return replace(item, value=entries)
 
     def _commands(self, original: Mapping[str, MappingEntry], path: KeyPath) -> dict[str, MappingEntry]:
+        """Return the entries of a step or check with its includes expanded, and `script` replaced by `run`."""
         entries = dict(original)
         for key in _command_keys(original, path):
             if key in entries:
@@ -74,7 +78,7 @@ class _Expander:
         return self._command(entry, path, command, entry.where)
 
     def _script(self, entry: MappingEntry, path: KeyPath) -> MappingEntry:
-        """The `run` entry that replaces `script: FILE [ARGUMENT...]`."""
+        """Return the `run` entry that replaces `script: FILE [ARGUMENT...]`."""
         value = entry.item.value
         name, _, arguments = value.strip().partition(" ") if isinstance(value, str) else ("", "", "")
         if not name.endswith((SHELL, PYTHON)):
@@ -82,6 +86,7 @@ class _Expander:
             return entry
         source = self._read(name, entry, path)
         if name.endswith(PYTHON):
+            # Python reads the script from a here-document, whose delimiter must not be a line of the script.
             end = "END"
             while end in source.splitlines():
                 end += "_"
@@ -93,6 +98,10 @@ class _Expander:
         return self._command(entry, path, prefix + source, where)
 
     def _command(self, entry: MappingEntry, path: KeyPath, command: str, where: Where) -> MappingEntry:
+        """Return an entry with this command as its value, and report it if inlining has made it too long.
+
+        where: the place to which the line numbers of the command refer.
+        """
         if command != entry.item.value and len(command.encode()) > MAX_BYTES:
             self._report(entry, path, Text("the file is larger than {most} KiB", most=MAX_BYTES // 1024))
         return MappingEntry(entry.where, replace(entry.item, where=where, value=command))

@@ -121,10 +121,13 @@ class Gateway:
         revision = self._store.revision()  # first, so that a change in between is read again
         self._record = self._store.load()
         self._revision, self._read_error = revision, ""  # last, so that a failed read is repeated
-        before, self._students = self._students, {student.id: student for student in self._record.enrolled}
+        previous_students, self._students = (
+            self._students,
+            {student.id: student for student in self._record.enrolled},
+        )
         for page in list(self._pages):
             student = self._students.get(page)
-            if student is None or _instance_number(student) != _instance_number(before[page]):
+            if student is None or _instance_number(student) != _instance_number(previous_students[page]):
                 self._closing.add(task := asyncio.create_task(self._pages.pop(page).close()))
                 task.add_done_callback(self._closing.discard)
         for page, connections in self._connections.items():

@@ -67,28 +67,30 @@ def _student_status(
     """Return one student's row of the teacher's table."""
     lab = record.lab_of(student)
     export = progress.record(context, lab)
-    name, exam = progress.current_exercise(export) or "", for_teacher(export.exams)
+    exercise, exam = progress.current_exercise(export) or "", for_teacher(export.exams)
     # The row shows either the exam or the exercise, whichever was started later.
-    if exam and name and epoch(export.exercises[name].started) > epoch(exam.started):
+    if exam and exercise and epoch(export.exercises[exercise].started) > epoch(exam.started):
         exam = None
     elif exam:
-        name = ""
+        exercise = ""
     # `attempt` is the exercise's record, and `activity` has its last grading. Both are None for an exam.
-    attempt = export.exercises.get(name)
-    activity = export.activity.get(name)
+    attempt = export.exercises.get(exercise)
+    activity = export.activity.get(exercise)
     stage = _progress(attempt, activity) if attempt else None
     failing = activity.failing if activity and stage == "failing" else {}
-    outline = exercises.outline(record, name) if attempt else None
-    points = outline.points if outline else {}
+    outline = exercises.outline(record, exercise) if attempt else None
+    expected_by_check = outline.points if outline else {}
     checks = [
-        FailingCheck(id=key, task=failure.task, expected=points.get(key), since=epoch(failure.since))
+        FailingCheck(
+            id=key, task=failure.task, expected=expected_by_check.get(key), since=epoch(failure.since)
+        )
         for key, failure in failing.items()
     ]
     return StudentStatus(
         **student.model_dump(include={"id", "name", "number"}),
         lab=lab,
         **vars(observed),
-        exercise=name if attempt else None,
+        exercise=exercise if attempt else None,
         title=outline.title if outline else None,
         opened=store.opened(student),
         started=epoch(attempt.started) if attempt else None,
@@ -97,8 +99,8 @@ def _student_status(
         failing=sorted(checks, key=lambda check: (check.task is None, check.task or 0)),
         hints=attempt.shown if attempt else 0,
         solved=bool(attempt and attempt.helped),
-        all_hints=progress.hints_used(export, name) if attempt else 0,
-        ever_solved=bool(attempt) and progress.has_used_solution(export, name),
+        all_hints=progress.hints_used(export, exercise) if attempt else 0,
+        ever_solved=bool(attempt) and progress.has_used_solution(export, exercise),
         done=_count_passed(export),
         exam=exam,
     )

@@ -56,9 +56,8 @@ def require_valid(settings: GatewaySettings) -> None:
             fix=Text("give the address with --listen, and the name for the links with --host"),
             code="class.invalid_address",
         ) from None
-    if (listens_everywhere and not settings.host) or not re.fullmatch(
-        r"[A-Za-z0-9.:-]*", settings.host or ""
-    ):
+    is_valid_host = re.fullmatch(r"[A-Za-z0-9.:-]*", settings.host or "")
+    if not is_valid_host or (listens_everywhere and not settings.host):
         raise UsageError(
             Text("The links need the name or address under which students reach this host."),
             fix=Text("add --host NAME"),

@@ -214,41 +214,50 @@ class ClassRecord(Model):
         return self.with_students([student_id], lambda: values)
 
     def with_roster(self, entries: Sequence[RosterEntry]) -> tuple[ClassRecord, list[Student]]:
-        """Enrol everyone on a roster. Returns the new class, and its enrolled students who are not on it.
-
-        Students are recognized by their number, else by their name; namesakes by their order.
-        """
-        unmatched = {student.id: student for student in self.students}
-        by_number = {
-            _comparable_number(student.number): student
-            for student in reversed(self.students)
-            if student.number
-        }
-        found_by_number = [by_number.get(_comparable_number(entry.number)) for entry in entries]
-        for student in filter(None, found_by_number):
-            del unmatched[student.id]
-        by_name: dict[str, list[Student]] = {}
-        for student in unmatched.values():
-            by_name.setdefault(student.name.casefold(), []).append(student)
+        """Enrol everyone on a roster. Returns the new class, and its enrolled students who are not on it."""
         students = {student.id: student for student in self.students}
-        for entry, numbered in zip(entries, found_by_number, strict=True):
-            # If both have a number, the numbers differ, so they are two people of the same name.
-            namesakes = (
-                namesake
-                for namesake in by_name.get(entry.name.casefold(), [])
-                if namesake.id in unmatched and not (namesake.number and entry.number)
-            )
-            found = numbered or next(namesakes, None)
-            if found is None and len(students) >= MAX_STUDENTS:
+        matches = self._match_roster(entries)
+        for entry, known in zip(entries, matches, strict=True):
+            if known is None and len(students) >= MAX_STUDENTS:
                 raise UsageError(
                     Text("A class has at most {most} students.", most=MAX_STUDENTS), code="class.too_large"
                 )
-            found = found or Student(id=f"{len(students) + 1:02}", name=entry.name)
-            unmatched.pop(found.id, None)
-            values = {"name": entry.name, "number": entry.number or found.number}
-            students[found.id] = found.model_copy(update={**values, "token": found.token or new_token()})
-        absent = [student for student in unmatched.values() if student.token]
+            student = known or Student(id=f"{len(students) + 1:02}", name=entry.name)
+            values = {"name": entry.name, "number": entry.number or student.number}
+            # A student whose link `class down` has revoked gets a new one.
+            students[student.id] = student.model_copy(
+                update={**values, "token": student.token or new_token()}
+            )
+        on_roster = {student.id for student in matches if student}
+        absent = [student for student in self.enrolled if student.id not in on_roster]
         return self.model_copy(update={"students": tuple(students.values())}), absent
+
+    def _match_roster(self, entries: Sequence[RosterEntry]) -> list[Student | None]:
+        """Return, for each entry of a roster, the student of the class that it stands for, or None.
+
+        Students are recognized by their number, or else by their name. Namesakes are matched in their order.
+        """
+        by_number = {
+            _comparable_number(student.number): student
+            for student in reversed(self.students)  # of two with one number, the first counts
+            if student.number
+        }
+        matches = [by_number.get(_comparable_number(entry.number)) for entry in entries]
+        matched_ids = {student.id for student in matches if student}
+        unmatched_by_name: dict[str, list[Student]] = {}
+        for student in self.students:
+            if student.id not in matched_ids:
+                unmatched_by_name.setdefault(student.name.casefold(), []).append(student)
+        for index, entry in enumerate(entries):
+            if matches[index]:
+                continue
+            namesakes = unmatched_by_name.get(entry.name.casefold(), [])
+            # If both have a number, the numbers differ, so they are two people of the same name.
+            namesake = next((other for other in namesakes if not (other.number and entry.number)), None)
+            if namesake:
+                namesakes.remove(namesake)
+                matches[index] = namesake
+        return matches
 
 
 def _comparable_number(number: str) -> str:

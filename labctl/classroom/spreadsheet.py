@@ -43,10 +43,11 @@ def readings(path: Path) -> Iterator[Table]:
         yield from _sheets(path, data)
         return
     text = _decode(path, data)
-    declared = re.match(r'"?sep=(.)"?[\r\n]', text)  # Excel's hint
-    if text.count('"') % 2 and re.search(r'(^|[,;\t\r\n])"[^"]*$', text):  # it would swallow the later rows
+    declared_delimiter = re.match(r'"?sep=(.)"?[\r\n]', text)  # Excel's hint
+    has_unclosed_quote = text.count('"') % 2 and re.search(r'(^|[,;\t\r\n])"[^"]*$', text)
+    if has_unclosed_quote:  # that cell would swallow all later rows
         raise unreadable(path, Text("a quotation mark is not closed"))
-    for delimiter in declared[1] if declared else DELIMITERS:
+    for delimiter in declared_delimiter[1] if declared_delimiter else DELIMITERS:
         rows = csv.reader(io.StringIO(text, newline=""), delimiter=delimiter, skipinitialspace=True)
         try:
             table = _table(row[:MAX_COLUMNS] for row in rows)
@@ -110,10 +111,10 @@ def _decode(path: Path, data: bytes) -> str:
     text = None
     for encoding in _encodings(data):
         with contextlib.suppress(UnicodeDecodeError):
-            text = data.decode(encoding)
-            if encoding != "cp949" or _is_korean(text):
+            decoded = data.decode(encoding)
+            if encoding != "cp949" or _is_korean(decoded):
+                text = decoded
                 break
-        text = None
     if text is None or "\0" in text:
         raise unreadable(path, Text("it is not a text file in UTF-8, UTF-16, CP949 or Windows-1252"))
     return text

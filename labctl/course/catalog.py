@@ -178,11 +178,11 @@ def read_file(
     if day_dirs:
         course_dir = whole_course(course_dir, _day(root))
     # The cases of an exercise may be in files of their own.
-    root, in_cases = cases.with_files(root, path, most=MAX_BYTES)
+    root, case_mistakes = cases.with_files(root, path, most=MAX_BYTES)
     is_lesson = isinstance(root.value, Mapping) and "experiment" in root.value
     model = LessonExercise if is_lesson else Exercise
     check = functools.partial(crosscheck, path=path, variables=variables)
-    return to_model(model, root, course_dir, check, [*mistakes, *in_cases])
+    return to_model(model, root, course_dir, check, [*mistakes, *case_mistakes])
 
 
 def to_model(
@@ -197,9 +197,9 @@ def to_model(
     Returns the model or None, the tree with its scripts, and all errors. mistakes: those found while reading
     the tree; with any, it is not validated.
     """
-    root, in_scripts = script_files.expand(root, course_dir)
-    if mistakes or in_scripts:
-        return None, root, [*mistakes, *in_scripts]
+    root, script_mistakes = script_files.expand(root, course_dir)
+    if mistakes or script_mistakes:
+        return None, root, [*mistakes, *script_mistakes]
     content, invalid = validated(model, root)
     return content, root, root.mistakes(check(content)) if content else invalid
 

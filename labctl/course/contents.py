@@ -39,13 +39,13 @@ def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
     ]
     scripts = list(_scripts(offered))
     text = "\n".join(scripts)
-    used = set(variables.used(text))
+    used_variables = set(variables.used(text))
     checks = [check for exercise in offered for check in exercise.checks]
-    used |= {f"unit.{name}" for check in checks for name in texts_with_role(check, Role.UNIT)}
-    known = load_family(family)
+    used_variables |= {f"unit.{name}" for check in checks for name in texts_with_role(check, Role.UNIT)}
+    family_spec = load_family(family)
     return Contents(
-        units=frozenset(unit for name, unit in known.units.items() if f"unit.{name}" in used),
-        paths=frozenset(path for name, path in known.paths.items() if f"path.{name}" in used),
+        units=frozenset(unit for name, unit in family_spec.units.items() if f"unit.{name}" in used_variables),
+        paths=frozenset(path for name, path in family_spec.paths.items() if f"path.{name}" in used_variables),
         programs=frozenset(FENCE_AGENT.findall(text)).union(*map(programs, scripts)) - PACKAGE_TOOLS,
         agents=frozenset(f"ocf:{found[1]}:{found[2]}" for form in AGENTS for found in form.finditer(text)),
     )

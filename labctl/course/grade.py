@@ -66,22 +66,24 @@ def _grade(
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
     if wait:
-        observed, found = _evaluate_until_stable(env, exercise, plain, say, fresh=proofs)
+        observed, plain_results = _evaluate_until_stable(env, exercise, plain, say, fresh=proofs)
     else:
-        observed, found = _evaluate_once(env, exercise, plain, fresh=proofs)
-    found = explain(env, exercise, observed, found, since=observed.began if wait else None, fresh=proofs)
+        observed, plain_results = _evaluate_once(env, exercise, plain, fresh=proofs)
+    plain_results = explain(
+        env, exercise, observed, plain_results, since=observed.began if wait else None, fresh=proofs
+    )
     for warning in stray_addresses(env.lab, observed.facts):
         warn(warning)
 
-    def again(wanted: Sequence[Check]) -> list[PointResult]:
+    def evaluate_again(wanted: Sequence[Check]) -> list[PointResult]:
         after, outcomes = _evaluate_until_stable(env, exercise, wanted, say, fresh=True)
         return explain(env, exercise, after, outcomes, since=after.began, fresh=True)
 
     results: list[PointResult] = []
-    with contextlib.closing(Prover(env, exercise, observed, again, say)) as prover:
+    with contextlib.closing(Prover(env, exercise, observed, evaluate_again, say)) as prover:
         for check in exercise.checks:
             if not isinstance(check, Proof):
-                results += [result for result in found if result.id == check.id]
+                results += [result for result in plain_results if result.id == check.id]
             elif missing := _not_passed(results, check.prerequisites):
                 results.append(_blocked(check, missing))
             elif undecided := [result.id for result in results if result.not_judged]:
@@ -133,17 +135,17 @@ def _evaluate_once(
 ) -> tuple[ExerciseFacts, list[PointResult]]:
     """Observe the lab and evaluate each check once, in parallel as far as `requires` allows."""
     observed = observe(env, exercise, fresh=fresh)
-    found: dict[str, list[PointResult]] = {}
+    results_by_id: dict[str, list[PointResult]] = {}
     pending = list(checks)
     with ThreadPool(PARALLEL_CHECKS) as pool:
         while pending:
             pending_ids = {check.id for check in pending}
             ready = [check for check in pending if pending_ids.isdisjoint(check.requires)]
-            earlier = [result for results in found.values() for result in results]
+            earlier = [result for results in results_by_id.values() for result in results]
             judged = pool.map(partial(_evaluate_unless_blocked, env, observed, earlier=earlier), ready)
-            found |= dict(zip((check.id for check in ready), judged, strict=True))
-            pending = [check for check in pending if check.id not in found]
-    return observed, [result for check in checks for result in found[check.id]]
+            results_by_id |= dict(zip((check.id for check in ready), judged, strict=True))
+            pending = [check for check in pending if check.id not in results_by_id]
+    return observed, [result for check in checks for result in results_by_id[check.id]]
 
 
 def _evaluate_unless_blocked(
@@ -163,7 +165,7 @@ def _evaluate_until_stable(
     results: list[PointResult] = []
     retries = 0
 
-    def busy() -> str:
+    def reason_to_wait() -> str:
         """Evaluate the checks once more.
 
         Returns the reason to keep waiting, or "" if the results are final.
@@ -180,5 +182,5 @@ def _evaluate_until_stable(
             return Text("slow response from {node}", node=", ".join(slow))
         return reason
 
-    wait_while(env, Text("the lab to become stable"), busy, say, limit=STABLE_SECONDS, every=0.3)
+    wait_while(env, Text("the lab to become stable"), reason_to_wait, say, limit=STABLE_SECONDS, every=0.3)
     return observed, results

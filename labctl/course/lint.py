@@ -41,7 +41,7 @@ IGNORED: Final = (
 
 
 @dataclass(frozen=True)
-class Findings:
+class LintFindings:
     """The result of linting exercise files.
 
     exercises: those without errors.
@@ -71,8 +71,48 @@ class _Command:
         return Mistake(self.where, self.path, code, text)
 
 
-def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> Findings:
+def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> LintFindings:
     """Check exercise files, and all exercises in directories. Raises UsageError if a path does not exist."""
+    sources, mistakes = _exercise_files(paths)
+    loaded, invalid = catalog.read_all(sources, variables, day_dirs=True)
+    if not invalid and catalog.OWN in map(Path.resolve, paths):  # the built-in course must teach its exam
+        mistakes += reading.untaught([exercise for exercise, _ in loaded])
+    trees = {exercise.id: tree for exercise, tree in loaded}
+    mistakes += _missing_examples(loaded, sources)
+    unrecorded: list[Mistake] = []
+    for path, course_dir in _example_files(paths).items():
+        example, tree, errors_of_file = worked_example.read_file(path, course_dir, variables)
+        mistakes += errors_of_file
+        if example and tree:
+            trees[str(path)] = tree
+            unrecorded += _unrecorded(worked_example.ExampleFile(path, example))
+
+    # Each distinct command is written to one file and checked once, however many exercises use it.
+    uses_by_source = _uses_by_source(trees)
+    shellcheck = find_shellcheck()
+    with tempfile.TemporaryDirectory(prefix="labctl-lint-") as name:
+        directory = Path(name)
+        uses_by_file = {}
+        for index, (source, uses) in enumerate(uses_by_source.items()):
+            (directory / str(index)).write_text(source + "\n", encoding="utf-8")
+            uses_by_file[str(index)] = uses
+        errors = list(_syntax_errors(directory, uses_by_file))
+        broken = {command.exercise for command, _ in errors}
+        valid = {file: uses for file, uses in uses_by_file.items() if uses[0].exercise not in broken}
+        warnings = list(_warnings(shellcheck, directory, valid)) if shellcheck and valid else []
+    return LintFindings(
+        exercises=[exercise for exercise, _ in loaded if exercise.id not in broken],
+        mistakes=[*mistakes, *invalid, *dict.fromkeys(error for _, error in errors)],
+        warnings=[*dict.fromkeys(warnings), *unrecorded],
+        shellcheck=shellcheck is not None,
+    )
+
+
+def _exercise_files(paths: Sequence[Path]) -> tuple[dict[Path, Path], list[Mistake]]:
+    """Find the exercise files among and below these paths. Raises UsageError if a path does not exist.
+
+    Returns each file with the directory for its scripts, and a mistake for each directory without any.
+    """
     sources: dict[Path, Path] = {}
     mistakes: list[Mistake] = []
     for path in paths:
@@ -86,43 +126,18 @@ def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> 
                 Mistake(Where(str(path), 1), (), "empty", Text("this directory has no exercises"))
             )
         sources |= dict.fromkeys(files, path if path.is_dir() else path.parent)
-    loaded, invalid = catalog.read_all(sources, variables, day_dirs=True)
-    if not invalid and catalog.OWN in map(Path.resolve, paths):
-        mistakes += reading.untaught([exercise for exercise, _ in loaded])
+    return sources, mistakes
 
-    trees = {exercise.id: tree for exercise, tree in loaded}
-    mistakes += _missing_examples(loaded, sources)
-    unrecorded: list[Mistake] = []
-    for path, course_dir in _example_files(paths).items():
-        example, tree, errors_of_file = worked_example.read_file(path, course_dir, variables)
-        mistakes += errors_of_file
-        if example and tree:
-            trees[str(path)] = tree
-            unrecorded += _unrecorded(worked_example.ExampleFile(path, example))
 
-    # Each distinct command is written to one file and checked once, however many exercises use it.
+def _uses_by_source(trees: Mapping[str, Item]) -> dict[str, list[_Command]]:
+    """Map each distinct shell command in these YAML trees, with placeholders for variables, to its uses."""
     uses: dict[str, list[_Command]] = {}
     for owner, tree in trees.items():
         for key_path, item in script_files.commands(tree):
             if isinstance(item.value, str):
                 source = VARIABLE.sub(_placeholder, item.value)
                 uses.setdefault(source, []).append(_Command(owner, key_path, item.where))
-    shellcheck = find_shellcheck()
-    with tempfile.TemporaryDirectory(prefix="labctl-lint-") as name:
-        directory = Path(name)
-        by_file = {str(index): commands for index, commands in enumerate(uses.values())}
-        for file, source in zip(by_file, uses, strict=True):
-            (directory / file).write_text(source + "\n", encoding="utf-8")
-        errors = list(_syntax_errors(directory, by_file))
-        broken = {command.exercise for command, _ in errors}
-        valid = {file: used for file, used in by_file.items() if used[0].exercise not in broken}
-        warnings = list(_warnings(shellcheck, directory, valid)) if shellcheck and valid else []
-    return Findings(
-        [exercise for exercise, _ in loaded if exercise.id not in broken],
-        [*mistakes, *invalid, *dict.fromkeys(error for _, error in errors)],
-        [*dict.fromkeys(warnings), *unrecorded],
-        shellcheck is not None,
-    )
+    return uses
 
 
 def _example_files(paths: Sequence[Path]) -> dict[Path, Path]:

@@ -42,25 +42,32 @@ NO_LABS: Labs = MappingProxyType({})
 
 
 def unmet(exercise: Exercise, lab: LabSpec) -> str:
-    """The capabilities that the lab lacks for this exercise, in words; "" if it has them all."""
+    """Name, for a message, all that the lab lacks to run this exercise; "" if it lacks nothing."""
     if not lab.cluster.enabled:
         return Text("a Pacemaker cluster")
     if any(node.family not in ("", lab.family) or node.services != set(Service) for node in lab.nodes):
         return Text("nodes that all have the same, complete image")
     exercise = sizes.fitted(exercise, lab)
     lacks: list[str] = []
-    if (needs := sorted(NEED_VM.intersection(exercise.needs))) and lab.has_containers:
-        machines = Text("virtual machines")
-        lacks.append(machines if needs == ["vm"] else Joined("", [machines], end=f" ({', '.join(needs)})"))
+    vm_needs = sorted(NEED_VM.intersection(exercise.needs))
+    if vm_needs and lab.has_containers:
+        machines: str = Text("virtual machines")
+        if vm_needs != ["vm"]:  # say what they are needed for
+            machines = Joined("", [machines], end=f" ({', '.join(vm_needs)})")
+        lacks.append(machines)
     if absent := absent_from(lab.family, exercise):
         lacks.append(Text("a node distribution that supports {capabilities}", capabilities=", ".join(absent)))
     if _lacks_disks(exercise, lab):
         lacks.append(Text("shared disks"))
-    missing = _missing_nodes(exercise, lab)
-    if not (scenario := scenario_of(exercise)):
-        lacks += missing or filter(None, [_missing_cluster(exercise, lab)])
-    elif missing or not _has(lab, scenario):
-        lacks.append(NEED_SCENARIO[scenario])
+    missing_nodes = _missing_nodes(exercise, lab)
+    if scenario := scenario_of(exercise):
+        if missing_nodes or not _has_scenario(lab, scenario):
+            lacks.append(NEED_SCENARIO[scenario])
+    elif missing_nodes:
+        lacks += missing_nodes
+    elif cluster := _missing_cluster(exercise, lab):
+        lacks.append(cluster)
+    # Any other lack would also leave variables undefined, so they are named only by themselves.
     if not lacks and (undefined := _undefined_variables(exercise, lab)):
         lacks.append(Text("the addresses of the built-in lab ({names})", names=", ".join(undefined)))
     return Joined(", ", lacks) if lacks else ""
@@ -128,7 +135,7 @@ def other_lab(
     VMs is sized for those of the same day, so that they can share it. is_auto: `auto` chose the family of the
     learner's lab.
     """
-    kind, options = _options(exercise, lab)
+    kind, options = _kind_and_options(exercise, lab)
     if needs_vms(exercise) and not scenario_of(exercise):
         options = {**MACHINES, **_shared_size(exercise, course)}
     for_vms = options.get("mode") == "vm"
@@ -136,11 +143,13 @@ def other_lab(
     stem = second_lab_name(lab.name, kind)
     taken = {**existing, lab.name: lab}
 
-    def usable(candidate: str) -> bool:
+    def is_free_or_fits(candidate: str) -> bool:
         other = taken.get(candidate)
         return not unmet(exercise, other) if other else candidate not in taken
 
-    name = name or next(filter(usable, (stem, *(f"{stem}-{n}" for n in range(2, len(taken) + 2)))))
+    # There is one more candidate than there are labs, so at least one is free.
+    candidates = [stem, *(f"{stem}-{number}" for number in range(2, len(taken) + 2))]
+    name = name or next(filter(is_free_or_fits, candidates))
     return OtherLab(name, {} if name in taken else options)
 
 
@@ -157,7 +166,7 @@ def proven_lab(exercise: Exercise, lab: LabSpec) -> OtherLab | None:
 
 def options_for(exercise: Exercise, lab: LabSpec) -> dict[str, str | int]:
     """The options of `up`, except --family, that a lab like this one needs to run the exercise."""
-    return _options(exercise, lab)[1]
+    return _kind_and_options(exercise, lab)[1]
 
 
 def require(exercise: Exercise, lab: LabSpec, plan: OtherLab | None = None, forecast: str = "") -> None:
@@ -181,44 +190,44 @@ def require(exercise: Exercise, lab: LabSpec, plan: OtherLab | None = None, fore
         )
 
 
-def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int]]:
+def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int]]:
     """Return a word for the name of a lab that can run the exercise, and the options of `up` for that lab.
 
     The word, such as "vm" or "disks", stands for the first requirement that is found.
     """
-    names = []
+    kinds = []
     options: dict[str, str | int] = {}
     fitted = sizes.fitted(exercise, lab)
     if needs_vms(exercise):
-        names.append("vm")
+        kinds.append("vm")
         options |= MACHINES
         if exercise.memory:
             options["vm_memory"] = exercise.memory
         if not scenario_of(exercise):
-            options["nodes"] = max(MIN_NODES, _nodes_up_to(exercise))
+            options["nodes"] = max(MIN_NODES, _required_node_count(exercise))
     elif _lacks_disks(exercise, lab):
-        names.append("disks")
+        kinds.append("disks")
         # For containers, `auto` may settle for no disks again, and only one lab of a host can have `lio`.
         options |= MACHINES if lab.has_vms else {"storage": "userspace"}
     if scenario := scenario_of(exercise):
-        names.append(scenario)
+        kinds.append(scenario)
         options["scenario"] = scenario
     elif _missing_nodes(fitted, lab) or _missing_cluster(fitted, lab):
-        count = _nodes_up_to(exercise)
-        names.append(f"nodes-{count}")
+        count = _required_node_count(exercise)
+        kinds.append(f"nodes-{count}")
         options["nodes"] = count
-    if not names and _undefined_variables(fitted, lab):
-        names.append("built-in")
-    return next(iter(names), ""), options
+    if not kinds and _undefined_variables(fitted, lab):
+        kinds.append("built-in")
+    return next(iter(kinds), ""), options
 
 
 def _shared_size(exercise: Exercise, course: Iterable[Exercise]) -> dict[str, int]:
     """The options of `up` for the smallest VMs that can run the exercise and the others of its day."""
     same_day = [other for other in course if other.day == exercise.day]
     sharing = [exercise, *(other for other in same_day if needs_vms(other) and not scenario_of(other))]
-    count = max(MIN_NODES, *map(_nodes_up_to, sharing))
+    shared_node_count = max(MIN_NODES, *map(_required_node_count, sharing))
     # An exercise that expects exactly four members cannot run in a larger lab.
-    size = {"nodes": _nodes_up_to(exercise) if _counts_four_members(exercise) else count}
+    size = {"nodes": _required_node_count(exercise) if _counts_four_members(exercise) else shared_node_count}
     memory = [other.memory for other in sharing if other.memory]
     if len(memory) == len(sharing):  # any other exercise was written for the lab file's memory
         size["vm_memory"] = max(memory)
@@ -242,10 +251,10 @@ def scenario_of(exercise: Exercise) -> str:
 
 def _missing_nodes(exercise: Exercise, lab: LabSpec) -> list[str]:
     present = {node.name for node in lab.nodes}
-    return [name for name in _nodes(exercise) if name not in present]
+    return [name for name in _used_nodes(exercise) if name not in present]
 
 
-def _nodes(exercise: Exercise) -> list[str]:
+def _used_nodes(exercise: Exercise) -> list[str]:
     """List all nodes that an exercise uses: its key `nodes`, and any that a variable, step or check names."""
     named = [name.partition(".")[0] for name in _variables(exercise)]
     named += [name for step in (*exercise.prepare, *exercise.solution) for name in step.on]
@@ -254,17 +263,15 @@ def _nodes(exercise: Exercise) -> list[str]:
 
 
 def _missing_cluster(exercise: Exercise, lab: LabSpec) -> str:
-    """The cluster with which the exercise starts, if the lab's is different."""
-    if exercise.start == "nodes":
+    """Describe the cluster with which the exercise starts, if the lab has no such cluster; else return ""."""
+    if exercise.start == "nodes":  # the learner builds the cluster
         return ""
-    wanted = set(filter(NUMBERED_NODE.fullmatch, _nodes(exercise)))
-    exact = _counts_four_members(exercise)
-    for cluster in lab.clusters:
-        members = {node.name for node in cluster.members}
-        if members == FOUR_NODES if exact else wanted <= members:
-            return ""
-    if exact:
-        return Text("a cluster of exactly four nodes")
+    memberships = [{node.name for node in cluster.members} for cluster in lab.clusters]
+    if _counts_four_members(exercise):
+        return "" if FOUR_NODES in memberships else Text("a cluster of exactly four nodes")
+    wanted = set(filter(NUMBERED_NODE.fullmatch, _used_nodes(exercise)))
+    if any(wanted <= members for members in memberships):
+        return ""
     return Text("a cluster with {nodes}", nodes=", ".join(sorted(wanted)))
 
 
@@ -285,7 +292,7 @@ def _undefined_variables(exercise: Exercise, lab: LabSpec) -> list[str]:
     return sorted(name for name in _variables(exercise) - known if name.partition(".")[0] in kinds)
 
 
-def _has(lab: LabSpec, scenario: str) -> bool:
+def _has_scenario(lab: LabSpec, scenario: str) -> bool:
     """Whether a lab has the machines and clusters that a scenario is for."""
     roles = {node.role for node in lab.others}
     return {
@@ -295,8 +302,8 @@ def _has(lab: LabSpec, scenario: str) -> bool:
     }[scenario]
 
 
-def _nodes_up_to(exercise: Exercise) -> int:
+def _required_node_count(exercise: Exercise) -> int:
     """The smallest --nodes with which the exercise can run."""
     exercise = sizes.smallest(exercise)
-    numbers = [int(found[0]) for name in _nodes(exercise) if (found := re.search(r"\d+$", name))]
+    numbers = [int(found[0]) for name in _used_nodes(exercise) if (found := re.search(r"\d+$", name))]
     return max([len(exercise.nodes), *numbers])

@@ -90,11 +90,13 @@ def following(course: Catalog, known: CourseProgress, lab: LabSpec, chosen: Exer
     if chosen.path is None:
         return day
     started_beyond_path = set(known.exercises).difference(exercise.id for exercise in path)
-    works_through_day = started_beyond_path and _in_order(same_day, known, lab, chosen)
+    works_through_day = started_beyond_path and _follows_order(same_day, known, lab, chosen)
     return day if works_through_day else PATH
 
 
-def _in_order(exercises: tuple[Exercise, ...], known: CourseProgress, lab: LabSpec, chosen: Exercise) -> bool:
+def _follows_order(
+    exercises: tuple[Exercise, ...], known: CourseProgress, lab: LabSpec, chosen: Exercise
+) -> bool:
     """Whether the exercise is in this list, and all earlier ones that the lab can run are passed."""
     ids = [exercise.id for exercise in exercises]
     if chosen.id not in ids:

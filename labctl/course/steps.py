@@ -154,11 +154,10 @@ def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str
     Raises StepFailed.
     """
     node, command = env.node(name), env.fill(step.run)
-    if (
-        step.unless
-        and node.run(["bash", "-c", env.fill(step.unless)], timeout=UNLESS_SECONDS, check=False).ok
-    ):
-        return StepOutput(node=name, skipped=True, stdout="", stderr="")
+    if step.unless:
+        already_done = node.run(["bash", "-c", env.fill(step.unless)], timeout=UNLESS_SECONDS, check=False)
+        if already_done.ok:
+            return StepOutput(node=name, skipped=True, stdout="", stderr="")
     login = AS_LOGGED_IN if exercise.needs_mirror else ()
     argv = [*login, "bash", "-e", "-o", "pipefail", "-c", command]
     result = node.run(argv, timeout=step.timeout, check=False)

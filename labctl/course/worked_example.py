@@ -158,11 +158,11 @@ def _problems(example: WorkedExample, variables: Collection[str] | None) -> Iter
         yield from crosscheck.step_nodes(where, step, example.nodes)
     if variables is not None:
         known = frozenset(variables)
-        for where, words in _filled(example, steps):
+        for where, words in _texts_with_variables(example, steps):
             yield from ((where, "variable", problem) for problem in unknown_variables(words, known))
 
 
-def _filled(
+def _texts_with_variables(
     example: WorkedExample, steps: Sequence[tuple[KeyPath, ExerciseStep]]
 ) -> Iterator[tuple[KeyPath, str]]:
     """Every text in which variables are filled, with its key path."""

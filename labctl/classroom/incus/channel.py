@@ -163,8 +163,9 @@ class Multiplexer:
         pinging, seconds = asyncio.create_task(self._ping()), first_seconds
         try:
             while not self.closed and (frame := await self._receive(seconds)):
-                if frame[0] <= FrameKind.TASK:
-                    await handle(*frame)
+                kind, stream, payload = frame
+                if kind <= FrameKind.TASK:  # _receive() has delivered the others to their open streams
+                    await handle(kind, stream, payload)
                 seconds = SILENCE_SECONDS
         finally:
             pinging.cancel()

@@ -95,7 +95,11 @@ class AgentConnection:
         """
         with self.channel.open(FrameKind.TASK, task.model_dump_json().encode()) as stream:
             with contextlib.suppress(ValidationError):  # also for the empty payload of CLOSE
-                while (report := TaskReport.model_validate_json((await stream.receive())[1])).progress:
+                while True:
+                    _, payload = await stream.receive()
+                    report = TaskReport.model_validate_json(payload)
+                    if not report.progress:  # the last report has the failure or the result
+                        break
                     say(report.progress.text)
                 if report.failure:
                     raise report.failure.error(self._target.fix)

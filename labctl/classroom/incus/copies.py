@@ -39,11 +39,16 @@ def refresh(
     Raises HostLacks if no other member is online.
     """
     incus, source, previous = instances.incus, found[instance.number], usable(instance, found)
-    others = sorted(name for name, status in members.items() if status == "Online" and name != source.member)
-    if previous and found[previous.number].member in others:
-        number, member, options = previous.number, found[previous.number].member, ["--refresh"]
-    elif others:  # Incus has no anti-affinity. The id spreads one member's copies over the others.
-        number, member, options = instances.next_number(student), others[int(student.id) % len(others)], []
+    other_members = sorted(
+        name for name, status in members.items() if status == "Online" and name != source.member
+    )
+    if previous and found[previous.number].member in other_members:
+        number, member = previous.number, found[previous.number].member
+        options = ["--refresh"]
+    elif other_members:
+        # Incus has no anti-affinity, so the student's id spreads one member's copies over the others.
+        number, member = instances.next_number(student), other_members[int(student.id) % len(other_members)]
+        options = []
     else:
         raise HostLacks(
             Text("No other member of the Incus cluster is online to hold a copy."),

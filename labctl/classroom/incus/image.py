@@ -88,7 +88,7 @@ def _build(instances: Instances, record: ClassRecord) -> None:
         incus("exec", name, "--", "sh", "-c", UNPACK, stdin=archive)
         _install(instances, name)
         _copy_node_image(instances, name, spec.settings.family or "auto", archive)
-    trial = instances.target(name, f"{instances.owner}-trial", spec)
+    trial = instances.endpoint(name, f"{instances.owner}-trial", spec)
     try:
         family = run_task(trial, Start(), context.say)
         run_task(trial, Remove())

@@ -182,7 +182,7 @@ class Instances:
         if self.incus.get(path)["status"] != "Stopped":
             self.incus.change("PUT", path, action="stop", force=True)
 
-    def target(self, name: str, lab: str, spec: ClassLabSpec, fix: str = "") -> AgentEndpoint:
+    def endpoint(self, name: str, lab: str, spec: ClassLabSpec, fix: str = "") -> AgentEndpoint:
         """Return the endpoint for connecting to labctl's agent in the instance `name`."""
         argv, env = self.incus.command("exec", "--force-noninteractive", name, "--", "sh", "-c", AGENT)
         return AgentEndpoint(name, argv, env, lab, spec, fix)

@@ -28,7 +28,7 @@ def pack(spec: ClassLabSpec) -> tuple[ClassLabSpec, bytes]:
         sources[lab_file] = spec.settings.file
     buffer = io.BytesIO()
 
-    def checked(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
+    def filter_entry(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
         """Filter for tarfile: skip hidden and special files, and raise BadFile if the archive gets too large."""
         if Path(entry.name) not in sources and Path(entry.name).name.startswith("."):
             return None
@@ -43,7 +43,7 @@ def pack(spec: ClassLabSpec) -> tuple[ClassLabSpec, bytes]:
     with tarfile.open(fileobj=buffer, mode="w", dereference=True) as archive:
         for name, path in sources.items():
             try:
-                archive.add(path, str(name), filter=checked)
+                archive.add(path, str(name), filter=filter_entry)
             except FileNotFoundError as error:
                 message = Text("There is no file {path}.", path=error.filename)
                 raise BadFile(message, code="class.material_missing") from None

@@ -123,7 +123,7 @@ class OnIncus(ClassBackend):
             self._provide_instance(student, PlacedLab("absent"))
             self._start_lab(student)
             return graded
-        return run_task(self._target(record, student), task)
+        return run_task(self._endpoint(record, student), task)
 
     def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[StudentOutcome]:
         """Remove or stop these students' instances. The class's image is removed with its last student."""
@@ -144,7 +144,7 @@ class OnIncus(ClassBackend):
         def target() -> AgentEndpoint:
             with context.active():
                 self._incus.connect()
-                return self._target(record, student)
+                return self._endpoint(record, student)
 
         return InstancePage(target, context)
 
@@ -157,7 +157,7 @@ class OnIncus(ClassBackend):
     def copy(self, student: Student) -> None:
         """Refresh the copy of the student's instance."""
         with self._locked(student) as (stored, found):
-            if not (stored.instance and stored.ready and _answers(found, stored.instance.number)):
+            if not (stored.instance and stored.ready and _is_reachable(found, stored.instance.number)):
                 raise self._not_running(stored)
             self._remove_leftovers(stored, found)  # such as half of a first copy
             copy = copies.refresh(self._instances, stored, stored.instance, found, self._incus.members())
@@ -209,7 +209,7 @@ class OnIncus(ClassBackend):
             if stored.instance is None:
                 raise self._not_running(stored)
             record = self.store.load()
-            target = self._target(record, stored)
+            target = self._endpoint(record, stored)
             self._instances.start(target.instance)
             run_task(target, Start())
             if exercise := _missed_exercise(target.lab, stored.instance):
@@ -229,7 +229,7 @@ class OnIncus(ClassBackend):
             instance = found.get(stored.instance.number) if stored.instance else None
             if instance and instance.state == "running":
                 try:
-                    run_task(self._target(self.store.load(), stored), Remove(keep=True))
+                    run_task(self._endpoint(self.store.load(), stored), Remove(keep=True))
                 except ActionFailed as error:
                     log.warning("the lab in %s loses power without a shutdown: %s", instance.name, error)
                 self._instances.stop(instance.name)
@@ -254,7 +254,7 @@ class OnIncus(ClassBackend):
         if active is None or active.state != "running":
             return None
         try:
-            return run_task(self._target(self.store.load(), student), Remove())
+            return run_task(self._endpoint(self.store.load(), student), Remove())
         except (ActionFailed, BadFile) as error:
             log.warning("the lab in %s is removed without a grading: %s", active.name, error)
             return None
@@ -292,7 +292,7 @@ class OnIncus(ClassBackend):
     def _online(self) -> list[str]:
         return [name for name, status in self._incus.members().items() if status == "Online"]
 
-    def _target(self, record: ClassRecord, student: Student) -> AgentEndpoint:
+    def _endpoint(self, record: ClassRecord, student: Student) -> AgentEndpoint:
         if student.instance is None:
             raise self._not_running(student)
         name = self._instances.name(student, student.instance.number)
@@ -300,7 +300,7 @@ class OnIncus(ClassBackend):
             "run `labctl class up` again, or replace the lab, which deletes the student's work: {command}",
             command=f"labctl class reset {student.id} --recreate{class_flag(record.name)}",
         )
-        return self._instances.target(name, record.lab_of(student), ClassLabSpec.of(record), fix)
+        return self._instances.endpoint(name, record.lab_of(student), ClassLabSpec.of(record), fix)
 
     def _not_running(self, student: Student) -> LabError:
         return ActionFailed(
@@ -310,7 +310,7 @@ class OnIncus(ClassBackend):
         )
 
 
-def _answers(found: Mapping[int, Found], number: int) -> bool:
+def _is_reachable(found: Mapping[int, Found], number: int) -> bool:
     """Whether the instance with this number exists, and its member answers."""
     return number in found and found[number].state != "silent"
 

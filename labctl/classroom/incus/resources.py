@@ -46,14 +46,16 @@ def require_capacity(
         return
     # A virtual machine's page cache fills all of its memory.
     limit = instances.memory_gib(record) * capacity.GIB
-    per_student = (
-        min(limit, nodes * capacity.NODE_MEMORY + INSTANCE_MEMORY) if instances.settings.trusted else limit
-    )
-    capacity.require_memory(starting, per_student, [usage["total"] - usage["used"] for usage in memory])
+    in_container = min(limit, nodes * capacity.NODE_MEMORY + INSTANCE_MEMORY)
+    memory_each = in_container if instances.settings.trusted else limit
+    capacity.require_memory(starting, memory_each, [usage["total"] - usage["used"] for usage in memory])
     work, has_copy = nodes * capacity.NODE_DISK, len(members) > 1 and instances.settings.copy_minutes > 0
     image = IMAGE_DISK if instances.settings.trusted else VM_IMAGE_DISK
-    per_student = work + (0 if shares_image_blocks else image) + (work + image if has_copy else 0)
-    capacity.require_disk(new, per_student, [usage["total"] - usage["used"] for usage in disk])
+    instance_bytes = work + (0 if shares_image_blocks else image)
+    copy_bytes = work + image if has_copy else 0
+    capacity.require_disk(
+        new, instance_bytes + copy_bytes, [usage["total"] - usage["used"] for usage in disk]
+    )
 
 
 def cpus(instances: Instances, members: Sequence[str]) -> int:

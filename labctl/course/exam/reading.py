@@ -56,29 +56,36 @@ def _read(
     if root is None:
         return None, mistakes
     exercises = borrow.ExerciseTrees(folders)
-    root, in_scripts = script_files.expand(root, path.parent)
-    root, in_borrowed = borrow.expand(root, exercises)
-    if mistakes := [*mistakes, *in_scripts, *in_borrowed, *exercises.mistakes]:
+    root, script_mistakes = script_files.expand(root, path.parent)
+    root, borrow_mistakes = borrow.expand(root, exercises)
+    if mistakes := [*mistakes, *script_mistakes, *borrow_mistakes, *exercises.mistakes]:
         return None, mistakes
     exam, mistakes = validated(Exam, root)
     if exam is None or variables is None:
         return exam, mistakes
-    problems = [*_values(exam, variables), *_actual(exam, variables), *_tasks(exam, exercises)]
+    problems = [
+        *_problems_in_values(exam, variables),
+        *_problems_in_actual(exam, variables),
+        *_problems_in_tasks(exam, exercises),
+    ]
     # Sample papers can be drawn only from an exam whose values and tasks are right.
-    return exam, root.mistakes(problems or _papers(exam, variables))
+    return exam, root.mistakes(problems or _problems_in_papers(exam, variables))
 
 
-def _actual(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
-    drawn = frozenset({*variables, *exam.values})
+def _problems_in_actual(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
+    """Report unknown variables in the key `actual`. A value's query may use the `actual` values before it."""
+    known = frozenset({*variables, *exam.values})
     for number, (name, value) in enumerate(exam.actual.items()):
-        unknown = [
-            *unknown_variables(value.expected, drawn),
-            *unknown_variables(value.run + value.xpath, drawn.union(list(exam.actual)[:number])),
+        earlier = list(exam.actual)[:number]
+        messages = [
+            *unknown_variables(value.expected, known),
+            *unknown_variables(value.run + value.xpath, known.union(earlier)),
         ]
-        yield from ((("actual", name), "variable", text) for text in unknown)
+        for text in messages:
+            yield ("actual", name), "variable", text
 
 
-def _values(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
+def _problems_in_values(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
     """Report wrong names and networks in the key `values`, and values that have too few options."""
     for name, value in exam.values.items():
         where = ("values", name)
@@ -96,18 +103,18 @@ def _values(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
             )
 
 
-def _tasks(exam: Exam, exercises: borrow.ExerciseTrees) -> Iterator[Problem]:
+def _problems_in_tasks(exam: Exam, exercises: borrow.ExerciseTrees) -> Iterator[Problem]:
     """Report the errors of each task, including the exercises in its `repeat` that do not exist."""
     for number, task in enumerate(exam.tasks):
         earlier = exam.tasks[:number]
-        for key, code, text in _task(exam, task, earlier):
+        for key, code, text in _problems_in_task(exam, task, earlier):
             yield ("tasks", number, *key), code, text
         for name in task.repeat:
             if exercises.get(name) is None:
                 yield ("tasks", number, "repeat"), "reference", exercises.unknown(name)
 
 
-def _task(exam: Exam, task: ExamTask, earlier: Sequence[ExamTask]) -> Iterator[Problem]:
+def _problems_in_task(exam: Exam, task: ExamTask, earlier: Sequence[ExamTask]) -> Iterator[Problem]:
     """Report a task's duplicate id and wrong references, with key paths relative to the task."""
     if task.id in (other.id for other in earlier):
         yield ("id",), "duplicate", Text("the id {id} is used twice", id=task.id)
@@ -136,9 +143,8 @@ def _task(exam: Exam, task: ExamTask, earlier: Sequence[ExamTask]) -> Iterator[P
                 yield (key,), "reference", text
 
 
-def _papers(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
-    """The errors that the papers have as exercises."""
-    numbers = {task.id: number for number, task in enumerate(exam.tasks)}
+def _problems_in_papers(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
+    """Draw sample papers, check each as an exercise, and report its errors at their places in the exam."""
     try:
         papers = [paper.with_actual() for paper in draw.samples(exam)]
     except ValidationError as error:
@@ -146,33 +152,39 @@ def _papers(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
         yield ("values",), "value", Text("a value is not valid where it is used: {reason}", reason=reason)
         return
     for paper in papers:
-        tasks = [(("tasks", numbers[task.id]), task) for task in paper.tasks]
-        places: dict[str | int, list[KeyPath]] = {
-            "tasks": [(*at, "text") for at, _ in tasks],
-            "checks": [(*at, "checks", n) for at, task in tasks for n in range(len(task.checks))],
-            "cleanup": [
-                *(("recover", n) for n in range(len(paper.recover))),
-                *((*at, "solution", n) for at, task in tasks for n in range(len(task.solution))),
-                *(
-                    (*at, "repairs", number, "steps", n)
-                    for at, task in tasks
-                    for number, repair in enumerate(task.repairs)
-                    for n in range(len(repair.steps))
-                ),
-            ],
-        }
-        repairs = (step for repair in paper.repairs for step in repair.steps)
-        other_steps = paper.targeted((*paper.recover, *paper.solution, *repairs))
+        # An exercise has no key for these steps, so they are checked as its `cleanup`.
+        repair_steps = (step for repair in paper.repairs for step in repair.steps)
+        other_steps = paper.targeted((*paper.recover, *paper.solution, *repair_steps))
         exercise = paper.as_exercise().model_copy(update={"cleanup": other_steps})
-        problems = [*crosscheck(exercise, Path(f"{paper.id}.yaml"), variables), *_phases(paper)]
+        problems = [*crosscheck(exercise, Path(f"{paper.id}.yaml"), variables), *_problems_in_phases(paper)]
+        places = _places_in_exam(exam, paper)
         for (key, *rest), code, text in problems:
             if key in places:
-                yield (*places[key][int(rest[0])], *rest[1:]), code, text
+                index, *below = rest
+                yield (*places[key][int(index)], *below), code, text
             else:
                 yield ("intro" if key == "aim" else key, *rest), code, text
 
 
-def _phases(paper: Exam) -> Iterator[Problem]:
+def _places_in_exam(exam: Exam, paper: Exam) -> dict[str | int, list[KeyPath]]:
+    """For the lists of the exercise that is made from a paper, return each item's key path in the exam."""
+    number_by_id = {task.id: number for number, task in enumerate(exam.tasks)}
+    texts: list[KeyPath] = []
+    checks: list[KeyPath] = []
+    solution: list[KeyPath] = []
+    repairs: list[KeyPath] = []
+    for task in paper.tasks:
+        at = ("tasks", number_by_id[task.id])
+        texts.append((*at, "text"))
+        checks += [(*at, "checks", index) for index in range(len(task.checks))]
+        solution += [(*at, "solution", index) for index in range(len(task.solution))]
+        for number, repair in enumerate(task.repairs):
+            repairs += [(*at, "repairs", number, "steps", index) for index in range(len(repair.steps))]
+    recover: list[KeyPath] = [("recover", index) for index in range(len(paper.recover))]
+    return {"tasks": texts, "checks": checks, "cleanup": [*recover, *solution, *repairs]}
+
+
+def _problems_in_phases(paper: Exam) -> Iterator[Problem]:
     """Report checks that do not fit the phases of the grading.
 
     The checks of `at_boot`, those with a repair, and all others are graded apart. So a check cannot require

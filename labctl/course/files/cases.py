@@ -35,23 +35,23 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
 
     most: the size limit of each file, in bytes.
     """
-    there = path.with_suffix(FOLDER).glob("*")
+    in_folder = path.with_suffix(FOLDER).glob("*")
     files = sorted(
-        file for file in there if file.suffix.lower() in YAML and not file.name.startswith((".", "_"))
+        file for file in in_folder if file.suffix.lower() in YAML and not file.name.startswith((".", "_"))
     )
     if not files or not isinstance(root.value, Mapping):
         return root, []
     cases: dict[str, MappingEntry] = {}
-    wrong: list[Mistake] = []
+    all_mistakes: list[Mistake] = []
     if (given := root.value.get(KEY)) and isinstance(given.item.value, Mapping):
         cases |= given.item.value
     for file in files:
         case, mistakes = read_tree(file, most=most)
-        wrong += mistakes
+        all_mistakes += mistakes
         if case is not None:
             cases[file.stem] = MappingEntry(case.where, case)
-    whole = MappingEntry(root.where, Item(root.where, cases))
-    return replace(root, value={**root.value, KEY: whole}), wrong
+    all_cases = MappingEntry(root.where, Item(root.where, cases))
+    return replace(root, value={**root.value, KEY: all_cases}), all_mistakes
 
 
 def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
@@ -103,7 +103,7 @@ def is_active(exercise: Exercise, known: CourseProgress) -> bool:
     """Whether this exercise is active, and in the requested case if it names one."""
     if known.active != exercise.id or known.of(exercise.id).finished:
         return False
-    # An exercise that names another case than the last one keeps that case, and so differs.
+    # If another case was requested, the exercise has only that one, and last_started() leaves it as it is.
     return last_started(exercise, known).case == known.cases.get(exercise.id, "")
 
 
@@ -116,5 +116,5 @@ def to_start(exercise: Exercise, known: CourseProgress) -> Exercise:
     names, last = order(exercise), known.cases.get(exercise.id, "")
     if last not in names:
         return exercise.in_case(names[0])
-    again = known.active == exercise.id
-    return exercise.in_case(last if again else names[(names.index(last) + 1) % len(names)])
+    is_restart = known.active == exercise.id
+    return exercise.in_case(last if is_restart else names[(names.index(last) + 1) % len(names)])

@@ -60,8 +60,8 @@ def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] |
         )
     check_strings = list(_check_strings(exercise))
     yield from _check_ids(exercise, check_strings)
-    yield from _references(exercise)
-    yield from _broken_checks(exercise)
+    yield from _dangling_references(exercise)
+    yield from _problems_in_preparation(exercise)
     yield from _unlisted_nodes(exercise, check_strings)
     for where, step in _all_steps(exercise):
         yield from host_step(where, step, HOST_COMMANDS)
@@ -71,7 +71,7 @@ def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] |
         for where, text in _texts_with_variables(exercise, check_strings):
             yield from ((where, "variable", problem) for problem in variable.unknown_variables(text, known))
         if exercise.experiment:
-            yield from _experiment(exercise.experiment, known)
+            yield from _problems_in_experiment(exercise.experiment, known)
 
 
 def _check_strings(exercise: Exercise) -> Iterator[CheckString]:
@@ -82,7 +82,7 @@ def _check_strings(exercise: Exercise) -> Iterator[CheckString]:
         yield from strings_of(pattern, ("experiment", "events", number))
 
 
-def _experiment(experiment: Experiment, variables: frozenset[str]) -> Iterator[Problem]:
+def _problems_in_experiment(experiment: Experiment, variables: frozenset[str]) -> Iterator[Problem]:
     """Report an unknown kind of fault in a lesson's experiment, and unknown variables in its explanation."""
     from labctl.bubble.faults.registry import KINDS
 
@@ -103,7 +103,7 @@ def _unknown(where: KeyPath, code: str, name: str, known: Collection[str], text:
         yield where, code, text.with_values(name=name, near=did_you_mean(name, known))
 
 
-def _broken_checks(exercise: Exercise) -> Iterator[Problem]:
+def _problems_in_preparation(exercise: Exercise) -> Iterator[Problem]:
     """Report wrong uses of the keys `breaks` and `volatile` in the steps of the preparation."""
     for number, step in enumerate(exercise.prepare):
         if step.breaks:
@@ -139,7 +139,7 @@ def _check_ids(exercise: Exercise, check_strings: Sequence[CheckString]) -> Iter
             yield where, "reference", text
 
 
-def _references(exercise: Exercise) -> Iterator[Problem]:
+def _dangling_references(exercise: Exercise) -> Iterator[Problem]:
     """Report references to tasks and checks that do not exist."""
     ids = [check.id for check in exercise.checks]
     for number, check in enumerate(exercise.checks):

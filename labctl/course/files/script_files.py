@@ -52,13 +52,15 @@ class _Expander:
         if not isinstance(item.value, Mapping):
             return item
         if _command_keys(item.value, path):
-            return replace(item, value=self._commands(item.value, path))
+            return replace(item, value=self._expanded_entries(item.value, path))
         entries = {
             key: MappingEntry(old.where, self.walk(old.item, (*path, key))) for key, old in item.value.items()
         }
         return replace(item, value=entries)
 
-    def _commands(self, original: Mapping[str, MappingEntry], path: KeyPath) -> dict[str, MappingEntry]:
+    def _expanded_entries(
+        self, original: Mapping[str, MappingEntry], path: KeyPath
+    ) -> dict[str, MappingEntry]:
         """Return the entries of a step or check with its includes expanded, and `script` replaced by `run`."""
         entries = dict(original)
         for key in _command_keys(original, path):
@@ -68,16 +70,16 @@ class _Expander:
             if "run" in entries:
                 self._report(script, (*path, KEY), Text("cannot be combined with `run`"))
             else:
-                entries["run"] = self._script(script, (*path, KEY))
+                entries["run"] = self._script_entry(script, (*path, KEY))
         return entries
 
     def _with_includes(self, entry: MappingEntry, path: KeyPath) -> MappingEntry:
         if not isinstance(entry.item.value, str):
             return entry
         command = INCLUDE.sub(lambda match: self._read(match[1], entry, path), entry.item.value)
-        return self._command(entry, path, command, entry.where)
+        return self._command_entry(entry, path, command, entry.where)
 
-    def _script(self, entry: MappingEntry, path: KeyPath) -> MappingEntry:
+    def _script_entry(self, entry: MappingEntry, path: KeyPath) -> MappingEntry:
         """Return the `run` entry that replaces `script: FILE [ARGUMENT...]`."""
         value = entry.item.value
         name, _, arguments = value.strip().partition(" ") if isinstance(value, str) else ("", "", "")
@@ -91,13 +93,13 @@ class _Expander:
             while end in source.splitlines():
                 end += "_"
             start = " ".join(filter(None, ["python3 -", arguments, f"<<'{end}'"]))
-            return self._command(entry, path, f"{start}\n{source}\n{end}", entry.where)
+            return self._command_entry(entry, path, f"{start}\n{source}\n{end}", entry.where)
         prefix = f"set -- {arguments}\n" if arguments else ""
-        # The entry is located so that adding a line number of the command gives that line of the file.
+        # Errors are reported at lines of the script file. The `set` line shifts the command's lines by one.
         where = Where(str(Path(entry.where.file).parent / name), 0 if prefix else 1)
-        return self._command(entry, path, prefix + source, where)
+        return self._command_entry(entry, path, prefix + source, where)
 
-    def _command(self, entry: MappingEntry, path: KeyPath, command: str, where: Where) -> MappingEntry:
+    def _command_entry(self, entry: MappingEntry, path: KeyPath, command: str, where: Where) -> MappingEntry:
         """Return an entry with this command as its value, and report it if inlining has made it too long.
 
         where: the place to which the line numbers of the command refer.
@@ -140,16 +142,29 @@ def _command_keys(entries: Mapping[str, MappingEntry], path: KeyPath) -> Sequenc
 
 
 def commands(item: Item, path: KeyPath = ()) -> list[tuple[KeyPath, Item]]:
-    """Every shell command of an expanded tree, with its key path. Its location is its script file, if any."""
+    """List every shell command in an expanded tree, with its key path.
+
+    The `where` of a command that came from a script file is that file.
+    """
+    found: list[tuple[KeyPath, Item]] = []
     if isinstance(item.value, tuple):
-        return [found for index, child in enumerate(item.value) for found in commands(child, (*path, index))]
-    if not isinstance(item.value, Mapping):
-        return []
-    if keys := _command_keys(item.value, path):
-        found = [((*path, key), item.value[key].item) for key in keys if key in item.value]
-        service = item.value["service"].item.value if "service" in item.value else None
-        if isinstance(service, Mapping):
-            present = [key for key in command_keys(ExerciseService) if key in service]
-            found += [((*path, "service", key), service[key].item) for key in present]
-        return found
-    return [found for key, entry in item.value.items() for found in commands(entry.item, (*path, key))]
+        for index, child in enumerate(item.value):
+            found += commands(child, (*path, index))
+    elif isinstance(item.value, Mapping):
+        if keys := _command_keys(item.value, path):
+            return _commands_of_step_or_check(item.value, keys, path)
+        for key, entry in item.value.items():
+            found += commands(entry.item, (*path, key))
+    return found
+
+
+def _commands_of_step_or_check(
+    entries: Mapping[str, MappingEntry], keys: Sequence[str], path: KeyPath
+) -> list[tuple[KeyPath, Item]]:
+    """List the commands under these keys, and those of a proof's `service`."""
+    found = [((*path, key), entries[key].item) for key in keys if key in entries]
+    service = entries["service"].item.value if "service" in entries else None
+    if isinstance(service, Mapping):
+        present = [key for key in command_keys(ExerciseService) if key in service]
+        found += [((*path, "service", key), service[key].item) for key in present]
+    return found

@@ -35,5 +35,8 @@ NO_PROGRAMS = frozenset({
 
 def programs(script: str) -> set[str]:
     """The names that the script looks up in PATH, except those that it tests for with `command -v`."""
-    code = CASE_PATTERN.sub(";", OPAQUE.sub("%", HERE_DOCUMENT.sub(r"\2", script)))
+    # Remove everything that could be mistaken for a command. The rest of a here-document's first line stays.
+    code = HERE_DOCUMENT.sub(r"\2", script)
+    code = OPAQUE.sub("%", code)
+    code = CASE_PATTERN.sub(";", code)
     return set(COMMAND.findall(code)) - {*NO_PROGRAMS, *FUNCTION.findall(code), *OPTIONAL.findall(code)}

@@ -15,6 +15,22 @@
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py report [--rounds N] [--json FILE]
 
+up        `up` against the plain sequence, a repeated `up`, `validate` and `down`; --scale: 2 to 16 nodes
+compare   against that commit: the start, short commands, a snapshot, a restore, a failover, the restart of an
+          unfinished exercise, the status request of pcsd's GUI, and an idle lab; also `up` and `status`
+          against pcs, and a CIB reset against a restore
+first     the first `up` in an empty state directory, with the host's base image and a local registry's
+gfs2      day3/gfs2 from the accepted offer to a passed `check`; `pcs status` in a VM against a container
+scale     `status` with 4 and 16 nodes, and with 30 and 300 resources
+audit     the audit
+start     labctl's own start: `--version`, `ls` and its imports
+snapshot  `snapshot create` and `restore` with 100 MB changed
+pause     a snapshot's pause with up to 2 GiB at rest
+course    the start and `check --quick` of each container exercise
+failover  each phase after a power loss as a client sees it, with and without `--scenario fast-failover`
+image     a first start with a build, a saved image and a published one; the acceptance test
+report    `why --report`; needs 2 GB in /var/tmp
+
 Needs root and, except for `first`, `image` and `report`, the node image (`labctl build`).
 Its labs are called bench-… and are always taken down. `compare` builds the other commit's node image in
 /var/tmp/labctl-commits and keeps it for the next run.

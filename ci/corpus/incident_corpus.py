@@ -7,6 +7,17 @@
 A CASE is a number or a range such as 0-29. `run` skips the cases that the directory has, and several runs
 with different cases may share it. `score` needs no lab; it exits with 1 if an answer is wrong, or fewer than
 nine in ten causes are right. Both need root and the node image (docs/development/measuring.md).
+
+The answers are scored as follows. Any other answer is unknown, also a true but less specific cause.
+
+`why`, `why --report`
+    Right: exactly one incident between the injection and the live answers, with the known cause, resource and
+    node. Wrong: any incident in that time with another cause, resource or node.
+`why RESOURCE`, if it stays down
+    Right: the causes include the known one. Wrong: it gives only other causes.
+`status`
+    Right: a root cause names the resource or node, or there is no problem because the cluster has recovered
+    or has stopped only a disabled resource. Wrong: it has only other problems.
 """
 
 from __future__ import annotations

@@ -5,6 +5,9 @@
 
 The reference is `crm_simulate --simulate`, which carries out each action; `why` only reads the transition
 graph. Needs root and the node image. Exits with 1 if a goal is missed.
+
+An answer is a contradiction if its nodes or roles differ from the reference, if it names an obstacle on a
+node that runs the resource, or if it says that a stopped resource could run.
 """
 
 from __future__ import annotations

@@ -26,7 +26,7 @@ class ClassFile(Model):
 
 
 @dataclass(frozen=True)
-class Description:
+class ClassDescription:
     """A class as a roster or a class file describes it.
 
     settings: values for the fields of a ClassRecord, with absolute paths.
@@ -47,10 +47,10 @@ class Description:
         return record.model_copy(update=changes)
 
 
-def read(path: Path) -> Description:
+def read(path: Path) -> ClassDescription:
     """Read a class file (.yaml or .yml) and its roster, or else a roster alone. Raises BadFile."""
     if path.suffix.lower() not in (".yaml", ".yml"):
-        return Description(None, roster.read(path), {})
+        return ClassDescription(None, roster.read(path), {})
     file, directory = load(path, ClassFile), path.absolute().parent
     settings = {
         "language": file.language,
@@ -60,7 +60,7 @@ def read(path: Path) -> Description:
         "incus": file.incus,
     }
     given: dict[str, object] = {key: value for key, value in settings.items() if value is not None}
-    return Description(file.name, roster.read(directory / file.roster), given)
+    return ClassDescription(file.name, roster.read(directory / file.roster), given)
 
 
 def _with_absolute_paths(section: BaseModel, directory: Path) -> BaseModel:

@@ -25,7 +25,7 @@ from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, Incu
 START_SECONDS, STOP_SECONDS = 120.0, 30.0
 
 
-class Running(Model):
+class RunningGateway(Model):
     """The content of the gateway's lock file, which describes the running gateway.
 
     created: the start time of its process. Only earlier releases read it, to identify the process.
@@ -109,7 +109,7 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
                 code="class.gateway_running",
             ) from None
         listener = stack.enter_context(listen(record.gateway))
-        this_gateway = Running(
+        this_gateway = RunningGateway(
             pid=os.getpid(),
             created=_started_after_boot(os.getpid()),
             settings=record.gateway,
@@ -123,11 +123,11 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
         yield listener
 
 
-def find(store: Store) -> Running | None:
+def find(store: Store) -> RunningGateway | None:
     """Return the class's gateway if it is running and accepts connections."""
     path = store.directory / "gateway.lock"
     with contextlib.suppress(FileNotFoundError, ValueError):  # the file is empty without a gateway
-        found = Running.model_validate_json(path.read_bytes())
+        found = RunningGateway.model_validate_json(path.read_bytes())
         # A gateway that was killed leaves its entry behind.
         if files.is_open_in(path, found.pid):
             return found

@@ -101,7 +101,7 @@ class IncusSettings(Model):
         return settings.model_copy(update={"remote": names}) if settings else cls(remote=names)
 
 
-class Copy(Model):
+class InstanceCopy(Model):
     """A stopped copy of a student's instance, on another member of the Incus cluster.
 
     time: when its snapshot was taken, in seconds since the epoch.
@@ -121,7 +121,7 @@ class StudentInstance(Model):
     """
 
     number: int
-    latest_copy: Copy | None = None
+    latest_copy: InstanceCopy | None = None
     as_of: float | None = 0.0
 
 

@@ -41,7 +41,7 @@ State = Literal["running", "stopped", "silent"]
 
 
 @dataclass(frozen=True)
-class Found:
+class ListedInstance:
     """An instance as Incus lists it.
 
     state: "silent" if its member does not answer. Incus then lists only its name and its member.
@@ -148,15 +148,19 @@ class Incus:
         """
         return float(self.connect()["config"].get("cluster.offline_threshold", DEFAULT_OFFLINE_SECONDS))
 
-    def instances(self, prefix: str) -> dict[str, Found]:
+    def instances(self, prefix: str) -> dict[str, ListedInstance]:
         """Return the instances whose names begin with the prefix, by name."""
         names = [name for name in map(_last_part, self.get("instances")) if name.startswith(prefix)]
         if len(names) <= FEW:  # a full list for each student would take quadratic time
             with contextlib.suppress(ActionFailed):  # only the list includes those on a silent member
-                return {name: _found(self.get(f"instances/{name}", QUICK_SECONDS)) for name in names}
+                return {
+                    name: _listed_instance(self.get(f"instances/{name}", QUICK_SECONDS)) for name in names
+                }
         listed = self.get("instances", recursion=1)
         return {
-            instance["name"]: _found(instance) for instance in listed if instance["name"].startswith(prefix)
+            instance["name"]: _listed_instance(instance)
+            for instance in listed
+            if instance["name"].startswith(prefix)
         }
 
     def snapshots(self, instance: str) -> list[str]:
@@ -183,13 +187,13 @@ class Incus:
         return {"INCUS_REMOTE": self._remote or ""}
 
 
-def _found(listed: dict[str, Any]) -> Found:
+def _listed_instance(listed: dict[str, Any]) -> ListedInstance:
     """Convert an instance from Incus's JSON. It has no `config` if its member does not answer."""
     name, member, config = listed["name"], listed["location"] or STANDALONE, listed["config"]
     if config is None:
-        return Found(name, member, "silent", owner=None)
+        return ListedInstance(name, member, "silent", owner=None)
     state: State = "running" if listed["status"] == "Running" else "stopped"
-    return Found(name, member, state, config.get(OWNER_KEY))
+    return ListedInstance(name, member, state, config.get(OWNER_KEY))
 
 
 def _last_part(url: str) -> str:

@@ -12,14 +12,14 @@ from collections.abc import Mapping
 
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
-from labctl.classroom.incus.client import Found
+from labctl.classroom.incus.client import ListedInstance
 from labctl.classroom.incus.instances import Instances
-from labctl.classroom.record import Copy, Student, StudentInstance
+from labctl.classroom.record import InstanceCopy, Student, StudentInstance
 
 SNAPSHOT = "labctl-"
 
 
-def usable(instance: StudentInstance, found: Mapping[int, Found]) -> Copy | None:
+def usable(instance: StudentInstance, found: Mapping[int, ListedInstance]) -> InstanceCopy | None:
     """Return the instance's latest copy, if it still exists and its member answers."""
     copy = instance.latest_copy
     return copy if copy and copy.number in found and found[copy.number].state != "silent" else None
@@ -29,9 +29,9 @@ def refresh(
     instances: Instances,
     student: Student,
     instance: StudentInstance,
-    found: Mapping[int, Found],
+    found: Mapping[int, ListedInstance],
     members: Mapping[str, str],
-) -> Copy:
+) -> InstanceCopy:
     """Copy a student's instance to another member, or update the copy that is there.
 
     found: the student's instances by their numbers.
@@ -61,10 +61,10 @@ def refresh(
     incus("snapshot", "create", "--no-expiry", source.name, snapshot)
     target = instances.name(student, number)
     incus("copy", source.name, target, "--target", member, "--stateless", "--allow-inconsistent", *options)
-    return Copy(number=number, snapshot=snapshot, time=now)
+    return InstanceCopy(number=number, snapshot=snapshot, time=now)
 
 
-def restore(instances: Instances, student: Student, copy: Copy) -> None:
+def restore(instances: Instances, student: Student, copy: InstanceCopy) -> None:
     """Return a copy to its snapshot, which is the last state that has arrived completely."""
     name = instances.name(student, copy.number)
     _keep_only(instances, name, copy.snapshot)  # ZFS restores only the newest snapshot

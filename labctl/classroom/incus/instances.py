@@ -14,7 +14,7 @@ from labctl.base.errors import ActionFailed, TimedOut, UsageError
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.classroom import capacity
-from labctl.classroom.incus.client import ANSWER_SECONDS, OWNER_KEY, Found, Incus
+from labctl.classroom.incus.client import ANSWER_SECONDS, OWNER_KEY, Incus, ListedInstance
 from labctl.classroom.incus.connection import AGENT, AgentEndpoint
 from labctl.classroom.record import ClassRecord, Student
 from labctl.classroom.tasks import ClassLabSpec
@@ -43,7 +43,7 @@ class Instances:
     def name(self, student: Student, number: int) -> str:
         return f"{self.prefix_of(student)}{number}"
 
-    def find(self, prefix: str = "") -> dict[str, Found]:
+    def find(self, prefix: str = "") -> dict[str, ListedInstance]:
         """Return the class's instances, by name. prefix: selects some of them.
 
         The owner of an instance on an offline member is unknown, so its name alone decides.
@@ -55,7 +55,7 @@ class Instances:
             if instance.owner == self.owner or instance.state == "silent"
         }
 
-    def of(self, student: Student, found: Mapping[str, Found]) -> dict[int, Found]:
+    def of(self, student: Student, found: Mapping[str, ListedInstance]) -> dict[int, ListedInstance]:
         """Select a student's instances from `found`, and return them by their numbers."""
         pattern = re.compile(rf"{re.escape(self.prefix_of(student))}([1-9][0-9]*)")
         return {
@@ -158,7 +158,7 @@ class Instances:
         except ActionFailed:
             self._power_off(name)
 
-    def remove(self, found: Found) -> None:
+    def remove(self, found: ListedInstance) -> None:
         """Power an instance off and delete it. Raises ActionFailed if its member is offline."""
         # find() returns an instance without this owner only if its member is offline.
         if found.owner != self.owner:

@@ -21,7 +21,7 @@ from labctl.base.threads import ThreadPool
 from labctl.base.times import epoch
 from labctl.base.wait import wait_until
 from labctl.classroom.incus import copies, image, material, resources, source
-from labctl.classroom.incus.client import STANDALONE, Found, Incus
+from labctl.classroom.incus.client import STANDALONE, Incus, ListedInstance
 from labctl.classroom.incus.connection import AgentEndpoint, run_task
 from labctl.classroom.incus.instances import Instances
 from labctl.classroom.place import CPUS_PER_START, ClassBackend, Page, PlacedLab
@@ -172,7 +172,7 @@ class OnIncus(ClassBackend):
         return resources.cpus(self._instances, self._online())
 
     @contextlib.contextmanager
-    def _locked(self, student: Student) -> Iterator[tuple[Student, dict[int, Found]]]:
+    def _locked(self, student: Student) -> Iterator[tuple[Student, dict[int, ListedInstance]]]:
         """Lock a student's instances during the block.
 
         Yields the stored student, and the instances by number.
@@ -248,7 +248,7 @@ class OnIncus(ClassBackend):
                     self._instances.remove(instance)
         return graded
 
-    def _grade_and_remove_lab(self, student: Student, found: Mapping[int, Found]) -> JsonValue:
+    def _grade_and_remove_lab(self, student: Student, found: Mapping[int, ListedInstance]) -> JsonValue:
         """Return the grading of the student's open exercise. An instance that is off or broken gives None."""
         active = found.get(student.instance.number) if student.instance else None
         if active is None or active.state != "running":
@@ -259,7 +259,7 @@ class OnIncus(ClassBackend):
             log.warning("the lab in %s is removed without a grading: %s", active.name, error)
             return None
 
-    def _remove_leftovers(self, student: Student, found: Mapping[int, Found]) -> None:
+    def _remove_leftovers(self, student: Student, found: Mapping[int, ListedInstance]) -> None:
         for leftover in _leftovers(student, found):
             self._instances.remove(leftover)
 
@@ -310,12 +310,12 @@ class OnIncus(ClassBackend):
         )
 
 
-def _is_reachable(found: Mapping[int, Found], number: int) -> bool:
+def _is_reachable(found: Mapping[int, ListedInstance], number: int) -> bool:
     """Whether the instance with this number exists, and its member answers."""
     return number in found and found[number].state != "silent"
 
 
-def _leftovers(student: Student, found: Mapping[int, Found]) -> list[Found]:
+def _leftovers(student: Student, found: Mapping[int, ListedInstance]) -> list[ListedInstance]:
     """Return a student's reachable instances that are neither their current one nor its copy."""
     instance = student.instance
     used = (instance.number, instance.latest_copy and instance.latest_copy.number) if instance else ()
@@ -324,7 +324,9 @@ def _leftovers(student: Student, found: Mapping[int, Found]) -> list[Found]:
     ]
 
 
-def _observation(student: Student, found: Mapping[int, Found], members: Mapping[str, str]) -> PlacedLab:
+def _observation(
+    student: Student, found: Mapping[int, ListedInstance], members: Mapping[str, str]
+) -> PlacedLab:
     """Derive the state of a student's lab from their instances (by number) and the members' states."""
     if student.instance is None:
         return PlacedLab("absent")

@@ -146,9 +146,7 @@ def _acceptance(
 
 
 def _tolerated_units() -> list[HostFinding]:
-    """Return a warning for each passed acceptance test in which systemd units failed that a lab does not
-    need.
-    """
+    """Warn of the systemd units that failed in a passed acceptance test, but that no lab needs."""
     from labctl.lab import verdicts
     from labctl.trials.acceptance import units
 

@@ -62,7 +62,7 @@ def _grade(
     proofs: bool,
     wait: bool,
 ) -> list[PointResult]:
-    """Evaluate the plain checks and explain their failures, and then run each proof whose checks have passed."""
+    """Evaluate the plain checks and explain their failures. Then run the proofs that they allow."""
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
     if wait:

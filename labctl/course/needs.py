@@ -154,9 +154,7 @@ def other_lab(
 
 
 def proven_lab(exercise: Exercise, lab: LabSpec) -> OtherLab | None:
-    """If the course is untested with this lab's family, plan a second lab with a tested one; else return
-    None.
-    """
+    """Plan a second lab with a family that the course was tested with; None if this lab has one."""
     family = proven_family(exercise.needs)
     if not family or lab.family == AUTO or load_family(lab.family).proven:
         return None

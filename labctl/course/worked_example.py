@@ -55,7 +55,7 @@ class WorkedExample(Frozen):
         return (*self.steps, *self.failure)
 
     def for_runner(self, exercise: Exercise) -> Exercise:
-        """Return the exercise with the example's nodes in place of its own, for running the example's steps."""
+        """Return the exercise with the example's nodes in place of its own, to run the example."""
         return exercise.model_copy(update={"nodes": self.nodes})
 
 

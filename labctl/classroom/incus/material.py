@@ -29,7 +29,7 @@ def pack(spec: ClassLabSpec) -> tuple[ClassLabSpec, bytes]:
     buffer = io.BytesIO()
 
     def filter_entry(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
-        """Filter for tarfile: skip hidden and special files, and raise BadFile if the archive gets too large."""
+        """Skip hidden and special files, and raise BadFile if the archive gets too large."""
         if Path(entry.name) not in sources and Path(entry.name).name.startswith("."):
             return None
         if buffer.tell() + entry.size > MAX_BYTES:

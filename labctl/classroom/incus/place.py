@@ -62,9 +62,7 @@ class OnIncus(ClassBackend):
         current().say(Text("checking whether a host is lost"))
 
         def is_settled() -> bool:
-            """Observe again, and return whether the labs' states have stayed the same for a round of
-            heartbeats.
-            """
+            """Observe again, and return whether nothing has changed for a round of heartbeats."""
             nonlocal last, heartbeats
             observed = ClassBackend.pending(self, record)
             if observed != last or any(lab.state == "unknown" for lab in observed.values()):
@@ -78,7 +76,7 @@ class OnIncus(ClassBackend):
         return last
 
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
-        """Raise an error if the class cannot start on this Incus, and warn if its image has another labctl."""
+        """Raise an error if the class cannot start here, and warn if its image has another labctl."""
         resources.require_machines(self._instances)
         # This is done only for its errors: the teacher's files may be missing or too large.
         material.pack(ClassLabSpec.of(record))

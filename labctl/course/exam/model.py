@@ -194,9 +194,7 @@ class Exam(Frozen):
         return self.model_copy(update={"tasks": tasks, "prepare": prepare})
 
     def targeted(self, parts: Iterable[Targeted]) -> tuple[Targeted, ...]:
-        """Return steps or checks with the student's nodes in place of "all nodes", which leaves out the
-        servers.
-        """
+        """Return steps or checks with the student's nodes in place of "all", which has no servers."""
         on = {"on": self.nodes}
         return tuple(part.model_copy(update=on) if part.on in (None, (ALL,)) else part for part in parts)
 

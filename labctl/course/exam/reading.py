@@ -41,9 +41,7 @@ def read(path: Path, folders: Sequence[Path] = (), variables: Collection[str] | 
 
 
 def untaught(exercises: Sequence[Exercise]) -> list[Mistake]:
-    """Report what the built-in exam can ask, although the beginners' path of these exercises does not teach
-    it.
-    """
+    """Report what the built-in exam can ask, although these exercises' path does not teach it."""
     root, mistakes = read_tree(BUILT_IN, most=catalog.MAX_BYTES)
     return root.mistakes(coverage.gaps(read(BUILT_IN), exercises)) if root else mistakes
 

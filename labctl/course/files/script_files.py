@@ -61,7 +61,7 @@ class _Expander:
     def _expanded_entries(
         self, original: Mapping[str, MappingEntry], path: KeyPath
     ) -> dict[str, MappingEntry]:
-        """Return the entries of a step or check with its includes expanded, and `script` replaced by `run`."""
+        """Return a step's or check's entries with includes expanded, and `run` in place of `script`."""
         entries = dict(original)
         for key in _command_keys(original, path):
             if key in entries:

@@ -41,9 +41,7 @@ class Suspects:
 
     @property
     def general(self) -> list[Suspect]:
-        """The suspects that apply to every resource, including failures that took a whole node out of
-        service.
-        """
+        """The suspects that apply to every resource, including failures that disabled a whole node."""
         out_of_service = {
             name
             for name, node in self.cluster.nodes.items()

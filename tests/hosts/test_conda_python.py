@@ -7,6 +7,8 @@ import json
 
 import pytest
 
+from labctl.base import crashes
+from labctl.base.paths import lab_paths
 from tests.rig.conda import launcher_with_python
 from tests.rig.driver import FAMILY, FQDN, Driver
 
@@ -26,6 +28,9 @@ def test_a_lab_starts_fences_and_restores(tmp_path):
         lab("exec", "node1", "--", "pcs", "stonith", "fence", f"node2{FQDN}")
         driver.await_restart("node2", boot)
         driver.await_online("node1", "node2")
+        # Fencing can succeed although a thread of labd has crashed, and the restore starts a new labd.
+        assert crashes.lasting(lab_paths(driver.name)) is None
+        lab("doctor")
 
         lab("snapshot", "restore", "fresh")
         lab("exec", "node1", "--", "test", "!", "-e", "/root/later")

@@ -231,7 +231,9 @@ def _create_root(folder: Path) -> list[dict[str, Any]]:
 
 def _with_host_programs(node: Mapping[str, Any], root: Path) -> dict[str, Any]:
     """Change a node's container specification (labctl.nodes.engine.container) to run the host's programs."""
-    document = {key: value for key, value in node.items() if key not in ("image", "labels", "hostname")}
+    # Its root file system has no /etc/passwd, in which podman could look up a user.
+    omitted = ("image", "labels", "hostname", "user", "entrypoint")
+    document = {key: value for key, value in node.items() if key not in omitted}
     mounts = [*node["mounts"], *_create_root(root)]
     return {**document, "name": NAME, "rootfs": str(root), "mounts": mounts, "command": [PROGRAM]}
 

@@ -107,6 +107,7 @@ def _findings() -> list[HostFinding]:
 
 
 def _families_finding() -> HostFinding:
+    """List the tested and untested distributions, and those that `auto` tries. This finding never fails."""
     message = Text(
         "tested distributions: {proven}; untested: {unproven}; --family auto tries: {auto}",
         proven=", ".join(name for name in families() if load_family(name).proven),
@@ -124,7 +125,10 @@ def _with_end_of_life(name: str) -> str:
 def _acceptance(
     context: Context, family: str | None, storage: Storage | None, mode: Mode | None
 ) -> list[HostFinding]:
-    """Return a warning for each rejected candidate, and the finding `acceptance`."""
+    """Run the acceptance test on the candidate families and storage drivers, until one of them passes.
+
+    Returns a warning for each rejected candidate, followed by the finding `acceptance`.
+    """
     from labctl.lab.progress import UpProgress
     from labctl.lab.up.request import UpRequest
     from labctl.trials.acceptance.selection import Selection

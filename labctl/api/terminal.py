@@ -238,6 +238,7 @@ def podman(lab: LabHandle, arguments: Sequence[str]) -> int:
     from labctl.lab.bubble import podman_environment, publishing_environment
 
     enter = lab.require_running().enter("--mount", "--net", "--pid", "--cgroup")
+    # Publishing a port needs podman's firewall, which the lab's own configuration turns off.
     publishes = any(word == "-P" or word.startswith(("-p", "--publish")) for word in arguments)
     environment = publishing_environment if publishes else podman_environment
     return run.attach([*enter, "podman", *arguments], env=environment(lab.paths))

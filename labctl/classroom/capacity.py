@@ -34,6 +34,10 @@ def require_disk(count: int, per_lab: float, free: Sequence[int]) -> None:
 
 
 def _require(resource: Text, count: int, per_lab: float, reserve: float, free: Sequence[int]) -> None:
+    """Raise HostLacks unless `count` more labs fit on the hosts.
+
+    per_lab: the bytes that a lab needs. reserve: the bytes that each host keeps for itself.
+    """
     # Incus gives each member the same number of instances, whatever its size, so the smallest one decides.
     labs_per_host = max(0, int((min(free, default=0) - reserve) // per_lab))
     most = len(free) * labs_per_host

@@ -108,6 +108,7 @@ class Gateway:
             self._reload_if_changed()
 
     def _reload_if_changed(self) -> None:
+        """Read the class again if its file has changed. After an error, the last good state stays in use."""
         try:
             if self._revision != self._store.revision():
                 self._load()

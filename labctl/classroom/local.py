@@ -59,6 +59,7 @@ class ThisHost(ClassBackend):
         }
 
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
+        """Raise HostLacks unless this host has enough memory and disk space for the pending labs."""
         if overcommit:
             return
         nodes, free = capacity.nodes(record), self.free_resources()

@@ -140,6 +140,7 @@ def why_no_outside(routes: Path = Path("/proc/net/route")) -> str:
         rows = [line.split() for line in routes.read_text().splitlines()[1:]]
     except OSError:
         rows = []
+    # The second column is the destination, which is 0.0.0.0 for the default route.
     if not any(row[1] == "00000000" for row in rows if len(row) > 1):
         return Text("this host has no default route")
     if not nameserver_answers(HOST_DNS_TIMEOUT):

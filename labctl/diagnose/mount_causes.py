@@ -69,6 +69,8 @@ def device_cause(
     answers = {machine: lines, **dict(zip(others, in_parallel(inspect, others), strict=True))}
     directory = parameters.get("directory", "").rstrip("/")
     for name, answer in answers.items():
+        # The lines after the first are mount points. Only the resource's directory on its own node is
+        # expected.
         if foreign_mounts := [point for point in answer[1:] if name not in owners or point != directory]:
             text = Text(
                 "{node} has mounted the disk at {directory} outside the cluster, so unmount it there",

@@ -168,6 +168,7 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
     for step in paper.targeted(paper.recover):
         with tolerating_a_broken_lab():
             run_step(env, paper.as_exercise(), step)
+    # From here on, the checks look for the names that the student has really used.
     built = as_built(env, exam.paper)
     for results in judge_and_repair(env, built, judge):
         store_losses(results)

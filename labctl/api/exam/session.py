@@ -315,6 +315,7 @@ def _is_asked_for(sitting: Sitting, exam: str, seed: int | None, minutes: int | 
 
 
 def require_valid(seed: int | None, minutes: int | None) -> None:
+    """Raise UsageError if the value of --seed or --minutes is out of range."""
     for option, value, least, most in (("--seed", seed, 0, MAX_SEED), ("--minutes", minutes, 1, MAX_MINUTES)):
         if value is not None and not least <= value <= most:
             raise UsageError(

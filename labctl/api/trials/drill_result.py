@@ -139,6 +139,10 @@ class DrillResult(CheckReport):
     def of_outcome(
         cls, outcome: DrillOutcome, *, drill: str, seed: int | None, warnings: Sequence[TwinWarning] = ()
     ) -> Self:
+        """Summarize a finished drill.
+
+        Of a twin's warnings, only those that affect a measured figure are kept.
+        """
         faults = [DrillFault.of(measured, warnings) for measured in outcome.rounds]
         used = {code for fault in faults for codes in fault.warnings.values() for code in codes}
         figures = DrillFigures(

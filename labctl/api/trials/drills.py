@@ -111,6 +111,7 @@ def _steps(name: str, actions: ClusterActions, seed: int, options: DrillOptions)
 
 
 def _validate(name: str, options: DrillOptions) -> None:
+    """Refuse an unknown drill, an option that this drill does not have, and a number that is not positive."""
     if name not in SEQUENCE_OPTIONS:
         raise unknown(Text("drill"), name, SEQUENCE_OPTIONS, code="drill.unknown")
     if unexpected := sorted(options.keys() - COMMON_OPTIONS - SEQUENCE_OPTIONS[name]):

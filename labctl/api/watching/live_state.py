@@ -28,6 +28,7 @@ MAX_FENCE_ACTIONS = 20
 
 
 def live_state(name: str, seen: WatchedLab) -> results.LiveState:
+    """Convert an observation of the lab with this name to the state that the web page shows."""
     lab = seen.known.lab if seen.known else None
     clusters = [_cluster(roster, sides, seen, _cluster_name(roster, seen)) for roster, sides in seen.clusters]
     nodes = [_node(node, seen) for node in lab.nodes] if lab else []
@@ -88,6 +89,8 @@ def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
 
 
 def _networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
+    """List the lab's networks, each with the state of every node's interface in it."""
+
     def state(node: NodeSpec, interface: str) -> Literal["up", "down", "unknown"]:
         if report := seen.reports.get(node.name):
             nic = report.nics.get(interface)

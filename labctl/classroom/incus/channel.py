@@ -52,6 +52,7 @@ class Stream:
     def __init__(self, channel: Multiplexer, number: int) -> None:
         self._channel, self._number = channel, number
         self._queue: asyncio.Queue[tuple[FrameKind, bytes]] = asyncio.Queue()
+        # This wakes a sender that waits because the other end has more than WINDOW bytes to consume.
         self._has_credit = asyncio.Event()
         self._unacknowledged = self._consumed = 0
         self.close_code: int | None = None

@@ -113,6 +113,7 @@ def _copy_node_image(instances: Instances, name: str, family: str, archive: Path
     try:
         images.save(context, archive, family)
     except (HostLacks, UsageError) as error:
+        # A damaged image store is a real error. The others only mean that there is no image to copy.
         if error.code == "image.store_unreadable":
             raise
         return

@@ -89,6 +89,7 @@ class InstancePage:
         return self._connection is not None and self._connection.is_open
 
     async def _connect(self) -> None:
+        """Try once to connect to the agent. A failure is logged, unless it is the same as the last one."""
         try:
             self._connection = AgentConnection(await call(self._target), self._context)
             await self._connection.open()

@@ -291,6 +291,7 @@ class OnIncus(ClassBackend):
         return [name for name, status in self._incus.members().items() if status == "Online"]
 
     def _endpoint(self, record: ClassRecord, student: Student) -> AgentEndpoint:
+        """Return the endpoint of the agent in a student's instance. Raises ActionFailed if they have none."""
         if student.instance is None:
             raise self._not_running(student)
         name = self._instances.name(student, student.instance.number)

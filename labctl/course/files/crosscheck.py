@@ -238,6 +238,7 @@ def host_step(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> I
 
 
 def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, ExerciseStep]]:
+    """Yield every step of an exercise with its key path, including those of alternatives and near misses."""
     for key in ("prepare", "solution", "cleanup"):
         for number, step in enumerate(getattr(exercise, key)):
             yield (key, number), step

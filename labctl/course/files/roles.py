@@ -94,7 +94,11 @@ def texts_with_role(model: BaseModel, *roles: Role) -> list[str]:
 
 
 def _strings_in(value: object, roles: tuple[Role, ...], path: KeyPath) -> Iterator[CheckString]:
-    """Yield the strings in a field's value. roles: the field's, of which a mapping's keys take the first."""
+    """Yield the strings in a field's value, each with its role and key path.
+
+    roles: those of the field. For a mapping, the first is that of its keys, and the others are for its
+    values.
+    """
     if isinstance(value, str) and roles:  # the value of a Literal has no role
         yield CheckString(path, roles[0], value)
     elif isinstance(value, tuple):

@@ -89,6 +89,7 @@ def coordinator(roster: Roster, facts: Facts) -> CheckResult:
 
 
 def _silent_pacemakers(roster: Roster, facts: Facts) -> Iterator[CheckProblem]:
+    """Report each running node on which Pacemaker does not respond."""
     for node in roster.lab.nodes:
         answer = facts.get(node.name)
         if isinstance(answer, NodeFacts) and answer.cluster is None:
@@ -127,6 +128,7 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
         return failed(
             "nodes.online", None, CheckProblem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up"
         )
+    # A standby or maintenance that an exercise has prepared is no problem.
     judged_nodes = {node.name: intended.without_intended_states(roster, node) for node in view.nodes}
     intended_standby = [
         node.name for node in view.nodes if node.standby and not judged_nodes[node.name].standby
@@ -142,6 +144,7 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
         for entry in expected
         if (problem_and_fix := _not_online(roster, asked, view, entry, judged_nodes.get(entry.name)))
     ]
+    # Pacemaker may also list offline nodes that corosync no longer has.
     listed = {member.name for member in roster.members}
     found += [
         _removed_but_listed(asked, node.name)

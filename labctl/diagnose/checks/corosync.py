@@ -33,6 +33,7 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, la
             peer = by_id.get(number, ClusterMember(f"node {number}", ""))
             values = {"number": link.number, "peer": peer.name, "state": state, "port": PORT + link.number}
             text = Text("corosync link {number} to {peer} is {state}", **values)
+            # This is the peer's address on this link; none if the nodelist lacks it.
             addresses = [_resolved(name, answer) for name in peer.addresses[link.number : link.number + 1]]
             if _is_filtered(facts.get(peer.machine), answer, addresses):
                 hint = in_node(node.name if answer.filters else peer.machine, "nft", "list", "ruleset")
@@ -214,6 +215,7 @@ def _lost_contact(text: str, node: NodeSpec, peer: ClusterMember) -> CheckProble
 
 
 def _not_responding(check: str, node: NodeSpec) -> CheckResult:
+    """Return the failure of a check on a node whose corosync does not respond."""
     ring = of_machine(node.name, "ring")
     return failed(
         check,

@@ -175,6 +175,7 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
             [Text("disk WWN {wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_by_wwn.items()],
         )
         containers_agree = len({disk.wwn for node, disk in found if node in containers}) < 2
+        # Different disks under one name are acceptable only if the virtual machines alone have other names.
         if "" in nodes_by_wwn:
             values = {"disk": name, "nodes": nodes_by_wwn[""]}
             problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **values))

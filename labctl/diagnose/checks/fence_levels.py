@@ -70,6 +70,7 @@ def _unused(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
             for name in fencer.enabled_for(node.name)
             if name != labs_device and (name in unused or not levels)
         ]
+        # Only a device that can fence the node alone, unlike fence_kdump, can replace the lab's.
         replacements = [name for name in added if fencer.is_sufficient(name)]
         values = {"devices": listed(added), "host": node.name, "device": labs_device}
         # The lab's device takes their place if it is the only level, or if there are no levels and it is

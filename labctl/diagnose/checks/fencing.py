@@ -137,6 +137,7 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
     known = {device.id: device for device in cib.devices}
     target = cib.target_of(node.name)
     in_levels = [name for level in cib.topology.get(target or "", ()) for name in level]
+    # If a node has fencing levels, Pacemaker uses only their devices.
     usable = in_levels or [device.id for device in cib.devices if device.covers(node.name)]
     if not usable and cib.watchdog:
         return passed(check, node.machine, Text("The node fences itself with its watchdog (SBD)."))

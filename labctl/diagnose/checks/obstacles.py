@@ -95,6 +95,7 @@ def unfencing(view: ClusterView, nodes: Sequence[str], devices: str = "") -> Pla
     fencing history shows this.
     devices: the unfencing devices, for the message.
     """
+    # A pending action counts as the latest. The action "on" is an unfencing.
     history = sorted(view.fencings, key=lambda event: (event.status == "pending", event.at))
     last = {event.target: event for event in history if event.action == "on"}
     waiting = [last[node] for node in nodes if node in last and last[node].status != "success"]

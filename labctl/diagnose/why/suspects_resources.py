@@ -96,6 +96,7 @@ def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> 
     clone_max = cluster.number(name, "clone-max", default=node_count)
     clone_node_max = cluster.number(name, "clone-node-max", default=1)
     if clone_max < node_count:
+        # A limit of 0 is an obstacle. Any other is probably intended, and so is tried only later.
         rank = Rank.PREFERENCE if clone_max else Rank.OBSTACLE
         yield _limit_suspect(
             name, "clone-max", clone_max, option(element, META, {"clone-max": str(node_count)}), rank

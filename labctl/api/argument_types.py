@@ -42,9 +42,12 @@ def checked(function: Function) -> Function:
         for name, value in signature.bind(*args, **kwargs).arguments.items():
             parameter = signature.parameters[name]
             is_default = value is None and not parameter.default  # None may stand for an empty default
-            if parameter.kind is not parameter.VAR_KEYWORD and not is_default:
-                for argument in value if parameter.kind is parameter.VAR_POSITIONAL else [value]:
-                    require_type(name, argument, str(parameter.annotation))
+            if parameter.kind is parameter.VAR_KEYWORD or is_default:
+                continue
+            # The annotation of *args describes each of its values.
+            arguments = value if parameter.kind is parameter.VAR_POSITIONAL else [value]
+            for argument in arguments:
+                require_type(name, argument, str(parameter.annotation))
         return function(*args, **kwargs)
 
     return cast("Function", call)

@@ -114,19 +114,29 @@ def _ensure_status(
 
     Returns how the agents of its promotable clones set their promotion scores.
     """
-    configuration, is_placed = CibConfiguration(cib), has_status(cib)
-    has_roles = any(map(configuration.is_promotable, configuration.section("resources")))
-    if not configuration.nodes() or (is_placed and not has_roles):
+    configuration, had_status = CibConfiguration(cib), has_status(cib)
+    has_promotable_clone = any(map(configuration.is_promotable, configuration.section("resources")))
+    if not configuration.nodes() or (had_status and not has_promotable_clone):
         return {}
     baseline = Baseline(
-        saved_cluster(copy.deepcopy(cib), name, sandbox), "", has_status=is_placed, catalog=catalog
+        saved_cluster(copy.deepcopy(cib), name, sandbox), "", has_status=had_status, catalog=catalog
     )
-    if not is_placed:
+    if not had_status:
         BatchScheduler(sandbox).drive([baseline.prepare()])
         child(cib, "status")[:] = child(baseline.cluster.cib, "status")
-        # The audit gives all replicas of a bundle the same attributes. Stubs set them by their role.
-        bundled = {primitive.get("id") for primitive in cib.iterfind(".//bundle/primitive")}
-        preset = {attribute for attribute, setters in baseline.agents.setters.items() if setters <= bundled}
-        for block in cib.iterfind("status/*/transient_attributes/*"):
-            block[:] = [pair for pair in block if pair.get("name") not in preset]
+        _remove_attributes_of_bundles(cib, baseline.agents.setters)
     return baseline.agents.promotions
+
+
+def _remove_attributes_of_bundles(cib: ET.Element, setters: dict[str, set[str]]) -> None:
+    """Remove from a CIB's status the node attributes that only the agents inside bundles set.
+
+    The audit's status gives all replicas of a bundle the same values. In the twin, the stub agents set them
+    according to each replica's role.
+
+    setters: for each attribute, the primitives that set it.
+    """
+    bundled = {primitive.get("id") for primitive in cib.iterfind(".//bundle/primitive")}
+    unwanted = {attribute for attribute, primitives in setters.items() if primitives <= bundled}
+    for block in cib.iterfind("status/*/transient_attributes/*"):
+        block[:] = [pair for pair in block if pair.get("name") not in unwanted]

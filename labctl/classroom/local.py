@@ -83,8 +83,8 @@ class ThisHost(ClassBackend):
     def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
         """Start the pending labs. The first starts alone: it builds the image and decides the family."""
         record, on_event = self.store.load(), current().on_event
-        rest = [student for student in record.enrolled if student.id in pending]
-        fatal: list[HostLacks | BadFile | UsageError] = []
+        waiting = [student for student in record.enrolled if student.id in pending]
+        fatal_errors: list[HostLacks | BadFile | UsageError] = []
 
         def start(student: Student) -> None:
             now = self.store.load()
@@ -95,18 +95,18 @@ class ThisHost(ClassBackend):
             try:
                 family = Start().run(lab, spec)
             except (HostLacks, BadFile, UsageError) as error:
-                fatal.append(error)
+                fatal_errors.append(error)
                 raise
             self.store.change(
                 lambda now: now.with_student(student.id, ready=True).model_copy(update={"family": family})
             )
 
         done: list[StudentOutcome] = []
-        while rest and self.store.load().family is None:
-            done += self.for_each(record, [rest.pop(0)], "start", start)
-            if fatal:  # every other lab would fail in the same way
-                raise fatal[0]
-        return done + self.for_each(record, rest, "start", start)
+        while waiting and self.store.load().family is None:
+            done += self.for_each(record, [waiting.pop(0)], "start", start)
+            if fatal_errors:  # every other lab would fail in the same way
+                raise fatal_errors[0]
+        return done + self.for_each(record, waiting, "start", start)
 
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
         spec = ClassLabSpec.of(record)

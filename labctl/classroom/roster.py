@@ -136,17 +136,17 @@ def _columns(headings: Sequence[str], names: Collection[str]) -> _Columns | None
         return next((headings.index(word) for word in known if word in headings), None)
 
     name, first, last, number = find(names), find(FIRST), find(LAST), find(NUMBER)
+    if name is None:
+        return None if first is None or last is None else _Columns((first, last), " ", number)
     # Beside a column for the other part, "이름" or "name" is only a part of the name.
     # A Korean name is written without a space, and with the family name (성) first.
-    if name is not None and headings[name] == "이름" and "성" in headings:
+    if headings[name] == "이름" and "성" in headings:
         return _Columns((headings.index("성"), name), "", number)
-    if name is not None and last is not None and headings[name] == "name":
+    if headings[name] == "name" and last is not None:
         return _Columns((name, last), " ", number)
-    if name is not None and first is not None and last is None and headings[name] == "name":
+    if headings[name] == "name" and first is not None:
         return _Columns((first, name), " ", number)
-    if name is not None:
-        return _Columns((name,), "", number)
-    return None if first is None or last is None else _Columns((first, last), " ", number)
+    return _Columns((name,), "", number)
 
 
 def _normalized_heading(cell: str) -> str:

@@ -43,14 +43,7 @@ def logged_cause(
 ) -> FailureCause:
     """Quote the most telling error that the resource has logged during the action. Raises LabError."""
     resource, unit = primitive_of(failure.resource), _systemd_unit(agent)
-    # A monitor only notices what has happened since the previous one.
-    since = math.floor(failure.at - failure.interval)
-    if unit:  # Pacemaker polls systemd, and dates the action by its last poll
-        since -= math.ceil(failure.seconds) + START_SECONDS
-    until = math.ceil(failure.at + failure.seconds) + LATE_SECONDS
-    selection = ("-u", unit) if unit else ()
-    argv = [*JOURNAL, *selection, f"--since=@{since}", f"--until=@{until}"]
-    lines = list(filter(None, map(parse_line, node.run(argv, timeout=SECONDS).stdout.splitlines())))
+    lines = _journal_during(node, failure, unit)
     if unit:
         remarks = _remarks_of_service(_since_last_start(lines, failure.at))
     else:
@@ -58,11 +51,7 @@ def logged_cause(
     informative = [remark for remark in remarks if remark.weight and remark.words not in failure.outcome]
     # Of equal ones, max() returns the first, which is right because errors cause further errors.
     best = max(informative, key=lambda remark: remark.weight, default=None)
-
-    if not unit:  # choose a filter with which the user finds that line
-        is_logged_by_agent = best is not None and not is_pacemaker(best.program)
-        selection = ("-t", best.program) if best and is_logged_by_agent else ("--grep", re.escape(resource))
-    command = ("journalctl", *selection)
+    command = _command_showing(best, resource, unit)
     if best is None:
         return FailureCause("", machine, command)
     masked = PasswordMask(configuration)(best.words)
@@ -77,6 +66,27 @@ def logged_cause(
             words=words,
         )
     return FailureCause(text, machine, command)
+
+
+def _journal_during(node: CommandRunner, failure: ActionFailure, unit: str) -> list[LogLine]:
+    """Read a node's journal for the time of a failed action; only this unit's lines, if one is given."""
+    # A monitor only notices what has happened since the previous one.
+    since = math.floor(failure.at - failure.interval)
+    if unit:  # Pacemaker polls systemd, and dates the action by its last poll
+        since -= math.ceil(failure.seconds) + START_SECONDS
+    until = math.ceil(failure.at + failure.seconds) + LATE_SECONDS
+    selection = ("-u", unit) if unit else ()
+    argv = [*JOURNAL, *selection, f"--since=@{since}", f"--until=@{until}"]
+    return list(filter(None, map(parse_line, node.run(argv, timeout=SECONDS).stdout.splitlines())))
+
+
+def _command_showing(remark: Remark | None, resource: str, unit: str) -> tuple[str, ...]:
+    """Return the journalctl command with which the user finds this remark, or else the resource's lines."""
+    if unit:
+        return ("journalctl", "-u", unit)
+    if remark and not is_pacemaker(remark.program):  # the agent has logged it under its own name
+        return ("journalctl", "-t", remark.program)
+    return ("journalctl", "--grep", re.escape(resource))
 
 
 def _systemd_unit(agent: str) -> str:

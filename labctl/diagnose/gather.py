@@ -107,9 +107,11 @@ def request(
     if resources_only:
         return {"member": node.is_member, "since": since, "resources_only": True}
     networks = {nic.network for nic in node.interfaces}
-    peers = [nic for other in lab.nodes if other.name != node.name for nic in other.interfaces]
-    qnetds = [other for other in lab.others if other.role == "qnetd" and pcsd and node.is_member]
-    fenced = [other for other in lab.nodes if hardware and lab.fencing.enabled and other.role not in ARBITERS]
+    peer_nics = [nic for other in lab.nodes if other.name != node.name for nic in other.interfaces]
+    tests_qnetd = pcsd and node.is_member
+    qnetds = [other for other in lab.others if other.role == "qnetd"] if tests_qnetd else []
+    tests_bmcs = hardware and lab.fencing.enabled
+    fenced = [other for other in lab.nodes if other.role not in ARBITERS] if tests_bmcs else []
     bmc = {"address": str(lab.bmc_address), "user": lab.fencing.user, "password": lab.fencing.password}
     units = [*units, *(["corosync-qnetd"] if node.role == "qnetd" else [])]
     if node.runtime.boots_slowly and "pcsd" in units:
@@ -120,7 +122,7 @@ def request(
         "question": question if node.is_member else "",
         "units": units,
         "names": [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)],
-        "ping": [str(nic.address) for nic in peers if nic.network in networks],
+        "ping": [str(nic.address) for nic in peer_nics if nic.network in networks],
         "outside": outside,
         "pcsd": _pcsd_hosts(lab, node, on) if pcsd and lab.cluster.enabled else [],
         "qnetd": [str(other.address(lab.cluster.links[0])) for other in qnetds],

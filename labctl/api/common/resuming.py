@@ -113,14 +113,18 @@ def _restore_preparation(
 
     # Find the nodes on which to repeat the preparation, and whether some of its steps cannot be repeated.
     if is_replaced:
-        nodes: Collection[str] = exercise.nodes
+        undone_nodes: Collection[str] = exercise.nodes
         has_unrepeated_steps = not all(step.volatile for step in exercise.prepare)
     else:
         # An orderly power-off does not save everything, but the grade before it shows what the boot changed.
-        nodes = unsaved or (exercise.nodes if solved_by_boot() else ())
+        undone_nodes = unsaved
+        if not undone_nodes and solved_by_boot():
+            undone_nodes = exercise.nodes
         has_unrepeated_steps = bool(preparation.suspected_steps(exercise))
-    if nodes and not state.lost:
-        is_repeated = _repeat(lab, env, exercise, preparation.steps_to_repeat(exercise, nodes, state.solved))
+    if undone_nodes and not state.lost:
+        is_repeated = _repeat(
+            lab, env, exercise, preparation.steps_to_repeat(exercise, undone_nodes, state.solved)
+        )
         is_lost = not is_repeated or (has_unrepeated_steps and solved_by_boot())
         preparation.save(lab.paths, state.model_copy(update={"lost": is_lost}))
     if loss := preparation.loss(lab.paths, exercise):

@@ -81,9 +81,9 @@ def _restore_submitted_work(lab: LabHandle, exam: OpenExam, lock_timeout: float)
             control.restore_snapshot(exam.snapshot, discard_first=True)
         except ActionFailed:
             # Once the files are back, a cluster that does not start is for the checks to report.
-            # The files are back if the lab's last restore is of this snapshot, and happened during this call.
-            name, age = control.restored()
-            if name != exam.snapshot or age > time.monotonic() - began:
+            last_restored, seconds_ago = control.restored()
+            are_files_back = last_restored == exam.snapshot and seconds_ago <= time.monotonic() - began
+            if not are_files_back:
                 raise
 
 
@@ -169,10 +169,10 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
         with tolerating_a_broken_lab():
             run_step(env, paper.as_exercise(), step)
     # From here on, the checks look for the names that the student has really used.
-    built = as_built(env, exam.paper)
-    for results in judge_and_repair(env, built, judge):
+    paper_as_built = as_built(env, exam.paper)
+    for results in judge_and_repair(env, paper_as_built, judge):
         store_losses(results)
-    lost.extend(scoring.losses(paper, judge(built.as_exercise(at_boot=False))))
+    lost.extend(scoring.losses(paper, judge(paper_as_built.as_exercise(at_boot=False))))
     return scoring.charged(paper, lost)
 
 

@@ -129,18 +129,17 @@ class LabExam:
         """For a teacher: end the open exam as of this time, and leave the grading to submit()."""
         from labctl.api.exam import grading
 
-        def unsaved() -> OpenExam | None:
+        def unsaved_exam() -> OpenExam | None:
             """Return the open exam, unless its work has been handed in and saved already."""
             current = open_exam.load(self.lab.paths)
-            return (
-                current
-                if current and current.snapshot not in environment_of(self.lab).control.snapshots()
-                else None
-            )
+            is_saved = current and current.snapshot in environment_of(self.lab).control.snapshots()
+            return None if is_saved else current
 
-        if unsaved():  # the student's own submission holds the lock until it is graded
+        # The first test avoids waiting for the lock, which a student's own submission holds until it is
+        # graded. The second one notices a submission that came in between.
+        if unsaved_exam():
             with self._exclusive(lock_timeout):
-                if current := unsaved():
+                if current := unsaved_exam():
                     grading.hand_in(self.lab, current, at, lock_timeout=lock_timeout)
 
     @operation

@@ -28,25 +28,29 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
     The lab need not exist, and may be stopped, restored or removed meanwhile.
     """
     cancel = cancellation()
-    last: WatchedLab | None = None
+    last_observation: WatchedLab | None = None
     timeline: results.Timeline | None = None
     last_flags: dict[str, bool] = {}
     first_answers = _FirstAnswers()
     with contextlib.closing(Observer(lab.paths)) as observer, cancel.on_cancel(observer.changed.set):
         while True:
-            seen = observer.observe()
-            flags = {"connecting": first_answers.are_due(seen), "concealed": lab.paths.concealed.exists()}
-            changed = (seen, flags) != (last, last_flags)
+            observation = observer.observe()
+            flags = {
+                "connecting": first_answers.are_due(observation),
+                "concealed": lab.paths.concealed.exists(),
+            }
+            changed = (observation, flags) != (last_observation, last_flags)
             # An unfinished failover also ends by the passing of time.
             is_failing_over = timeline and not all(failover.done for failover in timeline.failovers)
             if changed or is_failing_over:
-                before, timeline = timeline, _timeline(seen)
+                last_timeline = timeline
+                timeline = _timeline(observation)
                 if flags["connecting"]:  # split brain would look like a failover
                     timeline = timeline.model_copy(update={"failovers": []})
-                if changed or timeline != before:
-                    state = live_state(lab.name, seen).model_copy(update=flags)
+                if changed or timeline != last_timeline:
+                    state = live_state(lab.name, observation).model_copy(update=flags)
                     on_update(results.Update(state=state, timeline=timeline))
-                last, last_flags = seen, flags
+                last_observation, last_flags = observation, flags
                 cancel.sleep(MIN_PAUSE_SECONDS)
             cancel.check()
             observer.changed.wait(TICK_SECONDS)
@@ -78,14 +82,15 @@ def unobservable(name: str, problem: str) -> results.Update:
 
 def _timeline(seen: WatchedLab) -> results.Timeline:
     """Return the lab's latest events, and the failovers that are recognized in them."""
-    outside_clusters = seen.machines.keys() - {
-        name for roster, _ in seen.clusters if roster.found for name in roster.machines
-    }
+    # What happens on a machine outside all clusters is no failover.
+    in_clusters = {name for roster, _ in seen.clusters if roster.found for name in roster.machines}
+    outside_clusters = seen.machines.keys() - in_clusters
     events = [event for event in (*seen.history.events, *seen.events) if event.node not in outside_clusters]
     events.sort(key=lambda event: event.at)
     timeout_factor = seen.known.timeout_factor if seen.known else 1.0
     found = failovers(seen.recoveries, events, time.time(), seen.resources, timeout_factor=timeout_factor)
-    if seen.known and not seen.known.lab.cluster.enabled:  # no log would end the first phase
+    # Without a cluster, no log would ever report that the failure was noticed.
+    if seen.known and not seen.known.lab.cluster.enabled:
         found = []
     return results.Timeline(
         events=[

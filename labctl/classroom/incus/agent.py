@@ -174,7 +174,7 @@ async def main() -> None:
     """Serve the gateway over standard input and output, until it closes them."""
     loop, reader = asyncio.get_running_loop(), asyncio.StreamReader()
     source, sink = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
-    os.dup2(2, 1)  # nothing else may write to the channel
+    os.dup2(2, 1)  # from now on, stray output goes to standard error, and cannot corrupt the channel
     await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), source)
     transport, _ = await loop.connect_write_pipe(asyncio.Protocol, sink)
     channel = Multiplexer(reader, transport)

@@ -53,7 +53,7 @@ class Stream:
         self._channel, self._number = channel, number
         self._queue: asyncio.Queue[tuple[FrameKind, bytes]] = asyncio.Queue()
         # This wakes a sender that waits because the other end has more than WINDOW bytes to consume.
-        self._has_credit = asyncio.Event()
+        self._may_send = asyncio.Event()
         self._unacknowledged = self._consumed = 0
         self.close_code: int | None = None
         self.queued = 0
@@ -68,8 +68,8 @@ class Stream:
     async def send(self, kind: FrameKind, payload: bytes) -> None:
         """Send a message, once the other end has consumed enough. Does nothing if the stream is closed."""
         while self._unacknowledged > WINDOW and self.close_code is None:
-            self._has_credit.clear()
-            await self._has_credit.wait()
+            self._may_send.clear()
+            await self._may_send.wait()
         if self.close_code is None:
             self._unacknowledged += len(payload) + FRAME_COST
             self._channel.write(kind, self._number, payload)
@@ -104,10 +104,10 @@ class Stream:
             return
         if kind is FrameKind.ACKNOWLEDGE:
             self._unacknowledged = max(0, self._unacknowledged - NUMBER.unpack(payload)[0])
-            self._has_credit.set()
+            self._may_send.set()
         elif kind is FrameKind.CLOSE:
             [self.close_code] = NUMBER.unpack(payload)
-            self._has_credit.set()
+            self._may_send.set()
             self._queue.put_nowait((kind, b""))
         else:
             self.queued += len(payload) + FRAME_COST

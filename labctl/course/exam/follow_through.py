@@ -66,7 +66,9 @@ def _candidates(env: ExerciseEnv, node: str, value: ActualValue, earlier: dict[s
 
     earlier: the `actual` values found so far, which the query may contain.
     """
-    query = env.fill(fill(value.run or value.xpath, earlier, shell=False), shell=bool(value.run))
+    # The earlier values are plain words. The lab's variables need quoting in a command, but not in an XPath.
+    query = fill(value.run or value.xpath, earlier, shell=False)
+    query = env.fill(query, shell=bool(value.run))
     member = env.node(node)
     with tolerating_a_broken_lab():
         if value.run:

@@ -243,9 +243,9 @@ def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, ExerciseStep]]:
         for number, step in enumerate(getattr(exercise, key)):
             yield (key, number), step
     for key in ("also_right", "near_miss"):
-        for number, way in enumerate(getattr(exercise, key)):
-            for place, step in enumerate(way.steps):
-                yield (key, number, "steps", place), step
+        for number, attempt in enumerate(getattr(exercise, key)):
+            for step_number, step in enumerate(attempt.steps):
+                yield (key, number, "steps", step_number), step
 
 
 def _texts_with_variables(

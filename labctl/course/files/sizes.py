@@ -34,9 +34,9 @@ def fitted(exercise: Exercise, lab: LabSpec) -> Exercise:
 
 def _renamed(value: Any, names: Mapping[str, str]) -> Any:
     """A JSON value with the nodes renamed. A node that is then listed twice is kept once."""
-    if isinstance(value, str) and NODE.search(value):  # REPEATED is slow, and most texts name no node
+    if isinstance(value, str) and NODE.search(value):  # this test spares most texts the slow REPEATED
         text = NODE.sub(lambda match: names.get(match[0], match[0]), value)
-        return REPEATED.sub(r"\1", text)
+        return REPEATED.sub(r"\1", text)  # "node2 node2" becomes "node2"
     if isinstance(value, dict):
         return {_renamed(key, names): _renamed(item, names) for key, item in value.items()}
     if not isinstance(value, list):

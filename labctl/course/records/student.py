@@ -81,13 +81,15 @@ class StudentRecord(Frozen):
         other_wins: prefer the other copy where both changed at the same time.
         Raises BadFile if the result has too many exercises.
         """
-        first, second = (other, self) if other_wins else (self, other)
-        exercises = {**second.exercises, **first.exercises}
+        preferred, fallback = (other, self) if other_wins else (self, other)
+        exercises = {**fallback.exercises, **preferred.exercises}
         if len(exercises) > MAX_EXERCISES:
             raise _not_a_record()
-        for name in first.exercises.keys() & second.exercises.keys():
-            exercises[name] = merged_copies(first.exercises[name], second.exercises[name])
-        cases = {name: case for name, case in {**second.cases, **first.cases}.items() if name in exercises}
+        for name in preferred.exercises.keys() & fallback.exercises.keys():
+            exercises[name] = merged_copies(preferred.exercises[name], fallback.exercises[name])
+        cases = {
+            name: case for name, case in {**fallback.cases, **preferred.cases}.items() if name in exercises
+        }
         both = self.model_copy(update={"exercises": exercises, "cases": cases})
         return both.with_exams(other.exams, other.review)
 

@@ -71,20 +71,20 @@ def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
 
 def coordinator(roster: Roster, facts: Facts) -> CheckResult:
     """dc: a DC is elected, and Pacemaker on every running member reports the same one."""
-    seen, pacemakers = views(roster.lab, facts), any_pacemaker(roster)
-    if not seen and (lacking := _without_crm_mon(roster, facts)):
+    view_by_node, pacemaker_parts = views(roster.lab, facts), any_pacemaker(roster)
+    if not view_by_node and (lacking := _without_crm_mon(roster, facts)):
         text = Text("Pacemaker cannot be queried, because {nodes} lack crm_mon.", nodes=", ".join(lacking))
         install = Text("install pacemaker-cli-utils (Debian, Ubuntu) or pacemaker-cli (Enterprise Linux)")
-        return failed("dc", None, CheckProblem(text, pacemakers, pacemakers), install)
-    if not seen:
-        return failed("dc", None, CheckProblem(NO_CLUSTER, pacemakers, pacemakers), "labctl up")
-    dc_by_node = {name: view.dc for name, view in seen.items()}
+        return failed("dc", None, CheckProblem(text, pacemaker_parts, pacemaker_parts), install)
+    if not view_by_node:
+        return failed("dc", None, CheckProblem(NO_CLUSTER, pacemaker_parts, pacemaker_parts), "labctl up")
+    dc_by_node = {name: view.dc for name, view in view_by_node.items()}
     silent = list(_silent_pacemakers(roster, facts))
-    look = in_node(next(iter(seen)), "crmadmin", "-D")
+    look = in_node(next(iter(view_by_node)), "crmadmin", "-D")
     hint = "labctl up" if silent else look  # it starts a Pacemaker that has stopped
     good = Text("{host} is the DC (Designated Controller).", host=next(iter(dc_by_node.values())))
     return judged(
-        "dc", None, [*silent, *_dc_problems(dc_by_node, pacemakers)], good=good, hint=hint, look=look
+        "dc", None, [*silent, *_dc_problems(dc_by_node, pacemaker_parts)], good=good, hint=hint, look=look
     )
 
 
@@ -139,24 +139,28 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
         for node in (roster.lab.remotes if set_up else ())
         if node.name not in roster.machines
     ]
-    found = [
+    problems_and_fixes = [
         problem_and_fix
         for entry in expected
         if (problem_and_fix := _not_online(roster, asked, view, entry, judged_nodes.get(entry.name)))
     ]
     # Pacemaker may also list offline nodes that corosync no longer has.
     listed = {member.name for member in roster.members}
-    found += [
+    problems_and_fixes += [
         _removed_but_listed(asked, node.name)
         for node in view.nodes
         if not (node.remote or node.online or node.name in listed)
     ]
-    found.sort(key=lambda pair: bool(pair[0].after))  # the hint is for a problem that nothing else explains
+    problems_and_fixes.sort(
+        key=lambda pair: bool(pair[0].after)
+    )  # the hint is for a problem that nothing else explains
     if view.maintenance:
-        paused = CheckProblem(
+        maintenance = CheckProblem(
             Text("the whole cluster is in maintenance mode"), of_cluster(roster.name, "maintenance")
         )
-        found.insert(0, (paused, in_node(asked, "pcs", "property", "set", "maintenance-mode=false")))
+        problems_and_fixes.insert(
+            0, (maintenance, in_node(asked, "pcs", "property", "set", "maintenance-mode=false"))
+        )
     good: str = Text("All {count} nodes are online.", count=len(expected))
     if intended_standby:
         remark = Text("In standby, as intended: {names}.", names=", ".join(intended_standby))
@@ -164,9 +168,9 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
     return judged(
         "nodes.online",
         None,
-        [problem for problem, _ in found],
+        [problem for problem, _ in problems_and_fixes],
         good=good,
-        hint=found[0][1] if found else "",
+        hint=problems_and_fixes[0][1] if problems_and_fixes else "",
         look=in_node(asked, "pcs", "status", "--full"),
     )
 

@@ -43,13 +43,15 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, la
                     **values,
                 )
             problems.append(_lost_contact(text, node, peer))
-    have, want = len(answer.corosync.links), len(roster.lab.cluster.links)
-    if labs_own and have < want:
+    link_count, wanted_count = len(answer.corosync.links), len(roster.lab.cluster.links)
+    if labs_own and link_count < wanted_count:
         text = Text(
-            "the lab file defines {wanted} corosync links, but corosync has {found}", wanted=want, found=have
+            "the lab file defines {wanted} corosync links, but corosync has {found}",
+            wanted=wanted_count,
+            found=link_count,
         )
         problems.append(text)
-    good = Text("corosync is connected to all peers (links: {count}).", count=have)
+    good = Text("corosync is connected to all peers (links: {count}).", count=link_count)
     return judged("corosync.links", node.name, problems, good=good, hint=hint)
 
 
@@ -120,39 +122,49 @@ def internal_only(roster: Roster, node: NodeSpec, answer: NodeFacts, *, labs_own
 
 def quorum(roster: Roster, facts: Facts) -> CheckResult:
     """quorum: every node that runs corosync has quorum, with correct votes and a safe no-quorum-policy."""
-    answers = {
+    corosync_by_node = {
         node.name: answer.corosync
         for node in roster.lab.nodes
         if isinstance(answer := facts.get(node.name), NodeFacts) and answer.corosync is not None
     }
     quorum_part = of_cluster(roster.name, "quorum")
     voters = any_ring(roster) | QUORUM_DEVICE
-    if not answers:
+    if not corosync_by_node:
         silent = CheckProblem(Text("corosync is not responding on any node."), quorum_part, voters)
         return failed("quorum", None, silent, "labctl up")
     problems: list[str | CheckProblem] = []
     hint: str | Fix = "labctl up"
     nodes_by_report: dict[tuple[object, ...], list[str]] = {}  # what several nodes say is reported once
-    for name, found in answers.items():
-        report = (found.quorate, found.total_votes, found.expected_votes, found.flags, *found.members)
+    for name, corosync in corosync_by_node.items():
+        report = (
+            corosync.quorate,
+            corosync.total_votes,
+            corosync.expected_votes,
+            corosync.flags,
+            *corosync.members,
+        )
         nodes_by_report.setdefault(report, []).append(name)
     for names in nodes_by_report.values():
-        found = answers[names[0]]
-        values = {"node": ", ".join(names), "votes": found.total_votes, "expected": found.expected_votes}
-        if found.waits_for_all:
+        corosync = corosync_by_node[names[0]]
+        values = {
+            "node": ", ".join(names),
+            "votes": corosync.total_votes,
+            "expected": corosync.expected_votes,
+        }
+        if corosync.waits_for_all:
             problems.append(
-                CheckProblem(_waits_for_all_text(roster, found, ", ".join(names)), quorum_part, voters)
+                CheckProblem(_waits_for_all_text(roster, corosync, ", ".join(names)), quorum_part, voters)
             )
         # The expected votes are too high, e.g. after a node was removed. A quorum device would add votes.
-        elif 0 < found.votes < found.expected_votes and not found.device:
+        elif 0 < corosync.votes < corosync.expected_votes and not corosync.device:
             text = Text(
                 "{node} expects {expected} quorum votes, but the cluster's nodes have only {count}",
                 **values,
-                count=found.votes,
+                count=corosync.votes,
             )
             problems.append(CheckProblem(text, quorum_part))
-            hint = Fix(names[0], ("corosync-quorumtool", "-e", str(found.votes)))
-        elif not found.quorate:
+            hint = Fix(names[0], ("corosync-quorumtool", "-e", str(corosync.votes)))
+        elif not corosync.quorate:
             text = Text("{node} has no quorum ({votes} of {expected} votes)", **values)
             problems.append(CheckProblem(text, quorum_part, voters))
     if _ignores_quorum(roster, facts) and roster.reference:
@@ -165,10 +177,10 @@ def quorum(roster: Roster, facts: Facts) -> CheckResult:
         hint = in_node(roster.reference, "pcs", "property", "set", "no-quorum-policy=stop")
     good = Text(
         "The cluster has quorum ({votes} of {expected} votes).",
-        votes=max(found.total_votes for found in answers.values()),
-        expected=max(found.expected_votes for found in answers.values()),
+        votes=max(corosync.total_votes for corosync in corosync_by_node.values()),
+        expected=max(corosync.expected_votes for corosync in corosync_by_node.values()),
     )
-    look = in_node(next(iter(answers)), "corosync-quorumtool", "-s")
+    look = in_node(next(iter(corosync_by_node)), "corosync-quorumtool", "-s")
     return judged("quorum", None, problems, good=good, hint=hint, look=look)
 
 

@@ -164,7 +164,7 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
     all_have_same_disks = all(wwns == wwns_per_node[0] for wwns in wwns_per_node)
     containers = {node.name for node in lab.members if not node.runtime.own_kernel}
     problems: list[str] = []
-    renamed: list[str] = []
+    renamed_devices: list[str] = []
     for name, found in disks_by_device.items():
         nodes_by_wwn = {
             wwn: ", ".join(node for node, disk in found if disk.wwn == wwn)
@@ -180,18 +180,18 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
             values = {"disk": name, "nodes": nodes_by_wwn[""]}
             problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **values))
         elif len(nodes_by_wwn) > 1 and all_have_same_disks and containers_agree:
-            renamed.append(Joined(": ", [name, where]))
+            renamed_devices.append(Joined(": ", [name, where]))
         elif len(nodes_by_wwn) > 1:
             problems.append(
                 Text("{disk} refers to different disks on different nodes: {where}", disk=name, where=where)
             )
     hint = f"labctl exec {lab.nodes[0].name} -- ls -l /dev/disk/by-id"
     good = Text("Each device name refers to the same shared disk on all nodes.")
-    if renamed:
+    if renamed_devices:
         good = Text(
             "All nodes have the same disks, but under different device names ({whereabouts}); use"
             " /dev/disk/by-id.",
-            whereabouts=Joined("; ", renamed),
+            whereabouts=Joined("; ", renamed_devices),
         )
     return judged("storage.same", None, problems, good=good, hint=hint)
 

@@ -31,38 +31,38 @@ def duplicates(roster: Roster, facts: Mapping[str, NodeFacts | ProbeFailure]) ->
     The result has Pacemaker's names for the nodes. A node on which Pacemaker does not answer is not counted.
     """
     answers = {name: answer for name, answer in facts.items() if isinstance(answer, NodeFacts)}
-    active: dict[str, set[str]] = {}
-    promoted: dict[str, set[str]] = {}
+    nodes_by_resource: dict[str, set[str]] = {}
+    promoted_nodes_by_clone: dict[str, set[str]] = {}
     most_promoted: dict[str, int] = {}
-    for side in partitions(roster, {name: answer.membership for name, answer in answers.items()}):
-        for clone in answers[side.reference].clones:
+    for partition in partitions(roster, {name: answer.membership for name, answer in answers.items()}):
+        for clone in answers[partition.reference].clones:
             most_promoted |= dict.fromkeys(clone.members, clone.most_promoted)
-        for instance, node in _instances(roster, side):
-            if not side.view.is_cloned(instance):
-                active.setdefault(instance.id, set()).add(node)
+        for instance, node in _instances(roster, partition):
+            if not partition.view.is_cloned(instance):
+                nodes_by_resource.setdefault(instance.id, set()).add(node)
             elif instance.role in PROMOTED:
-                promoted.setdefault(primitive_of(instance.id), set()).add(node)
+                promoted_nodes_by_clone.setdefault(primitive_of(instance.id), set()).add(node)
 
     found = []
-    for name, nodes in active.items():
+    for name, nodes in nodes_by_resource.items():
         if len(nodes) > 1:
             found.append(Duplicate(resource=name, nodes=sorted(nodes), promoted=False))
-    for name, nodes in promoted.items():
+    for name, nodes in promoted_nodes_by_clone.items():
         if name in most_promoted and len(nodes) > most_promoted[name]:
             found.append(Duplicate(resource=name, nodes=sorted(nodes), promoted=True))
     return found
 
 
-def _instances(roster: Roster, side: Partition) -> Iterator[tuple[Resource, str]]:
+def _instances(roster: Roster, partition: Partition) -> Iterator[tuple[Resource, str]]:
     """Yield each resource that runs in this partition, with its node.
 
     The partition's view of other nodes is outdated or a guess. Resources that may be on two nodes without
     harm are left out, as are failed ones.
     """
-    inside = {roster.name_of(machine) for machine in side.machines}
-    inside |= {node.name for node in side.view.nodes if node.remote and node.online}
-    connections = {node.name for node in side.view.nodes if node.remote}
-    for instance in side.view.resources:
+    inside = {roster.name_of(machine) for machine in partition.machines}
+    inside |= {node.name for node in partition.view.nodes if node.remote and node.online}
+    connections = {node.name for node in partition.view.nodes if node.remote}
+    for instance in partition.view.resources:
         is_harmless = instance.fences or instance.id in connections
         is_migrating = "Migrating" in (instance.role, instance.pending)
         if instance.runs and not (instance.failed or is_harmless or is_migrating):

@@ -65,17 +65,17 @@ def _unused(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
         )
         levels = fencer.levels(node.name)
         # The user's devices for this node that no level uses, or all of them if the node has no levels.
-        added = [
+        users_devices = [
             name
             for name in fencer.enabled_for(node.name)
             if name != labs_device and (name in unused or not levels)
         ]
         # Only a device that can fence the node alone, unlike fence_kdump, can replace the lab's.
-        replacements = [name for name in added if fencer.is_sufficient(name)]
-        values = {"devices": listed(added), "host": node.name, "device": labs_device}
+        replacements = [name for name in users_devices if fencer.is_sufficient(name)]
+        values = {"devices": listed(users_devices), "host": node.name, "device": labs_device}
         # The lab's device takes their place if it is the only level, or if there are no levels and it is
         # enabled.
-        if added and levels == ((labs_device,),):
+        if users_devices and levels == ((labs_device,),):
             text = Text(
                 "{devices} is never used, because the only fencing level of {host} names {device}", **values
             )
@@ -87,7 +87,7 @@ def _unused(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
         else:
             continue
         # A device that has failed must be repaired before it replaces one that works.
-        after = frozenset(part for name in added for part in of_name("resource", name))
+        after = frozenset(part for name in users_devices for part in of_name("resource", name))
         problems.append(CheckProblem(text, of_name("fencing", node.name), after))
         if replacements and not fencer.is_disabled(labs_device):
             commands.append(("pcs", "stonith", "disable", labs_device))

@@ -133,23 +133,23 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
     fence_setup = setup(roster, facts)
     if fence_setup is None:
         return skipped(check, node.machine, NO_CIB)
-    asked, cib = fence_setup
-    known = {device.id: device for device in cib.devices}
+    reporting_machine, cib = fence_setup
+    device_by_id = {device.id: device for device in cib.devices}
     target = cib.target_of(node.name)
     in_levels = [name for level in cib.topology.get(target or "", ()) for name in level]
     # If a node has fencing levels, Pacemaker uses only their devices.
-    usable = in_levels or [device.id for device in cib.devices if device.covers(node.name)]
-    if not usable and cib.watchdog:
+    device_ids = in_levels or [device.id for device in cib.devices if device.covers(node.name)]
+    if not device_ids and cib.watchdog:
         return passed(check, node.machine, Text("The node fences itself with its watchdog (SBD)."))
     breaks = of_name("fencing", node.name)
     needs_level = not in_levels and not has_own_order(node, cib)
     problems = [
         CheckProblem(text, breaks)
-        for name in usable
-        if (text := _device_problem(node, name, known.get(name), needs_level=needs_level))
+        for name in device_ids
+        if (text := _device_problem(node, name, device_by_id.get(name), needs_level=needs_level))
     ]
-    look = in_node(asked, "pcs", "stonith", "config")
-    if not usable and (misnaming := misnaming_device(cib, node.name)):
+    look = in_node(reporting_machine, "pcs", "stonith", "config")
+    if not device_ids and (misnaming := misnaming_device(cib, node.name)):
         device_id, wrong_name = misnaming
         text = Text(
             "fence device {device} lists {found}, but the cluster calls that node {host}.",
@@ -158,18 +158,18 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
             host=node.name,
         )
         return failed(check, node.machine, CheckProblem(text, breaks), f"{look} {device_id}")
-    if not usable:
+    if not device_ids:
         all_devices = of_cluster(roster.name, "devices")  # one `up` adds all that are missing
         text = Text("no fence device is configured to fence {host}", host=node.name)
         problems.append(CheckProblem(text, all_devices | breaks, all_devices))
     hint, restorable = "labctl up", _lab_provides_device(node, cib)
     if roster.lab.cib_text:  # `up` adds no device to a lab with its own CIB
         create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
-        hint, restorable = in_node(asked, "pcs", "stonith", *create), False
+        hint, restorable = in_node(reporting_machine, "pcs", "stonith", *create), False
     # The user's own levels are at fault, and `up` does not rewrite them.
     if target and not restorable:
-        hint = in_node(asked, "pcs", "stonith", "level", "clear", "target", target)
-    good = Text("Fence devices for this node: {devices}.", devices=", ".join(usable))
+        hint = in_node(reporting_machine, "pcs", "stonith", "level", "clear", "target", target)
+    good = Text("Fence devices for this node: {devices}.", devices=", ".join(device_ids))
     result = judged(check, node.machine, problems, good=good, hint=hint, look=look)
     return replace(result, restorable=restorable)
 
@@ -210,21 +210,21 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
     view, fence_setup = roster.view, setup(roster, facts)
     if view is None or fence_setup is None:
         return skipped(check, None, NO_CLUSTER)
-    asked, cib = fence_setup
+    reporting_machine, cib = fence_setup
     status_by_id = _status_by_id(view)
     active_nodes = {node.name for node in view.nodes if node.online and not (node.standby or node.remote)}
     problems: list[CheckProblem] = []
     repairs: list[Sequence[str]] = []  # commands that `up` may run
     hint: str | Fix = "labctl up"
-    look = in_node(asked, "pcs", "stonith", "status")
+    look = in_node(reporting_machine, "pcs", "stonith", "status")
     restorable = False
-    fencer = fencer_of(roster, facts, asked, cib)
+    fencer = fencer_of(roster, facts, reporting_machine, cib)
     needed = [device for device in cib.devices if _is_needed(roster, fencer, device)]
     for device in needed:
         status = status_by_id.get(device.id)
         device_part = of_name("device", device.id)
         is_labs_device = any(is_labs(device, machine) for machine in roster.machines)
-        if status and (banned := _banned_everywhere(asked, facts, status, device)):
+        if status and (banned := _banned_everywhere(reporting_machine, facts, status, device)):
             reason, command = banned
             problems.append(CheckProblem(reason, device_part, after=of_name("constraint", device.id)))
             hint = command or hint
@@ -239,20 +239,20 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
             restorable = restorable or is_labs_device
             repair = _repair_command(view, status) if status else ()
             if status and status.disabled and not is_labs_device:  # the user's decision, which `up` keeps
-                hint = in_node(asked, *repair)
+                hint = in_node(reporting_machine, *repair)
             elif repair:
                 repairs.append(repair)
             else:
                 hint = hint if is_labs_device else look  # `up` writes only the lab's own devices again
     if repairs:
-        hint = Fix(asked, in_order(repairs))
+        hint = Fix(reporting_machine, in_order(repairs))
     if not cib.devices and not cib.watchdog:
         problems.append(
             CheckProblem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))
         )
     if view.being_fenced:
         problems += [_pending_fencing_problem(roster, view, target) for target in view.being_fenced]
-        hint = in_node(asked, "pcs", "stonith", "history")
+        hint = in_node(reporting_machine, "pcs", "stonith", "history")
     good = Text("{count} fence devices are started.", count=len(needed))
     return replace(judged(check, None, problems, good=good, hint=hint, look=look), restorable=restorable)
 
@@ -287,20 +287,20 @@ def _is_needed(roster: Roster, fencer: FencerModel, device: FenceDevice) -> bool
     return bool(nodes)
 
 
-def _state_problem(device: FenceDevice, found: Resource | None, *, labs: bool) -> str:
+def _state_problem(device: FenceDevice, status: Resource | None, *, labs: bool) -> str:
     """Return what is wrong with a device's state, or "".
 
-    found: its resource in the cluster's status, if there is one.
+    status: its resource in the cluster's status, if there is one.
     labs: it is one of the lab's own devices.
     """
-    if found is None or found.role != "Started" or not found.nodes:
-        role: str = found.role if found else Text("unknown to Pacemaker")
-        if found and found.disabled:
+    if status is None or status.role != "Started" or not status.nodes:
+        role: str = status.role if status else Text("unknown to Pacemaker")
+        if status and status.disabled:
             role = Text("disabled")
         return Text("fence device {device} is {role} instead of started", device=device.id, role=role)
-    if found.failed:
+    if status.failed:
         return Text("{name} has failed", name=device.id)
-    if labs and len(device.hosts) == 1 and device.hosts[0] in found.nodes:
+    if labs and len(device.hosts) == 1 and device.hosts[0] in status.nodes:
         values = {"device": device.id, "host": device.hosts[0]}
         return Text("fence device {device} is running on {host}, the node that it fences", **values)
     return ""
@@ -324,26 +324,28 @@ def _parts_stopping(roster: Roster, cib: FenceSetup, view: ClusterView, device: 
 
 
 def _banned_everywhere(
-    asked: str, facts: Facts, found: Resource, device: FenceDevice
+    reporting_machine: str, facts: Facts, status: Resource, device: FenceDevice
 ) -> tuple[str, str] | None:
     """If a stopped device may run on no node, return the reason and the command that fixes it.
 
-    asked: the machine whose facts are used, and on which the command is to run.
+    reporting_machine: the one whose facts are used, and on which the command is to run.
     """
-    answer = facts.get(asked)
-    if found.runs or not (isinstance(answer, NodeFacts) and answer.cluster and answer.configuration):
+    answer = facts.get(reporting_machine)
+    if status.runs or not (isinstance(answer, NodeFacts) and answer.cluster and answer.configuration):
         return None
-    if answer.configuration.is_opt_in and not answer.configuration.allows([device.id, *found.parents]):
-        again = in_node(asked, "pcs", "property", "set", "symmetric-cluster=true")
+    if answer.configuration.is_opt_in and not answer.configuration.allows([device.id, *status.parents]):
+        make_symmetric = in_node(reporting_machine, "pcs", "property", "set", "symmetric-cluster=true")
         return Text(
             "symmetric-cluster is false, and no location constraint allows fence device {device} to run",
             device=device.id,
-        ), again
-    known = [node.name for node in answer.cluster.nodes if not node.remote]  # a remote node runs no device
-    if not known or not {*known} <= {*device.banned}:
+        ), make_symmetric
+    cluster_nodes = [
+        node.name for node in answer.cluster.nodes if not node.remote
+    ]  # a remote node runs no device
+    if not cluster_nodes or not {*cluster_nodes} <= {*device.banned}:
         return None
     text = Text("location constraints ban fence device {device} from every node", device=device.id)
     for rule in answer.configuration.locations:
-        if rule.by_command and rule.resource in names_of(found) and rule.node not in device.hosts:
-            return text, in_node(asked, "pcs", "resource", "clear", rule.resource)
+        if rule.by_command and rule.resource in names_of(status) and rule.node not in device.hosts:
+            return text, in_node(reporting_machine, "pcs", "resource", "clear", rule.resource)
     return text, f"labctl why {device.id}"

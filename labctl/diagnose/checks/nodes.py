@@ -146,8 +146,9 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
             return skipped(
                 check, node.name, Text("labctl sets up no time service on {node}.", node=machine.name)
             )
-    stopped = "units" not in facts.silent and (daemon is None or daemon.active != "active")
-    if stopped or facts.stratum is None:
+    has_systemd_answered = "units" not in facts.silent
+    is_stopped = has_systemd_answered and (daemon is None or daemon.active != "active")
+    if is_stopped or facts.stratum is None:
         clock_parts = of_machine(node.name, "time")
         silent = CheckProblem(Text("chronyd is not responding."), clock_parts, clock_parts)
         return failed(check, node.name, silent, f"labctl logs {node.name}")
@@ -179,8 +180,10 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     not_configured = Text(
         "The time server {server} is not among the {count} sources configured in chronyd.", **values
     )
-    path = of_machine(server.name, "reach", "time") | of_machine(node.name, "reach", "names")
-    return failed(check, node.name, CheckProblem(no_response if source else not_configured, after=path), hint)
+    parts_on_path = of_machine(server.name, "reach", "time") | of_machine(node.name, "reach", "names")
+    return failed(
+        check, node.name, CheckProblem(no_response if source else not_configured, after=parts_on_path), hint
+    )
 
 
 def time_agree(lab: LabSpec, facts: Facts, node: NodeSpec, answer: NodeFacts) -> CheckResult:

@@ -97,8 +97,12 @@ def unfencing(view: ClusterView, nodes: Sequence[str], devices: str = "") -> Pla
     """
     # A pending action counts as the latest. The action "on" is an unfencing.
     history = sorted(view.fencings, key=lambda event: (event.status == "pending", event.at))
-    last = {event.target: event for event in history if event.action == "on"}
-    waiting = [last[node] for node in nodes if node in last and last[node].status != "success"]
+    last_unfencing = {event.target: event for event in history if event.action == "on"}
+    waiting = [
+        last_unfencing[node]
+        for node in nodes
+        if node in last_unfencing and last_unfencing[node].status != "success"
+    ]
     if not waiting:
         return None
     names = ", ".join(short(event.target) for event in waiting)

@@ -72,8 +72,8 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
             rank=Rank.PREFERENCE,
             promotion=promotion,
         )
-    others = tuple(node for node in cluster.nodes if node not in location.scores)
-    if location.constraint.get("resource-discovery") == "exclusive" and others:
+    unselected_nodes = tuple(node for node in cluster.nodes if node not in location.scores)
+    if location.constraint.get("resource-discovery") == "exclusive" and unselected_nodes:
         text = Text(
             "location constraint {id} has resource-discovery=exclusive, which keeps {name} off the nodes"
             " that no such constraint selects",
@@ -82,7 +82,13 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
         )
         edits = (Edit(location.constraint, {"resource-discovery": "always"}),)
         yield Suspect(
-            "exclusive", text, edits, location.resources, others, location.id, bars=location.is_certain
+            "exclusive",
+            text,
+            edits,
+            location.resources,
+            unselected_nodes,
+            location.id,
+            bars=location.is_certain,
         )
 
 
@@ -139,14 +145,14 @@ def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) ->
     """
     if is_true(cluster.properties.get("symmetric-cluster", "true")):
         return
-    allowed: dict[str, set[str]] = {}
+    selected_nodes: dict[str, set[str]] = {}
     for location in locations:
         for name in location.resources if location.is_certain else ():
-            allowed.setdefault(cluster.top(name), set()).update(location.scores)
+            selected_nodes.setdefault(cluster.top(name), set()).update(location.scores)
     section = cluster.configuration.section("constraints")
-    hosts = [node for node in cluster.nodes if not cluster.is_bundle(cluster.guests.get(node, ""))]
+    candidate_nodes = [node for node in cluster.nodes if not cluster.is_bundle(cluster.guests.get(node, ""))]
     for top in dict.fromkeys(map(cluster.top, cluster.parents)):
-        for node in (node for node in hosts if node not in allowed.get(top, ())):
+        for node in (node for node in candidate_nodes if node not in selected_nodes.get(top, ())):
             text = Text(
                 "symmetric-cluster is false, and no location constraint allows {name} on {nodes}",
                 name=top,

@@ -34,23 +34,21 @@ def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
     if record is None:
         return
     histories: dict[str, list[ResourceRecord]] = {}
-    failure_attributes: dict[str, list[CibPair]] = {}
     for instance in record.resources:
         histories.setdefault(primitive_of(instance.id), []).append(instance)
-    for pair in cluster.attribute_pairs(node):
-        if match := FAILURE_ATTRIBUTE.match(pair.name):
-            failure_attributes.setdefault(match[2], []).append(pair)
+    failure_attributes = _failure_attributes(cluster, node)
     fence_devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
-    for name in {**histories, **failure_attributes}:
-        history, pairs = histories.get(name, []), failure_attributes.get(name, [])
+    # A resource can have a fail count without a history, and the other way round.
+    for name in dict.fromkeys([*histories, *failure_attributes]):
+        history, attributes = histories.get(name, []), failure_attributes.get(name, [])
         operations = [op for instance in history for op in instance.operations]
         failed = sorted((op for op in operations if op.has_failed), key=lambda op: op.call)
-        fail_count = sum(score(pair.value) for pair in pairs if pair.name.startswith("fail"))
-        pcs_noun = "stonith" if name in fence_devices else "resource"
+        fail_count = sum(score(pair.value) for pair in attributes if pair.name.startswith("fail"))
         values = {"name": name, "nodes": cluster.short(node)}
         if failed or fail_count:
             text, bars = _describe_failure(cluster, name, node, failed, fail_count)
-            edits, cleanup = _removal([*history, *pairs]), ("pcs", pcs_noun, "cleanup", name)
+            cleanup = ("pcs", "stonith" if name in fence_devices else "resource", "cleanup", name)
+            edits = _removal([*history, *attributes])  # as that cleanup would do
             yield Suspect("failed", text, edits, (name,), (node,), argv=cleanup, bars=bars)
         if pending := [op for op in operations if op.status == PENDING]:
             text = Text(
@@ -62,6 +60,15 @@ def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
             text = Text("{name} is locked to {nodes}, which was shut down (shutdown-lock=true)", **values)
             argv = ("pcs", "resource", "refresh", name, f"node={node}")
             yield Suspect("locked", text, _removal(locks), (name,), id="shutdown-lock", argv=argv)
+
+
+def _failure_attributes(cluster: ExplainedCluster, node: str) -> dict[str, list[CibPair]]:
+    """Return a node's attributes fail-count-* and last-failure-*, by the primitive that they are about."""
+    by_primitive: dict[str, list[CibPair]] = {}
+    for pair in cluster.attribute_pairs(node):
+        if match := FAILURE_ATTRIBUTE.match(pair.name):
+            by_primitive.setdefault(match[2], []).append(pair)
+    return by_primitive
 
 
 def _removal(records: Sequence[ResourceRecord | OperationRecord | CibPair]) -> tuple[Edit, ...]:

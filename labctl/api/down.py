@@ -66,7 +66,7 @@ def _remove(name: str, context: Context, lock_timeout: float) -> bool:
 
 
 def _power_off(name: str, context: Context, lock_timeout: float) -> bool:
-    """Power a lab off, after recording how far its open exercise is solved. Returns whether it existed."""
+    """Power a lab off, after recording how far its open exercise is solved. Returns whether it ran."""
     from labctl.lab.power_off import power_off  # slow to import
 
     if lab_paths(name).course.exists() and (lab := LabHandle(name, context)).running:

@@ -16,6 +16,7 @@ CLONE_NEWCGROUP = 0x02000000
 CLONE_NEWNET = 0x40000000
 PR_CAPBSET_DROP = 24
 MFD_CLOEXEC = 1  # linux/memfd.h
+FALLOC_FL_KEEP_SIZE, FALLOC_FL_PUNCH_HOLE = 1, 2  # linux/falloc.h
 SYS_PIDFD_OPEN = 434  # asm-generic/unistd.h, and the same on x86
 MS_REC, MS_PRIVATE, MNT_DETACH = 0x4000, 0x40000, 2  # sys/mount.h
 # linux/ptrace.h, linux/wait.h
@@ -51,6 +52,12 @@ def memfd_create(name: str) -> int:
     descriptor: int = _libc.memfd_create(os.fsencode(name), MFD_CLOEXEC)
     _check(descriptor, "memfd_create")
     return descriptor
+
+
+def punch_hole(file: int, offset: int, length: int) -> None:
+    """Free a part of an open file, which then reads as zeros (fallocate(2)). Raises OSError."""
+    mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE
+    _check(_libc.fallocate(file, mode, ctypes.c_int64(offset), ctypes.c_int64(length)), "fallocate")
 
 
 def unshare(flags: int) -> None:

@@ -7,7 +7,6 @@ shutil copies no special files, holes or owners, and the cp(1) of uutils fails o
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import errno
 import fcntl
 import os
@@ -16,16 +15,14 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+from labctl.base import syscalls
 from labctl.base.context import cancellation
 
 FICLONE = 0x40049409  # ioctl_ficlone(2)
 CHUNK = 64 * 1024**2  # bytes between two checks for a cancellation
 COMPARED_BYTES = 128 * 1024  # at a time, so that they stay in the CPU's cache
-PUNCH_HOLE = 0x03  # FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE of fallocate(2)
 # The kernel manages these, and may refuse to change them.
 KERNEL_XATTRS = frozenset({"security.selinux", "security.evm"})
-
-_libc = ctypes.CDLL(None, use_errno=True)
 
 
 class ByteRange(NamedTuple):
@@ -135,7 +132,7 @@ def _update_range(reader: int, writer: int, start: int, end: int) -> None:
         data_start = _next_data(reader, position, end)
         if data_start > position:
             if _next_data(writer, position, data_start) < data_start:
-                _punch_hole(writer, position, data_start)
+                syscalls.punch_hole(writer, position, data_start - position)
             position = data_start
             continue
         length = min(COMPARED_BYTES, end - position)
@@ -145,12 +142,6 @@ def _update_range(reader: int, writer: int, start: int, end: int) -> None:
             while written < len(data):  # a write is short just before the disk is full
                 written += os.pwrite(writer, data[written:], position + written)
         position += length
-
-
-def _punch_hole(file: int, start: int, end: int) -> None:
-    if _libc.fallocate(file, PUNCH_HOLE, ctypes.c_int64(start), ctypes.c_int64(end - start)) != 0:
-        number = ctypes.get_errno()
-        raise OSError(number, os.strerror(number))
 
 
 def _next_data(file: int, start: int, end: int) -> int:

@@ -196,6 +196,8 @@ class NodeFacts:
     at_boot: frozenset[str] = frozenset()  # the units that systemd starts by itself
     filters: bool = False  # whether the node has packet filter rules
     conf: str = ""  # corosync.conf
+    empty_files: tuple[str, ...] = ()  # of corosync.conf and both authkeys
+    empty_pcs_files: tuple[str, ...] = ()  # pcs's known-hosts, if it is empty
     boot: str = ""  # the output of `systemctl is-system-running`
     answers: tuple[str, ...] = ()  # the output of the request's question
     scores: Scores = field(default_factory=dict)
@@ -322,6 +324,8 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         at_boot=frozenset(str(unit).removesuffix(".service") for unit in document.get("at_boot", ())),
         filters=any("drop" in line or "reject" in line for line in _rows(output_if_ok, "filter")),
         conf=str(document.get("conf", "")),
+        empty_files=tuple(document.get("empty_files", ())),
+        empty_pcs_files=tuple(document.get("empty_pcs_files", ())),
         boot=output_if_exited.get("boot", "").strip(),
         answers=tuple(_rows(output_if_exited, "question")),
         scores=parse_scores(output_if_ok.get("scores", "")),

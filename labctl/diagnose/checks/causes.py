@@ -13,8 +13,8 @@ from typing import Literal
 
 from labctl.diagnose.checks.result import CheckResult, Part
 
-# Of a machine. ring: its corosync is in touch with the others.
-MachineAspect = Literal["reach", "ring", "pacemaker", "names", "time", "disks", "bmc"]
+# Of a machine. ring: its corosync is in touch with the others.  files: those that corosync needs to start.
+MachineAspect = Literal["reach", "files", "ring", "pacemaker", "names", "time", "disks", "bmc"]
 ClusterAspect = Literal["stopped", "quorum", "maintenance", "devices", "unfencing"]
 # fencing: of a node.  device: the fencer's use of one.  kernel: the feature that a resource needs.
 NameAspect = Literal["node", "resource", "constraint", "token", "fencing", "device", "kernel"]
@@ -23,9 +23,9 @@ QUORUM_DEVICE: frozenset[Part] = frozenset({("qdevice", "", "")})
 
 # A check can explain only those after it.
 ORDER = (
-    "node.running", "disk.room", "network.addresses", "network.reachable", "daemons",
+    "node.running", "disk.room", "network.addresses", "network.reachable", "corosync.conf", "daemons",
     "names.hostname", "names.resolve", "time.source", "time.agree", "storage.target", "storage.access",
-    "storage.session", "storage.disks", "corosync.conf", "corosync.internal-only", "corosync.members",
+    "storage.session", "storage.disks", "corosync.internal-only", "corosync.members",
     "corosync.links", "qnetd.answers", "quorum", "dc", "nodes.online", "bmc.answers", "fencing.devices",
     "resources.moved", "resources.kernel", "resources.failed", "fencing.running", "fencing.unused",
     "fencing.levels", "resources.running", "node.units", "pcs.hosts", "pcs.reach",

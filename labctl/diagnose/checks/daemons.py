@@ -44,6 +44,7 @@ def daemons(
     wanted += [(name,) for name in _of_role(node, answer, roster, set_up=set_up)]
     labs_own = set_up and (roster is None or roster.is_as_described)
     all_stopped = roster is not None and _is_member(node, roster) and _is_stopped(roster, facts)
+    with_all = of_cluster(roster.name, "stopped") if roster and all_stopped else frozenset()
     problems, starting = [], []
     commands: dict[tuple[str, ...], list[str]] = {("unmask",): [], ("enable", "--now"): [], ("start",): []}
     for names in wanted:
@@ -53,9 +54,9 @@ def daemons(
         elif text := _trouble(names[0], unit, at_boot=at_boot):
             name = unit.name if unit else names[0]
             breaks = frozenset() if unit and unit.active == "active" else _needing(node.name, name)
-            with_all = of_cluster(roster.name, "stopped") if roster and all_stopped else frozenset()
             shared = with_all if name in OF_CLUSTER else frozenset()
-            problems.append(CheckProblem(text, breaks | shared, shared))
+            files = of_machine(node.name, "files") if name in OF_CLUSTER else frozenset()
+            problems.append(CheckProblem(text, breaks | shared, shared | files))
             commands[("enable", "--now") if at_boot else ("start",)].append(name)
             if unit and unit.enabled.startswith("masked"):
                 commands["unmask",].append(name)
@@ -73,7 +74,7 @@ def daemons(
     )
     if isinstance(hint, Fix) and not set_up and OF_CLUSTER & {*commands["start",]}:
         hint = in_node(node.name, *hint.argv)  # `up --until nodes` leaves the cluster to its user
-    if roster and problems and all(problem.after for problem in problems):
+    if roster and problems and all(problem.after & with_all for problem in problems):
         with_pcs = {member.name for member in roster.members} <= {*(answer.pcs_hosts or ())}
         if with_pcs:
             hint = in_node(node.name, "pcs", "cluster", "start", "--all")

@@ -269,6 +269,9 @@ def _of_cluster_node(
             "corosync.internal-only": partial(corosync.internal_only, roster, node, labs_own=labs_own),
             "corosync.conf": lambda _: settings.corosync_conf(roster.lab, facts, node),
         }
+    if isinstance(node_facts := facts.get(node.name), NodeFacts) and node_facts.empty_files:
+        peers = roster.lab.nodes if roster else ()  # there is no roster if every corosync.conf is empty
+        found["corosync.conf"] = partial(settings.emptied, facts, node, peers, labs_own=labs_own)
     if wanted := pcs.wanted_hosts(lab, roster, labs_own=labs_own):
         found |= {
             "pcs.hosts": lambda answer: pcs.hosts(lab, node, answer, wanted),

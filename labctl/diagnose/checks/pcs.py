@@ -6,6 +6,7 @@ from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_machine, of_machines, of_name, of_unit
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, in_node, judged, skipped
 from labctl.diagnose.checks.roster import Roster
+from labctl.diagnose.checks.settings import empty_file
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.profile import Service
 from labctl.nodes.facts import Facts, NodeFacts
@@ -27,7 +28,7 @@ def wanted_hosts(lab: LabSpec, roster: Roster | None, *, labs_own: bool) -> dict
 
 def hosts(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
     """pcs.hosts: the node's pcs has a token for every wanted host."""
-    if Service.PCSD not in node.services and not answer.pcs_hosts:
+    if Service.PCSD not in node.services and not answer.pcs_hosts and not answer.empty_pcs_files:
         return skipped("pcs.hosts", node.name, Text("pcs is not set up on {node}.", node=node.name))
     missing = ", ".join(name for name in wanted if name not in (answer.pcs_hosts or ()))
     # pcs passes new tokens on to the other members, so one command repairs all that lack the same.
@@ -35,6 +36,7 @@ def hosts(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[str, Nod
     text = Text("pcs is not authenticated to {hosts}", hosts=missing)
     good = Text("pcs is authenticated to all {count} hosts.", count=len(wanted))
     problems = [CheckProblem(text, shared, shared)] if missing else []
+    problems += [CheckProblem(empty_file(path)) for path in answer.empty_pcs_files]
     return judged("pcs.hosts", node.name, problems, good=good, hint=_authorise(lab, node, wanted))
 
 

@@ -1,18 +1,50 @@
-"""Checks of the cluster's settings: its properties, and one corosync.conf for all nodes."""
+"""Checks of the cluster's settings: its properties, and the files that all nodes must share."""
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 from functools import lru_cache
 
 from labctl.base.text import Text
+from labctl.diagnose.checks.causes import of_machine
 from labctl.diagnose.checks.cluster import NO_CLUSTER
-from labctl.diagnose.checks.result import CheckResult, in_node, judged, skipped
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, in_node, judged, skipped
 from labctl.diagnose.checks.roster import Roster
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.parser.properties import unparsable_values, wrong_properties
 from labctl.nodes.facts import Facts, NodeFacts
-from labctl.pacemaker.corosync_conf import significant_lines
+from labctl.pacemaker.corosync_conf import COROSYNC_CONF, significant_lines
+
+COROSYNC_FILES = (COROSYNC_CONF, "/etc/corosync/authkey")  # corosync does not start if one is empty
+
+
+def empty_file(path: str) -> str:
+    return Text("{path} is empty, as a new file can be after a power loss", path=path)
+
+
+def emptied(
+    facts: Facts, node: NodeSpec, peers: Sequence[NodeSpec], answer: NodeFacts, *, labs_own: bool
+) -> CheckResult:
+    """corosync.conf, for a node on which that file or an authkey is empty.
+
+    peers: the nodes of its cluster.  labs_own: labctl has set the cluster up, so `up` repairs it.
+    """
+    problems = []
+    for path in answer.empty_files:
+        breaks = of_machine(node.name, "files") if path in COROSYNC_FILES else frozenset()
+        problems.append(CheckProblem(empty_file(path), breaks))
+    hint = "labctl up" if labs_own else _copy_from_peer(facts, node, peers, answer.empty_files)
+    return judged("corosync.conf", node.name, problems, good="", hint=hint)
+
+
+def _copy_from_peer(facts: Facts, node: NodeSpec, peers: Sequence[NodeSpec], paths: Sequence[str]) -> str:
+    """Return the command that copies the files from an intact peer, or else one that shows them."""
+    for peer in peers:
+        answer = facts.get(peer.name)
+        if isinstance(answer, NodeFacts) and answer.conf and not answer.empty_files:
+            return " && ".join(f"labctl cp {peer.name}:{path} {node.name}:{path}" for path in paths)
+    return in_node(node.name, "ls", "-l", *paths)
 
 
 def corosync_conf(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:

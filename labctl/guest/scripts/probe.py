@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
 FORMAT = 1
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
+KNOWN_HOSTS = "/var/lib/pcsd/known-hosts"
+SHARED_FILES = (COROSYNC_CONF, "/etc/corosync/authkey", "/etc/pacemaker/authkey")
 MACHINE_ID = "/etc/machine-id"
 BY_ID = "/dev/disk/by-id"
 LAYER = "/usr/lib/labctl"  # images/node has its files
@@ -227,7 +229,7 @@ def resolve(name: str) -> list[str]:
     return sorted({str(answer[4][0]) for answer in answers})
 
 
-def known_hosts(path: str = "/var/lib/pcsd/known-hosts") -> dict[str, tuple[str, int, str]] | None:
+def known_hosts(path: str = KNOWN_HOSTS) -> dict[str, tuple[str, int, str]] | None:
     """The address, port and token of each host that pcs knows; None if the file is missing or damaged."""
     try:
         return {
@@ -381,11 +383,18 @@ def collect(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str, A
         "missing_guards": missing_guards({point for point, *_ in mounts}),
         "corosync_conf": os.path.exists(COROSYNC_CONF),
         "conf": "".join(f"{line}\n" for line in text(COROSYNC_CONF).splitlines()),
+        "empty_files": _empty(SHARED_FILES),
+        "empty_pcs_files": _empty([KNOWN_HOSTS]),
         "hosts": text("/etc/hosts"),
         **results,
         "started": started,
         "ended": time.time(),
     }
+
+
+def _empty(paths: Sequence[str]) -> list[str]:
+    """Those of these files that exist, but have no content."""
+    return [path for path in paths if os.path.isfile(path) and not text(path)]
 
 
 def _is_root_read_only(mounts: Sequence[Sequence[str]]) -> bool:

@@ -234,8 +234,15 @@ def _cluster_configuration(
         source = max(configured, key=lambda name: (name == roster.reference, members[name].runs("corosync")))
         conf_path, *key_paths = SHARED  # the files that are identical on all members
         files = {conf_path: members[source].conf.encode()}
-        files |= existing_files(context.engine.node(source), key_paths)  # a cluster need not have keys
+        for path in key_paths:
+            # A power loss may have emptied the source's key. A cluster need not have keys at all.
+            holders = [name for name in (source, *configured) if path not in members[name].empty_files]
+            if holders:
+                files |= existing_files(context.engine.node(holders[0]), [path])
         files_by_node |= dict.fromkeys(roster.machines, files)
+        for name in configured:
+            if members[name].empty_files:  # it lacks only a key, and keeps its corosync.conf
+                files_by_node[name] = files | {conf_path: members[name].conf.encode()}
     return files_by_node
 
 

@@ -184,6 +184,9 @@ def _for_cluster(
     """
     if not member.conf and setup is not ClusterSetup.NONE:
         return [PlanAction(Do.JOIN_CLUSTER, node.name, Text("the node is not in a cluster"), setup)]
+    if setup is ClusterSetup.JOIN and member.empty_files:
+        reason = Text("{path} is empty", path=member.empty_files[0])
+        return [PlanAction(Do.JOIN_CLUSTER, node.name, reason, setup)]
     if roster and member.conf and not (member.runs("corosync") and member.runs("pacemaker")):
         reason = Text("corosync or Pacemaker is not running")
         return [PlanAction(Do.START_CLUSTER, node.name, reason, ClusterSetup.KEEP)]

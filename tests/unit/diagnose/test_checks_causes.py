@@ -64,6 +64,22 @@ def test_recorded_failures_have_these_roots(recording, expected):
     assert {(result.cause.id, result.cause.node) for result in results if result.cause} <= expected
 
 
+@pytest.mark.parametrize(
+    ("path", "explains_corosync"),
+    [
+        ("/etc/corosync/corosync.conf", True),
+        ("/etc/corosync/authkey", True),
+        ("/etc/pacemaker/authkey", False),
+    ],
+)
+def test_an_empty_file_is_named_and_explains_a_corosync_that_needs_it(path, explains_corosync):
+    table = dict(recorded.facts("corosync-failed"))
+    table["node2"] = replace(table["node2"], empty_files=(path,))
+    found = roots(table)
+    assert path in found["corosync.conf", "node2"].message
+    assert (("daemons", "node2") not in found) == explains_corosync
+
+
 def test_a_second_cause_is_not_hidden_under_the_first():
     table = recorded.facts("node4-off")
     for name in ("node1", "node2", "node3"):

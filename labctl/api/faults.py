@@ -155,7 +155,10 @@ def inject(lab: LabHandle, kind: str, *nodes: str | Named, **options: Unpack[Fau
     refuse_after_submission(lab)
     with lab.engine() as engine, client.fault_lock(lab.paths, engine.timeout_factor):
         _require_no_drill(lab)
-        injected = client.inject(LabConnection(lab.paths, lab.description(), engine), fault)
+        connection = LabConnection(lab.paths, lab.description(), engine)
+        injected = client.inject(connection, fault)
+        if effect := KINDS[injected.fault.kind].effect_on_host(connection, injected.fault):
+            lab.context.note(effect)
     return FaultInjected(lab=lab.name, fault=FaultInfo.of(injected))
 
 

@@ -36,6 +36,7 @@ from labctl.bubble.settings import BubbleForward, BubbleSettings, libvirt_mount_
 from labctl.host import filesystems
 from labctl.host.cgroups import REMOUNTED
 from labctl.host.peers import CONNECTIONS
+from labctl.nodes.engine import node_disk
 
 log = logging.getLogger("labctl.bubble")
 
@@ -95,7 +96,11 @@ def main() -> int:
     services = Services(settings, settings_file, listeners, host, policy_namespace)
     services.start_all()
     tell(settings, settings.ready([listener.getsockname()[1] for _, listener in listeners]))
-    return services.reap()
+    try:
+        return services.reap()
+    finally:
+        # This also runs at SIGTERM. Processes that wait for a stalled disk would hold up the host's shutdown.
+        node_disk.end_stalls(paths.root, node_disk.INSIDE)
 
 
 def tell(settings: BubbleSettings, what: dict[str, object]) -> None:

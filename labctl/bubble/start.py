@@ -59,6 +59,16 @@ class Bubble:
 def find(paths: LabPaths) -> Bubble | None:
     """Find the PID 1 of the lab's namespaces (its bubble) in /proc; return None if the lab is not running.
 
+    A PID 1 that was killed does not count. It lingers, without its mounts, for as long as a process of the
+    lab waits for a stalled disk (zap_pid_ns_processes() in Linux). stop() ends it.
+    """
+    bubble = _find_even_if_killed(paths)
+    return bubble if bubble and os.path.exists(bubble.root) else None  # noqa: PTH110 (never raises)
+
+
+def _find_even_if_killed(paths: LabPaths) -> Bubble | None:
+    """Search /proc for the lab's PID 1.
+
     Two processes have the settings file as their last argument: the starter, which is unshare(1), and its
     child, the bubble's PID 1.
     """
@@ -274,7 +284,7 @@ def stop(paths: LabPaths) -> bool:
     """
     from labctl.nodes.engine import node_disk  # `exec` imports this module, and must start fast
 
-    bubble = find(paths)
+    bubble = _find_even_if_killed(paths)
     # A process that waits for a disk that a fault has stalled cannot be killed.
     node_disk.end_stalls(paths.root, bubble.root if bubble else None)
     if bubble is not None:

@@ -105,6 +105,10 @@ class FaultType(ABC):
         """Return the JSON data for inject() and heal(). Raises UsageError, whose default fix is example."""
         return {}
 
+    def effect_on_host(self, connection: LabConnection, fault: Fault) -> str:  # noqa: ARG002
+        """Return a note for the user if the active fault affects the host, too."""
+        return ""
+
     def conflicts(self, fault: Fault, other: Fault) -> bool:
         """Whether the fault cannot be active together with another one of this kind."""
         return set(fault.nodes) == set(other.nodes) or bool(set(fault.nodes) & set(other.nodes))

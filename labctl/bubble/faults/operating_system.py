@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
+from labctl.base.threads import in_parallel
 from labctl.bubble.faults import amount
 from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection, Unsupported
 from labctl.bubble.faults.record import ActiveFault, Fault
@@ -78,14 +79,22 @@ class StallDisk(LocalDiskFault):
     name = "stall-disk"
     description = Text("Stall the node's local disk, so that fsync hangs.")
     example = "stall-disk node2"
-    fails = ("node.running", "daemons")
+    fails = ("node.running", "daemons", "pcs.reach")
+
+    def effect_on_host(self, connection: LabConnection, fault: Fault) -> str:
+        """The kernel's freezer cannot stop a container's process that waits for a frozen file system."""
+        if all(connection.lab.node(name).runtime.own_kernel for name in fault.nodes):
+            return ""
+        return Text(
+            "The host cannot sleep while the disk is stalled. Before you suspend it, run: {command}",
+            command=connection.command("heal"),
+        )
 
     def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
         return True
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        for name in fault.fault.nodes:
-            lab.engine.set_disk_stalled(name, stalled=True)
+        in_parallel(lambda name: lab.engine.set_disk_stalled(name, stalled=True), fault.fault.nodes)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name in fault.fault.nodes:

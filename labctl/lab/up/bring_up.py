@@ -374,7 +374,9 @@ def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: UpProgress
 
 
 def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
-    """Clean up after an interrupted snapshot or restore, or a lost connection to the VM host."""
+    """Clean up after an interrupted snapshot or restore, a killed lab, or a lost VM host."""
+    if node_disk.images(paths.root) and not bubble.find(paths):
+        bubble.stop(paths)  # a lab that was killed during a stall still has its disks
     capture.resume_if_frozen(paths, progress.say)
     if paths.root.is_dir():
         undo.recover(paths, progress.say)

@@ -11,6 +11,7 @@ from labctl import Lab
 from labctl.base.errors import HOST_LACKS
 from labctl.base.run import run
 from labctl.base.wait import wait_until
+from labctl.host import processes
 from labctl.lab.up import defaults
 from labctl.lab.up.options import LabOptions
 from labctl.nodes.engine.base import State
@@ -232,6 +233,32 @@ def test_down_removes_a_stalled_lab(lab, is_killed):
         wait_until("its mounts to go", lambda: not (bubble.root / "run").exists(), timeout=TIMEOUT)
     lab.down()
     assert attached(lab) == []
+
+
+@pytest.mark.parametrize("has_writer", [False, True])
+def test_up_boots_a_lab_that_was_killed_during_a_stall(lab, has_writer):
+    shell(lab, "echo kept >/root/work")
+    if has_writer:
+        start_waiting_writer(lab)
+    else:
+        lab.engine.set_disk_stalled("node1", stalled=True)
+    os.kill(lab.bubble().init, signal.SIGKILL)
+    wait_until("the lab to count as stopped", lambda: not lab.runs(), timeout=TIMEOUT)
+    lab.disconnect()
+    lab.up()
+    assert shell(lab, "touch /root/work && cat /root/work").stdout == "kept\n"
+
+
+def test_a_stall_does_not_hold_up_the_hosts_shutdown(lab):
+    start_waiting_writer(lab)
+    outer, init = lab.bubble().outer, lab.bubble().init
+    for pid in (outer, init):  # systemd-shutdown(8) signals every process
+        os.kill(pid, signal.SIGTERM)
+    wait_until("the lab to end", lambda: processes.has_exited(init) and not attached(lab), timeout=TIMEOUT)
+
+
+def test_the_user_is_told_that_a_stall_keeps_the_host_awake(lab):
+    assert "labctl fault heal" in fault(lab, "inject", "stall-disk", "node1").stderr
 
 
 def test_a_memory_limit_takes_effect_or_is_named(driver, tmp_path):

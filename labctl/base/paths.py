@@ -82,6 +82,10 @@ class LabPaths:
     conf = _Child("conf")
     logs = _Child("log")
     concealed = _Child("log/concealed")  # exists while an exercise hides the state from the web page
+    loses_writes = _Child("log/loses-writes")  # exists if the active exercise is about lost writes
+    power_losses = _Child("log/power-losses")  # labctl.nodes.engine.unsynced_writes
+    test_lock = _Child("log/test.lock")  # locked while a grader or a drill disturbs an exercise
+    space_reserve = _Child("log/space-reserve")  # labctl.lab.space_reserve
     intent = _Child("log/intent.json")  # labctl.diagnose.intent
     mirror_test = _Child("log/mirror.json")  # labctl.course.mirror
     course = _Child("log/course.json")  # the active exercise; no snapshot brings logs back

@@ -10,7 +10,9 @@ from typing import NamedTuple
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, lab_flag, labs_root
 from labctl.base.text import Joined, Text, printable
+from labctl.bubble import start as bubble
 from labctl.image.store import storage_records
+from labctl.lab import space_reserve
 from labctl.lab.snapshots import copying, snapshot
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.nodes.engine import node_disk
@@ -59,26 +61,38 @@ def _node_files(paths: LabPaths) -> Iterator[Consumer]:
 
     The advice names `labctl ssh`, because `labctl exec` needs free space.
     """
+    is_running = bubble.find(paths) is not None
     for container in storage_records(paths.storage, "containers"):
         node = container["names"][0]
         writable_layer = paths.storage / "overlay" / container["layer"]
         for path, info in copying.walk(writable_layer, ["diff"]):
             size = info.st_blocks * copying.BLOCK_BYTES
             if size >= SMALLEST:
+                step = Text("delete it in `{command}`", command=f"labctl ssh {node}{lab_flag(paths.lab)}")
                 advice = Text(
-                    "{file} on {node}; delete it in `{command}`",
+                    "{file} on {node}; {steps}",
                     file=printable(path.removeprefix("diff")),
                     node=node,
-                    command=f"labctl ssh {node}{lab_flag(paths.lab)}",
+                    steps=step if is_running else _after_up(paths, step),
                 )
                 yield Consumer(size, advice)
 
 
 def _node_disks(paths: LabPaths) -> Iterator[Consumer]:
+    """Yield the containers' own disks. On a full host, each is read-only, or will be at its next write."""
     for image in node_disk.images(paths.root):
-        command = f"labctl ssh {image.stem}{lab_flag(paths.lab)}"
-        advice = Text("the disk of {node}; delete files in `{command}`", node=image.stem, command=command)
+        step = Text("delete files in `{command}`", command=f"labctl ssh {image.stem}{lab_flag(paths.lab)}")
+        advice = Text("the disk of {node}; {steps}", node=image.stem, steps=_after_up(paths, step))
         yield Consumer(image.stat().st_blocks * copying.BLOCK_BYTES, advice)
+
+
+def _after_up(paths: LabPaths, step: str) -> str:
+    """Return the advice to boot the nodes before this step. `up` needs space, unless it has a reserve."""
+    up = f"labctl up{lab_flag(paths.lab)}"
+    if space_reserve.exists(paths):
+        return Text("run `{up}`, then {step}", up=up, step=step)
+    size = copying.format_size(space_reserve.RESERVE_BYTES)
+    return Text("free {size} elsewhere, run `{up}`, then {step}", size=size, up=up, step=step)
 
 
 def _other_labs(paths: LabPaths) -> Iterator[Consumer]:

@@ -20,7 +20,7 @@ from labctl.diagnose.checks.roster import rosters
 from labctl.host.needs import require_podman
 from labctl.image.build import BuiltImage, find_image
 from labctl.image.store import ImageStore
-from labctl.lab import lock, resolved, storage
+from labctl.lab import lock, resolved, space_reserve, storage
 from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import Examined, examine
@@ -94,6 +94,8 @@ class PreparedUp:
 def locked(request: UpRequest, progress: UpProgress) -> Iterator[None]:
     """Hold the lab's lock, which the other functions here require. Raises Busy."""
     command, timeout = f"labctl up --lab {request.lab}", request.options.lock_timeout
+    if not request.dry_run:
+        space_reserve.release_if_needed(lab_paths(request.lab))  # even the lock needs space
     with lock.held(request.lab, command, lock_timeout=timeout, on_wait=progress.say):
         progress.fresh = not lab_paths(request.lab).root.exists()
         yield
@@ -187,6 +189,8 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         failed_checks = unrepaired(after_repairs.failures, repaired)
     stonith_enabled = [roster.view.stonith for roster in clusters if roster.view]
     actions += repaired
+    if lab.has_containers:
+        space_reserve.keep(paths)
     return UpOutcome(
         lab=lab,
         seconds=time.monotonic() - prepared.began,

@@ -29,9 +29,11 @@ MOUNTS = Path("/run/labctl-disks")
 INSIDE = Path("/")  # the bubble's root directory for a process that runs in the bubble
 SECONDS = 60.0
 JOURNAL_SECONDS = 1.0
+REPLACED_FILES_SECONDS = 5.0
 UNAVAILABLE = "node_disk.unavailable"
 # linux/fs.h and linux/ext4.h
-FIFREEZE, FITHAW, EXT4_IOC_SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D
+FIFREEZE, FITHAW, FITRIM, EXT4_IOC_SHUTDOWN = 0xC0045877, 0xC0045878, 0xC0185879, 0x8004587D
+WHOLE_FILE_SYSTEM = struct.pack("QQQ", 0, 2**64 - 1, 0)  # struct fstrim_range
 WITHOUT_LOG_FLUSH = struct.pack("I", 2)  # EXT4_GOING_FLAGS_NOLOGFLUSH
 FEATURES = (
     "has_journal,ext_attr,dir_index,filetype,extent,flex_bg,sparse_super,large_file,huge_file,dir_nlink,"
@@ -151,8 +153,11 @@ class NodeDisk:
             with files.locked(self.image.parent, Text("the nodes' disks to be mounted"), timeout=SECONDS):
                 # A simulated power loss leaves the file system mounted but shut down, so it is mounted again.
                 if not self.is_writable():
+                    has_failed = files.is_mount_point(self._directory)
                     self._unmount()
                     self.mount()
+                    if has_failed:
+                        self._release_lost_blocks()
         except (CommandFailed, loop_devices.NoLoopDevice) as error:
             raise ActionFailed(
                 Text("Cannot mount the disk of {node}.", node=self.image.stem),
@@ -160,6 +165,11 @@ class NodeDisk:
                 fix=Text("free up disk space on the host, then run: e2fsck -fy {image}", image=self.image),
                 code="node_disk.mount_failed",
             ) from None
+
+    def _release_lost_blocks(self) -> None:
+        """Give the host the space of files that were written, but never reached the journal (fstrim(8))."""
+        with contextlib.suppress(OSError):  # the host's file system may not support holes
+            self._ioctl(FITRIM, WHOLE_FILE_SYSTEM)
 
     def mount(self) -> None:
         """Mount the image, once no loop device uses it any more.

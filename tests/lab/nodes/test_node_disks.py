@@ -1,6 +1,8 @@
 """The disk of a container node: its size, its faults, and what survives on it."""
 
 import os
+import re
+import shutil
 import signal
 import sys
 from pathlib import Path
@@ -15,7 +17,7 @@ from labctl.host import processes
 from labctl.lab.up import defaults
 from labctl.lab.up.options import LabOptions
 from labctl.nodes.engine.base import State
-from tests.rig.driver import TIMEOUT, Driver, refused
+from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.fault_contract import fault, inject
 
 pytestmark = pytest.mark.minutes(3)
@@ -307,6 +309,27 @@ def test_a_node_cannot_fill_a_small_host_and_recovers_from_a_full_one(small_host
     filler.unlink()
     lab.up()
     shell(lab, "touch /root/writable; sync /root/writable")
+    assert shell(lab, "cat /root/work").stdout == "mine\n"
+
+
+def test_the_advice_for_a_full_host_works_without_freeing_other_space(small_host):
+    lab = small_host
+    lab.up("--nodes", "2", "--storage", "none", "--until", "nodes", "--no-snapshot")
+    shell(lab, "echo mine >/root/work; sync")
+    lab.disconnect()
+    others = shutil.disk_usage(lab.paths.root).free - 200 * 1024**2
+    run(["fallocate", "--length", str(others), lab.paths.logs / "others"], timeout=120)
+    fill = "for n in $(seq 30); do dd if=/dev/zero of=/root/big$n bs=10M count=1 conv=fsync; done"
+    lab("ssh", "node1", "--", fill, check=False)
+
+    advice = lab("exec", "node1", "--", "true", check=False).stderr
+    [line] = [line for line in " ".join(advice.split()).split("MiB") if "ssh node1" in line]
+    up, ssh = (command.split()[1:] for command in re.findall("`([^`]+)`", line))
+    labctl(*up)
+    labctl(*ssh, "--", "rm /root/big*; sync")
+    wait_until("space", lambda: shutil.disk_usage(lab.paths.root).free > 200 * 1024**2, timeout=TIMEOUT)
+    for node in ("node1", "node2"):
+        shell(lab, "touch /root/writable; sync /root/writable", node)
     assert shell(lab, "cat /root/work").stdout == "mine\n"
 
 

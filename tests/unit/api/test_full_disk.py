@@ -3,6 +3,7 @@
 import errno
 import json
 import os
+import re
 from types import SimpleNamespace
 
 import pytest
@@ -13,9 +14,10 @@ from labctl.base.errors import HOST_LACKS, ActionFailed, HostLacks
 from labctl.cli.main import run
 from labctl.image.store import unreadable_store
 from labctl.lab import resolved
-from labctl.lab.disk_use import SMALLEST
+from labctl.lab.disk_use import SMALLEST, what_to_delete
 from labctl.lab.up.options import LabOptions
 from labctl.labfile.load import load_lab
+from labctl.nodes.engine import node_disk
 from tests.rig.errors import raises_code, refuses
 
 FULL = OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
@@ -55,6 +57,20 @@ def test_a_failure_lists_the_largest_things_instead_of_podmans_output(error):
     with raises_code("host.disk_full", HostLacks) as caught:
         operation(failing(error))(Lab("x"))
     assert [words in caught.value.details for words in (*LARGE, "fresh", "RAW")] == [True] * 4 + [False] * 2
+
+
+@pytest.mark.usefixtures("full")
+@pytest.mark.parametrize("has_reserve", [False, True])
+def test_files_on_a_nodes_disk_are_deleted_after_up_which_needs_space(paths, has_reserve):
+    image = node_disk.image_of(paths.root, "node2")
+    image.parent.mkdir()
+    image.write_bytes(os.urandom(SMALLEST))
+    if has_reserve:
+        paths.logs.mkdir(exist_ok=True)
+        paths.space_reserve.touch()
+    [advice] = [line for line in what_to_delete(paths).splitlines() if "node2" in line]
+    assert re.findall("`([^`]+)`", advice) == ["labctl up --lab x", "labctl ssh node2 --lab x"]
+    assert ("64" in advice) != has_reserve
 
 
 @pytest.mark.usefixtures("paths")

@@ -77,3 +77,25 @@ def in_parallel(
     """Call a function for each item in parallel. Raises the first error after all calls have ended."""
     with ThreadPool(min(len(items), at_once)) as pool:
         return list(pool.map(function, items))
+
+
+def finishes_within(seconds: float, action: Callable[[], object]) -> bool:
+    """Run an action that may block in the kernel, and return whether it has ended in time.
+
+    If it has, its error is raised here. Otherwise it continues in a thread that nothing waits for.
+    """
+    errors: list[Exception] = []
+
+    def work() -> None:
+        try:
+            action()
+        except Exception as error:  # noqa: BLE001 (it is raised in the caller's thread)
+            errors.append(error)
+
+    thread = threading.Thread(target=work, daemon=True)
+    thread.start()
+    thread.join(seconds)
+    has_ended = not thread.is_alive()
+    if errors:
+        raise errors[0]
+    return has_ended

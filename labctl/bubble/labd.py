@@ -76,7 +76,7 @@ def main() -> int:
 
     abort_disk_io = partial(_cut_everywhere, engine) if has_vms else cut
     # The BMCs and the reboot watcher share one PowerSupply, so a BMC's power-off cancels a pending reboot.
-    power_supply = PowerSupply(settings, engine, iscsi_sessions, abort_disk_io)
+    power_supply = PowerSupply(settings, engine, iscsi_sessions, abort_disk_io, containers.running_container)
     fault_server = FaultServer(paths, DaemonAccess(engine, power_supply, iscsi_sessions))
     power_supply.around_boot = fault_server.booting
     # The tracer disconnects a container that resets itself, as if it had lost power.

@@ -14,10 +14,14 @@ from typing import TYPE_CHECKING
 
 from labctl.base.deadline import Deadline, host_seconds, monotonic
 from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths
+from labctl.base.threads import in_parallel
 from labctl.bubble.settings import BubbleSettings
+from labctl.bubble.write_saver import ContainerFinder, WriteSaver
 from labctl.nodes.cluster.boot_gate import BootGate
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.node_disk import INSIDE, NodeDisk, image_of
+from labctl.nodes.engine.running_container import RunningContainer
 from labctl.nodes.storage.cut import cut
 
 if TYPE_CHECKING:
@@ -43,11 +47,13 @@ class PowerSupply:
         engine: Engine,
         keeper: LioKeeper | None = None,
         cut: Callable[[Sequence[str]], None] = cut,
+        find_container: ContainerFinder = lambda _: None,
     ) -> None:
         """Create the power supply for all nodes of a lab.
 
         keeper: attaches and detaches the disks of nodes that do not log in to the iSCSI target themselves.
         cut: aborts the pending disk I/O from these addresses; raises if that cannot be confirmed.
+        find_container: returns a node's current boot; None if it is off or a VM.
         """
         self._host_iscsi_sessions = keeper
         self._abort_disk_io = cut
@@ -56,6 +62,9 @@ class PowerSupply:
         self._vms = frozenset(settings.machines)
         self._timeout_factor = settings.pace
         self._engine = engine
+        self._find_container = find_container
+        paths = LabPaths(settings.lab, self._lab_directory)
+        self._write_saver = WriteSaver(paths, engine, find_container, self._vms, settings.pace)
         # Nodes that are waiting to boot, each with the event that cancels its start.
         self._pending_starts: dict[str, threading.Event] = {}
         # Nodes that were powered on although their container or VM has been removed. They are reported as on:
@@ -84,12 +93,28 @@ class PowerSupply:
         # It is off only once none of its writes can still reach a shared disk.
         return name in self._io_pending or self._engine.is_on(name)
 
-    def power_off(self, name: str, *, by_bmc: bool = False) -> None:
-        """Cancel a pending start, stop the machine, and return once its pending disk I/O is aborted.
+    def power_off(self, *names: str, by_bmc: bool = False) -> None:
+        """Stop these machines at the same moment, and return once their pending disk I/O is aborted.
 
         by_bmc: the node's BMC is the caller. is_on() then ignores pending starts until the node boots or the
         BMC powers it on, so that a fence agent sees "off".
         """
+        for name in names:
+            self._begin_power_off(name, by_bmc=by_bmc)
+        self.save_writes(*names)
+        with contextlib.ExitStack() as halted:
+            # Disconnecting a container takes a while, in which the others must not notice its loss.
+            containers = [self._find_container(name) for name in names] if len(names) > 1 else []
+            for container in filter(None, containers):
+                halted.enter_context(container.halted())
+            in_parallel(lambda name: self._cut_power(name, by_bmc=by_bmc), names)
+
+    def save_writes(self, *names: str) -> None:
+        """Sync these machines within a deadline, if the course keeps their writes."""
+        self._write_saver.save(names)
+
+    def _begin_power_off(self, name: str, *, by_bmc: bool) -> None:
+        """Cancel a pending start, and report the node as on until _cut_power() has finished."""
         with self._lock:
             if by_bmc:
                 self._off_by_bmc.add(name)
@@ -98,6 +123,8 @@ class PowerSupply:
             self._io_pending.add(name)
         if cancel_start is not None:
             cancel_start.set()
+
+    def _cut_power(self, name: str, *, by_bmc: bool) -> None:
         if by_bmc:  # only a fenced node's last lines tell a cut network from a crash
             NodeDisk(image_of(self._lab_directory, name), INSIDE).flush_journal()
         # With the lio driver, the host holds the node's iSCSI session, which is disconnected first.
@@ -110,7 +137,7 @@ class PowerSupply:
         self._io_pending.discard(name)
 
     @contextlib.contextmanager
-    def losing_power(self, name: str) -> Iterator[None]:
+    def losing_power(self, name: str, container: RunningContainer | None = None) -> Iterator[None]:
         """Abort the pending disk I/O of a node that resets itself, after the `with` block has stopped it.
 
         As in power_off(), the node is reported as on until its pending disk I/O has been aborted.
@@ -118,6 +145,8 @@ class PowerSupply:
         with self._lock:
             is_powering_off = name in self._io_pending  # power_off() is in progress, and aborts the I/O
             self._io_pending.add(name)
+        if container and not is_powering_off:
+            self._write_saver.save_resetting(name, container)
         yield
         if not is_powering_off:
             self._abort_disk_io(self._addresses.get(name, ()))

@@ -75,7 +75,7 @@ class ResetTracer:
             init_pidfd = syscalls.pidfd_open(container.pid)
             descriptors.callback(os.close, init_pidfd)
             # The BMC reports the node as on until its pending disk I/O has been aborted.
-            with self._supply.losing_power(name):
+            with self._supply.losing_power(name, container):
                 container.cut_power()
                 syscalls.ptrace(syscalls.PTRACE_DETACH, container.pid)  # lets the init finish its exit
             # A pidfd becomes readable when its process has exited.

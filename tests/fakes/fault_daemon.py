@@ -21,7 +21,7 @@ class Power:
         self.asked: list[str] = []
 
     def __getattr__(self, verb: str) -> object:
-        return lambda node: self.asked.append(f"{verb} {node}")
+        return lambda *nodes: self.asked.append(" ".join([verb, *nodes]))
 
 
 @contextlib.contextmanager

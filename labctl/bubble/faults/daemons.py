@@ -9,6 +9,7 @@ from typing import Any
 from labctl.base.errors import UsageError
 from labctl.base.run import RunResult
 from labctl.base.text import Text
+from labctl.base.threads import in_parallel
 from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.guest import scripts
@@ -74,8 +75,8 @@ class KillDaemon(FaultType):
         return True
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        for name in fault.fault.nodes:
-            _signal(lab.engine.node(name), self.signal_number, fault.fault.daemon)
+        nodes = [lab.engine.node(name) for name in fault.fault.nodes]
+        in_parallel(lambda node: _signal(node, self.signal_number, fault.fault.daemon), nodes)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name, units in fault.plan["units"].items():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from labctl.base.text import Text
+from labctl.base.threads import in_parallel
 from labctl.bubble.faults.base import DaemonAccess, FaultType
 from labctl.bubble.faults.record import ActiveFault
 from labctl.nodes.engine.base import State
@@ -18,8 +19,7 @@ class PowerOff(FaultType):
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         self.resume(fault, lab)
-        for node in fault.fault.nodes:
-            lab.power.power_off(node)
+        lab.power.power_off(*fault.fault.nodes)
 
     def resume(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:
@@ -39,8 +39,8 @@ class Crash(FaultType):
     lasts = False
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        lab.power.power_off(*fault.fault.nodes)
         for node in fault.fault.nodes:
-            lab.power.power_off(node)
             lab.power.power_on(node)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
@@ -59,8 +59,8 @@ class Freeze(FaultType):
         return True
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        for node in fault.fault.nodes:
-            lab.engine.freeze(node)
+        lab.power.save_writes(*fault.fault.nodes)  # it will be too late when the nodes are fenced
+        in_parallel(lab.engine.freeze, fault.fault.nodes)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:

@@ -20,6 +20,7 @@ from labctl.lab.up import vms
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
+from labctl.nodes.engine.flush import flush_shared_disks
 from labctl.nodes.engine.node_disk import NodeDisk, images
 from labctl.nodes.facts import NodeFacts
 
@@ -30,15 +31,6 @@ FLUSH_SECONDS = 20.0
 MAX_LISTED_PATHS = 10  # in an error's details
 # File timestamps come from the kernel's coarse clock, which lags by up to one tick.
 CLOCK_TICK_SECONDS = 0.1
-# Flush the file systems on shared disks, then the disks: cached data is not in the image files.
-FLUSH = """
-while read -r device folder rest; do
-  case $device in
-  /dev/sd* | /dev/mapper/* | /dev/dm-* | /dev/drbd* | /dev/loop*) sync -f "$(printf %b "$folder")" ;;
-  esac
-done </proc/mounts
-for disk in /dev/sd?; do [ ! -b "$disk" ] || sync "$disk"; done
-"""
 
 
 @dataclass(frozen=True)
@@ -200,7 +192,7 @@ def flush_caches(engine: Engine, lab: LabSpec, say: ProgressCallback) -> None:
 
 def _flush_disks(engine: Engine, name: str, say: ProgressCallback) -> None:
     try:
-        engine.node(name).run(["sh", "-c", FLUSH], timeout=FLUSH_SECONDS, check=False)
+        flush_shared_disks(engine.node(name))
     except LabError as error:
         say(Text("{node}: could not flush the shared disks: {refused}", node=name, refused=error.message))
 

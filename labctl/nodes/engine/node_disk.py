@@ -13,16 +13,19 @@ import os
 import shutil
 import stat
 import struct
-import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base import files
 from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, is_full, reported_full_disk
+from labctl.base.paths import LabPaths
 from labctl.base.run import run, succeeds
 from labctl.base.text import Text
+from labctl.base.threads import finishes_within
 from labctl.guest.initiator import loop_devices
+from labctl.nodes.engine import replaced_files
+from labctl.nodes.engine.unsynced_writes import CourseRule, course_rule
 
 DIRECTORY = "node-disks"  # in the lab's directory
 MOUNTS = Path("/run/labctl-disks")
@@ -223,9 +226,7 @@ class NodeDisk:
                     with path.open("rb") as file:
                         os.fdatasync(file)
 
-        thread = threading.Thread(target=flush, daemon=True)
-        thread.start()
-        thread.join(JOURNAL_SECONDS)
+        finishes_within(JOURNAL_SECONDS, flush)
 
     def set_stalled(self, *, stalled: bool) -> None:
         """Block all writes, or let them continue (fsfreeze(8)). Raises OSError."""
@@ -236,13 +237,25 @@ class NodeDisk:
             if error.errno != already_in_state:
                 raise
 
-    def cut_power(self) -> None:
-        """Discard the unsynced writes. Processes that wait for a stalled disk can be killed afterwards."""
+    def cut_power(self, image_layers: Sequence[Path] = ()) -> None:
+        """Discard the unsynced writes, unless the course or a protected cache keeps them.
+
+        Processes that wait for a stalled disk can be killed afterwards.
+        image_layers: the directories of the container's image, as this process sees them.
+        """
         with contextlib.suppress(OSError):  # it has lost its power already
-            if not (self._directory / PROTECTED_CACHE).exists():
+            if not self._keeps_unsynced_writes():
+                finishes_within(REPLACED_FILES_SECONDS, lambda: replaced_files.save(self.layer, image_layers))
                 self._ioctl(EXT4_IOC_SHUTDOWN, WITHOUT_LOG_FLUSH)
         with contextlib.suppress(OSError):
             self.set_stalled(stalled=False)
+
+    def _keeps_unsynced_writes(self) -> bool:
+        lab_directory = self.image.parents[1]
+        rule = course_rule(LabPaths(lab_directory.name, lab_directory))
+        if rule is CourseRule.NONE:
+            return (self._directory / PROTECTED_CACHE).exists()
+        return rule is CourseRule.KEEP
 
     def remove(self) -> None:
         """Delete the disk of a node that is off, or no longer exists."""
@@ -298,7 +311,8 @@ def end_stalls(lab_directory: Path, root: Path | None) -> None:
     """
     for image in images(lab_directory):
         if root and (root / "run").exists():
-            NodeDisk(image, root).set_stalled(stalled=False)
+            with contextlib.suppress(OSError):  # a disk that has failed must not keep the others stalled
+                NodeDisk(image, root).set_stalled(stalled=False)
         elif device := loop_devices.open_attached(image):  # the lab is gone, but its loop device remains
             with contextlib.closing(device):
                 # The mount is in a temporary namespace, so any directory will do as its mount point.

@@ -9,11 +9,13 @@ import contextlib
 import json
 import logging
 import os
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Self
 
+from labctl.base import files
 from labctl.base.errors import LabError
 from labctl.base.run import run
 from labctl.nodes.engine.node_disk import INSIDE, NodeDisk
@@ -21,6 +23,7 @@ from labctl.nodes.engine.node_disk import INSIDE, NodeDisk
 log = logging.getLogger(__name__)
 
 IP_SECONDS = 10.0
+FLUSH_SECONDS = 60.0
 CGROUPS = Path("sys/fs/cgroup")
 # States of a bridge port: bridge(8). The kernel would enable a disabled port again while it has a carrier.
 PORT_LISTENING, PORT_FORWARDING = 1, 3
@@ -34,6 +37,7 @@ class RunningContainer:
     netns: the name of its network namespace, as in ip-netns(8).
     root: the bubble's root directory, as this process sees it.
     disk: None if its files are on the host's file system.
+    image_layers: the directories below its writable layer, as this process sees them.
     """
 
     id: str
@@ -41,12 +45,15 @@ class RunningContainer:
     netns: str
     root: Path
     disk: NodeDisk | None = None
+    image_layers: tuple[Path, ...] = ()
 
     @classmethod
     def of(cls, inspected: Mapping[str, Any], root: Path, disk: NodeDisk | None = None) -> Self:
         """Create it from the output of podman-container-inspect(1)."""
         netns = Path(inspected["NetworkSettings"]["SandboxKey"]).name
-        return cls(inspected["Id"], int(inspected["State"]["Pid"]), netns, root, disk)
+        lower_directories = (inspected["GraphDriver"]["Data"] or {}).get("LowerDir", "").split(":")
+        image_layers = tuple(root / directory.lstrip("/") for directory in lower_directories if directory)
+        return cls(inspected["Id"], int(inspected["State"]["Pid"]), netns, root, disk, image_layers)
 
     @property
     def cgroup_name(self) -> Path:
@@ -56,6 +63,35 @@ class RunningContainer:
     @property
     def _cgroup(self) -> Path:
         return self.root / CGROUPS / self.cgroup_name
+
+    def flush_shared_disks(self) -> None:
+        """Sync the file systems that the node has mounted from its disks. Raises LabError, OSError.
+
+        This blocks if the disks are unreachable. A frozen node is skipped, because it serves them itself.
+        """
+        process = self.root / f"proc/{self.pid}"
+        if files.read(self._cgroup / "cgroup.freeze") != "0":
+            return
+        mount_points = []
+        for line in (process / "mounts").read_bytes().splitlines():
+            source, mount_point = (process / "root" / _relative_path(field) for field in line.split(b" ")[:2])
+            # The node has no device files for its own disk and for the host's.
+            if line.startswith(b"/dev/") and source.is_block_device():
+                mount_points.append(mount_point)
+        if mount_points:
+            run(["sync", "--file-system", *mount_points], timeout=FLUSH_SECONDS)
+
+    @contextlib.contextmanager
+    def halted(self) -> Iterator[None]:
+        """Freeze the container's processes for the block, which cuts its power. This takes no time."""
+        freezer = self._cgroup / "cgroup.freeze"
+        with contextlib.suppress(OSError):  # it has exited
+            freezer.write_text("1")
+        try:
+            yield
+        finally:
+            with contextlib.suppress(OSError):
+                freezer.write_text("0")
 
     def cut_power(self) -> bool:
         """Simulate a power cut: freeze the container, disconnect it, and kill all its processes at once.
@@ -90,7 +126,7 @@ class RunningContainer:
         except LabError as error:  # fencing must succeed all the same
             log.warning("cannot disconnect container %.12s before killing it: %s", self.id, error)
         if self.disk:
-            self.disk.cut_power()
+            self.disk.cut_power(self.image_layers)
 
     def port(self, bridge: str) -> str | None:
         return next((port for port, link in self._ports().items() if link["master"] == bridge), None)
@@ -146,3 +182,9 @@ class RunningContainer:
                     namespace = os.open(self.root / f"proc/{self.pid}/ns/mnt", os.O_RDONLY)
                     descriptors.callback(os.close, namespace)
             yield
+
+
+def _relative_path(field: bytes) -> str:
+    """Decode a path of /proc/PID/mounts, which has octal escapes (getmntent(3)), and drop its first slash."""
+    decoded = re.sub(rb"\\([0-7]{3})", lambda escape: bytes([int(escape[1], 8)]), field)
+    return os.fsdecode(decoded).lstrip("/")

@@ -153,6 +153,33 @@ def test_sync_saves_only_the_writes_of_its_own_node(lab, command):
         assert shell(lab, "cat /root/cached", node, check=False).stdout == content
 
 
+# A connection to a closed port is refused by the peer's kernel, so a busy host does not make it time out.
+NOTE_SILENCE = """
+import os, socket, sys
+while True:
+    try:
+        socket.create_connection((sys.argv[1], 9), timeout=0.02)
+    except ConnectionRefusedError:
+        os.system("touch /run/watching; sleep 0.01")
+    except OSError:
+        os.fsync(os.open("/root/outlived", os.O_CREAT | os.O_WRONLY))
+"""
+
+
+@pytest.mark.parametrize("kind", ["power-off", "crash"])
+def test_no_node_of_a_fault_sees_the_end_of_another(lab, kind):
+    peers = {"node1": "node3", "node3": "node1"}
+    for node, peer in peers.items():
+        lab.on(node, "systemd-run", "--quiet", "python3", "-c", NOTE_SILENCE, peer)
+        shell(lab, "until test -e /run/watching; do sleep 0.1; done", node)
+    before = {node: lab.started(node) for node in peers}
+    inject(lab, kind, *peers)
+    fault(lab, "heal")
+    for node in peers:
+        lab.await_restart(node, before[node])
+        shell(lab, "! rm /root/outlived", node)
+
+
 def test_du_counts_the_files_of_one_file_system(lab):
     used = shell(lab, "mkdir /srv/du; fallocate -l 64M /srv/du/big; du -xsm /srv/du; rm -r /srv/du").stdout
     assert int(used.split()[0]) >= 64

@@ -118,12 +118,13 @@ def reset_for(
         run_steps(env, exercise, [step for step in exercise.cleanup if step.on == (HOST,)], keep_going=True)
     attempt_notes.discard(paths)
     intent.save(paths, Intent())
-    _conceal(paths, exercise.conceal)  # the preparation would show the answer, too
+    _set_marker(paths.loses_writes, exercise.loses_writes)
+    _set_marker(paths.concealed, exercise.conceal)  # the preparation would show the answer, too
     if not is_restored:
         try:
             _prepare(env, exercise, say)
         except BaseException:
-            _conceal(paths, False)
+            _set_marker(paths.concealed, False)
             raise
         if snapshot:
             _delete_outdated(env, snapshot)
@@ -152,13 +153,13 @@ def resuming(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Ite
     journal.exclude_boot(env, exercise)
 
 
-def _conceal(paths: LabPaths, conceal: bool) -> None:
-    """Set whether the lab's web page hides the state, which the learner is to find out."""
-    if conceal:
-        paths.concealed.parent.mkdir(exist_ok=True)
-        paths.concealed.touch()
+def _set_marker(marker: Path, is_set: bool) -> None:
+    """Create or delete a file that tells the lab's web page or daemon a property of the exercise."""
+    if is_set:
+        marker.parent.mkdir(exist_ok=True)
+        marker.touch()
     else:
-        paths.concealed.unlink(missing_ok=True)
+        marker.unlink(missing_ok=True)
 
 
 def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
@@ -246,4 +247,4 @@ def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise, *, clean_up: b
 
     progress.change(paths, deactivate)
     intent.save(paths, Intent())
-    _conceal(paths, False)
+    _set_marker(paths.concealed, False)

@@ -74,7 +74,7 @@ def reopen(paths: LabPaths, attempt: SavedAttempt) -> None:
 
     progress.change(paths, activate, saved.owner)
     attempt_notes.save(paths, notes.model_copy(update=kept))
-    for file in (paths.intent, paths.concealed, paths.prepared, paths.boot):
+    for file in (paths.intent, paths.concealed, paths.loses_writes, paths.prepared, paths.boot):
         if (copy := attempt.directory / file.name).exists():
             files.write(file, copy.read_text())
         else:

@@ -14,7 +14,7 @@ def text(words):
 
 def write_course(
     directory, *, exercise=EXERCISE, start="nodes", fault=BLOCK, has_fault=IS_BLOCKED, repair=UNBLOCK,
-    needs=(), **step_keys,
+    needs=(), loses_writes=False, **step_keys,
 ):  # fmt: skip
     """step_keys: more keys of the step that prepares the fault. Its check has the id `open`."""
     check = {"id": "open", "type": "command", "task": 1, "on": "node1", "run": f"! {{ {has_fault}; }}"}
@@ -45,6 +45,7 @@ def write_course(
         "near_miss": [miss],
         "slide": "none",
         "links": ["https://clusterlabs.org/"],
+        **({"loses_writes": True} if loses_writes else {}),
     }
     file = directory / f"{exercise}.yaml"
     file.parent.mkdir(parents=True, exist_ok=True)

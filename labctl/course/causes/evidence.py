@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 
 from labctl.course.causes.vocabulary import Vocabulary
@@ -77,6 +77,7 @@ class CheckEvidence:
 
     failures: in the order of their tasks.
     hostnames: by node.  attributes: the names of the cluster's node attributes.
+    power_losses: when each node has last lost unsynced writes in this attempt, in seconds since the epoch.
     """
 
     vocabulary: Vocabulary
@@ -84,6 +85,7 @@ class CheckEvidence:
     work: StudentWork
     hostnames: Mapping[str, str]
     attributes: frozenset[str] = frozenset()
+    power_losses: Mapping[str, float] = field(default_factory=dict)
 
     @property
     def node_names(self) -> set[str]:

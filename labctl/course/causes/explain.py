@@ -7,7 +7,15 @@ from dataclasses import replace
 from typing import Final
 
 from labctl.base.paths import lab_paths
-from labctl.course.causes import argument_order, in_effect, logs, near_matches, node_differences, values
+from labctl.course.causes import (
+    argument_order,
+    in_effect,
+    logs,
+    near_matches,
+    node_differences,
+    power_losses,
+    values,
+)
 from labctl.course.causes.consequences import root_causes
 from labctl.course.causes.constraints import failures_due_to_other_tasks
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
@@ -27,6 +35,7 @@ SOURCES: Final[Mapping[str, Callable[[CheckEvidence], Iterable[Lead]]]] = {
     "overridden": in_effect.overridden,
     "argument order": argument_order.leads,
     "value": values.leads,
+    "power loss": power_losses.leads,
     "log": logs.leads,
     "node difference": node_differences.leads,
     "not restarted": in_effect.not_restarted,
@@ -66,6 +75,7 @@ def explain(
         work,
         hostnames={node.name: node.hostname for node in observed.lab.nodes},
         attributes=frozenset(name for view in clusters for _, name, _ in view.attributes),
+        power_losses=power_losses.of_attempt(env, observed, reads_logs=since is not None),
     )
     reports = {
         failure.id: finder.of_failure(failure, vocabulary, thorough=since is not None) for failure in failures

@@ -185,6 +185,7 @@ class Exercise(Frozen):
     maintenance: tuple[NodeName, ...] = ()
     keep: bool = False
     conceal: bool = False
+    loses_writes: bool = False
     solution: Annotated[tuple[ExplainedStep, ...], Field(min_length=1)]
     checks: Annotated[tuple[Check, ...], Field(min_length=1)]
     at_start: Annotated[tuple[CheckId, ...], Field(min_length=1)]

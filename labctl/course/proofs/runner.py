@@ -12,7 +12,7 @@ from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline, monotonic, poll_interval, scaled
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.not_judged import NotJudged
-from labctl.base.paths import for_lab
+from labctl.base.paths import for_lab, lab_paths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
@@ -35,6 +35,7 @@ from labctl.course.proofs.slow_boot import slow_boot
 from labctl.course.proofs.slow_fencing import slow_fencing
 from labctl.diagnose.checks.cluster import views
 from labctl.nodes.engine.flush import flush_system_disks
+from labctl.nodes.engine.unsynced_writes import rule_suspended
 from labctl.nodes.facts import NodeFacts
 
 BOOT_SECONDS = 180.0
@@ -79,6 +80,7 @@ class Prover:
         if not self._number:
             # A proof may cut the power right after the student's last edit.
             flush_system_disks(self._env.engine, self._env.node_names)
+            self._cleanup.enter_context(rule_suspended(lab_paths(self._env.lab.name), self._env.engine))
             self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
             self._cleanup.callback(self._end_service)
         elif not self._continues_service(check):

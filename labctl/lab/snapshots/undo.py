@@ -200,6 +200,6 @@ def _put_back(copy: Path, file: Path) -> None:
 def _attempt_files(paths: LabPaths) -> tuple[Path, ...]:
     """Return the files that describe the student's current attempt at an exercise."""
     return (
-        paths.course, paths.attempt_notes, paths.intent, paths.concealed, paths.prepared, paths.boot,
-        paths.restored,
+        paths.course, paths.attempt_notes, paths.intent, paths.concealed, paths.loses_writes, paths.prepared,
+        paths.boot, paths.restored,
     )  # fmt: skip

@@ -16,6 +16,7 @@ from labctl.bubble.start import await_podman
 from labctl.diagnose.checks.result import CheckResult, after_internal_failure, failed, passed, skipped
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine
+from labctl.nodes.engine.unsynced_writes import rule_suspended
 from labctl.trials.agents import cleanup, standalone
 from labctl.trials.agents.agent import AgentUnderTest
 from labctl.trials.agents.cluster import AgentTestCluster
@@ -56,7 +57,7 @@ class AgentTest:
         cleanup.clear_interrupted(cluster)
         attributes = cluster.observe().attributes
         try:
-            with internal_failures.watching(self.paths) as watch:
+            with internal_failures.watching(self.paths) as watch, rule_suspended(self.paths, self.engine):
                 agent.install()
                 self._run_steps(steps)
             if watch.failure():

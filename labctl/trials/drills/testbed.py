@@ -13,6 +13,7 @@ from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble.start import Bubble
 from labctl.diagnose.ledger import Gap, ServiceReply, interleaved, longest_gap, lost
+from labctl.nodes.engine import unsynced_writes
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.trials.drills import rounds, service
 from labctl.trials.drills.actions import ClusterActions
@@ -98,6 +99,7 @@ def prepared(
     say(Text("installing a resource activity recorder on every node"))
     service.install(members, markers)
     with contextlib.ExitStack() as stack:
+        stack.enter_context(unsynced_writes.rule_suspended(paths, members.engine))
         reader = TraceReader(members)
         stack.callback(reader.close)
         created = workload = None

@@ -48,7 +48,7 @@ CHECKS = [
 EXERCISE = made(tasks=TASKS, checks=CHECKS, solution=[{"on": ["all"], "run": SOLUTION, "why": TEXT}])
 
 
-def marks_of(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes=()):
+def marks_of(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes=(), power_losses=()):
     """failing: by check, its finding, or those by node."""
     observed, results = ExerciseFacts(LAB, ALL, {}, {}), []
     for point in exercise.checks:
@@ -57,6 +57,7 @@ def marks_of(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes=
             results.append(result(observed, point, node, [finding] if finding else [], is_symptom=True))
     failures, hostnames = failed_checks(exercise, results), {node.name: node.hostname for node in LAB.nodes}
     evidence = CheckEvidence(Vocabulary(exercise, {}), failures, student, hostnames, frozenset(attributes))
+    evidence = replace(evidence, power_losses=dict(power_losses))
     causes = {failure.id: (diagnoses or {}).get(failure.id, []) for failure in failures}
     return of_checks(ExerciseEnv(LAB, None, {}, {}), exercise, apply(evidence, causes, results, LAB.name))
 
@@ -336,3 +337,17 @@ def test_a_swap_or_a_dropped_letter_is_at_most_one_error(word, data):
     at = data.draw(st.integers(0, len(word) - 2))
     assert edit_distance(word, word[:at] + word[at + 1] + word[at] + word[at + 2 :]) <= 1
     assert edit_distance(word, word[:at] + word[at + 1 :]) == 1
+
+
+@pytest.mark.parametrize(
+    ("failing", "blamed"),
+    [
+        ({"user": "none", "limit": {"node1": "", "node2": "none"}}, [3]),
+        ({"limit": {"node1": "none", "node2": "none"}, "rule": "none"}, [3]),
+        ({"user": "none", "limit": {"node1": "none", "node2": ""}}, [1]),
+    ],
+)
+def test_a_power_loss_is_the_lead_of_its_nodes_failures_or_else_of_the_first(failing, blamed):
+    tasks = marks_of(failing, StudentWork(), power_losses={"node2": 1e9}).tasks
+    leads = [" ".join(problem.lead or "" for problem in task.problems) for task in tasks]
+    assert [number for number, lead in enumerate(leads, 1) if "node2" in lead] == blamed

@@ -2,20 +2,26 @@
 
 # ruff: noqa: T201 (the output of a failure is the sequence of steps)
 import json
+import os
+import signal
 import time
 from dataclasses import replace
 from functools import partial
 
 from labctl.api.course import students
 from labctl.base.errors import BUG
+from labctl.base.wait import wait_until
+from labctl.bubble import start as bubble
 from labctl.course.records import progress
+from labctl.host import processes
 from tests.rig import lab_model as model
 from tests.rig.classroom import free_port
 from tests.rig.small_course import EXERCISE, IS_BLOCKED, write_course
 from tests.rig.terminal import CTRL_C
 
 CLASS, SECOND = "t-life", "t-life-second"
-EXERCISES = (EXERCISE, "extra/other")
+LOSING_EXERCISE = "extra/other"  # a power loss discards unsynced writes in it
+EXERCISES = (EXERCISE, LOSING_EXERCISE)
 LAB_FILE = """\
 services:
   node1: &node {{build: ./image, environment: {{EDITION: '{edition}'}}}}
@@ -26,7 +32,9 @@ echo "$(tr '\\0' '\\n' </proc/1/environ | sed -n 's/^EDITION=//p')"; cat /opt/ed
 echo "$(cat /root/work)"; echo "$(cat /tmp/work)"
 dd if=/dev/sdb bs=4096 count=1 iflag=direct status=none | tr -d '\\0'; echo
 {IS_BLOCKED} >/dev/null && echo fault || echo sound
+echo "$(cat /opt/setting)"; echo "$(cksum </root/data)"
 """
+WITHOUT_LOCK = ("check", "fault", "power", "wait")  # these commands have no --wait
 OF_COURSE = {"fresh", "before-course"}
 RESCUE, KEPT_RESCUES = "before-up-", 3
 
@@ -44,7 +52,13 @@ class Life:
         self.course = directory / "course"
         for name in EXERCISES:
             write_course(
-                self.course, exercise=name, start="fresh", unless=IS_BLOCKED, volatile=True, breaks="open"
+                self.course,
+                exercise=name,
+                start="fresh",
+                loses_writes=name == LOSING_EXERCISE,
+                unless=IS_BLOCKED,
+                volatile=True,
+                breaks="open",
             )
         self.steps, self.seconds = 0, {}
         self.edition, self.created, self.ignored = (0, 0), {}, set()
@@ -86,7 +100,8 @@ class Life:
         build = self.directory / "image"
         build.mkdir(exist_ok=True)
         (self.directory / "lab.yaml").write_text(LAB_FILE.format(edition=self.edition[0]))
-        (build / "Containerfile").write_text(f"FROM {self.image}\nCOPY edition /opt/\n")
+        (build / "Containerfile").write_text(f"FROM {self.image}\nCOPY edition setting /opt/\n")
+        (build / "setting").write_text(f"{model.Content().setting}\n")
         (build / "edition").write_text(f"{self.edition[1]}\n")
 
     def apply(self, stages):
@@ -98,7 +113,8 @@ class Life:
             return (*words, "--class", CLASS)
         if words[0] == "image":
             return words
-        return (*words, "--lab", lab or self.lab.name, *(() if words[0] == "check" else ("--wait", "60")))
+        wait = () if words[0] in WITHOUT_LOCK else ("--wait", "60")
+        return (*words, "--lab", lab or self.lab.name, *wait)
 
     def command(self, stages, *words, kill=None, lab=None, exit_code=0):
         """Run labctl, or kill it and recover as the user would. lab: by default the student's."""
@@ -140,6 +156,22 @@ class Life:
         print("  reboot of the host")
         self.host.reboot()
         self.apply(model.crash)
+
+    def end_init(self, signal_number):
+        """End the lab as kill -9 does, or the host's shutdown, which must not have to wait."""
+        print(f"  {signal_number.name} to the lab's PID 1")
+        with self.host.context.active():
+            init = bubble.find(self.lab.paths).init
+        os.kill(init, signal_number)
+        wait_until("the lab to stop", lambda: not self.lab.running, timeout=120)
+        if signal_number != signal.SIGKILL:
+            wait_until("its processes to exit", lambda: processes.has_exited(init), timeout=120)
+        self.apply(model.crash)
+
+    def await_node(self, node):
+        """Wait until a node that may have been fenced is back in the cluster, with its disk."""
+        self.command(model.unchanged, "wait", "node", node, "--timeout", "300")
+        self.on(node, "until test -b /dev/sdb; do sleep 0.5; done")
 
     def on(self, node, script, *arguments):
         return self.lab.node(node).run("sh", "-c", script, *arguments, timeout=120).stdout
@@ -207,5 +239,6 @@ class Life:
             content = state.content
             common = [*map(str, content.edition), content.file]
             seen["node1"] = [*common, content.temporary, content.disk, "fault" if content.fault else "sound"]
-            seen["node2"] = [*common, "", content.disk, "sound"]
+            seen["node1"] += [model.Content().setting, ""]
+            seen["node2"] = [*common, "", content.disk, "sound", content.setting, content.data]
         return seen

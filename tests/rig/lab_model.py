@@ -21,6 +21,7 @@ class Content:
     """The nodes and disks, which is also what a snapshot holds.
 
     file, disk, temporary: what was last written to /root, to a shared disk and to /tmp.
+    setting: the content of a file from the image on node2.  data: the checksum of a large file there.
     edition: of the lab file and the build directory that the nodes were made from.
     fault: the exercise's nftables rule exists.  repaired: a grade has shown that it is gone.
     attempt: the one that prepared these nodes.  unsaved: they have lost their memory since their last boot.
@@ -30,6 +31,8 @@ class Content:
     file: str = ""
     disk: str = ""
     temporary: str = ""
+    setting: str = "original"
+    data: str = ""
     fault: bool = False
     repaired: bool = False
     attempt: Attempt | None = None

@@ -11,6 +11,7 @@ would mostly repeat its earlier sequences, and cannot replay a kill.
 import inspect
 import os
 import random
+import signal
 import time
 from collections import defaultdict
 from functools import partial
@@ -19,7 +20,7 @@ import pytest
 
 from labctl.base.errors import FAILED, INTERRUPTED
 from tests.rig import lab_model as model
-from tests.rig.lab_life import CLASS, EXERCISES, SECOND, Life
+from tests.rig.lab_life import CLASS, EXERCISES, LOSING_EXERCISE, SECOND, Life
 from tests.rig.rebootable_host import rebootable_host
 from tests.rig.releases import SEED
 from tests.rig.small_course import EXERCISE, UNBLOCK
@@ -28,6 +29,9 @@ from tests.rig.terminal import CTRL_C
 pytestmark = pytest.mark.minutes(6)
 STEPS = int(os.environ.get("LABCTL_TEST_LIFE_STEPS", "24"))
 WRITE_DISK = "printf %s $0 | dd of=/dev/sdb bs=4096 conv=sync,fsync status=none"
+WRITE_DATA = "head -c 256M /dev/urandom | tee /root/data | cksum"
+# The fsync of another file commits the journal, as ext4 does every five seconds.
+EDIT = 'sync -f /opt; sed -i "1c $0" /opt/setting; sleep 1; echo >/root/other; sync /root/other'
 
 STOPS = [None, None, "Ctrl-C", "Ctrl-C", "kill", "kill and reboot"]
 # The values of the steps' parameters. Any other parameter is true or false.
@@ -38,6 +42,7 @@ VALUES = {
     "choice": range(10),
     "exercise": EXERCISES,
     "keys": [CTRL_C, "\n", "n\n"],
+    "ending": ["heal", "power off", "up", "kill", "shutdown"],
     "part": ["the lab file", "the build directory"],
 }
 
@@ -64,6 +69,43 @@ class Commands:
         life.ensure_running()
         life.on(node, WRITE_DISK, value)
         life.states = {state.with_content(disk=value) for state in life.states}
+
+    def put_much_data_on_a_node(self):
+        life, _ = self.begin("put much data on a node")
+        life.ensure_running()
+        checksum = life.on("node2", WRITE_DATA).strip()
+        life.states = {state.with_content(data=checksum) for state in life.states}
+
+    def edit_a_file_and_cut_the_power(self, loses_writes):
+        """node2 has no volatile state that the model would have to follow."""
+        attempt = self.life.state.attempt
+        if loses_writes and not (attempt and attempt.exercise == LOSING_EXERCISE):
+            self.start_an_exercise(LOSING_EXERCISE, None)
+            self.life.compare()
+        life, value = self.begin("edit a file from the image, and cut the power")
+        life.ensure_running()
+        life.await_node("node2")
+        life.on("node2", EDIT, value)
+        life.states = {state.with_content(setting=value) for state in life.states}
+        life.command(model.unchanged, "fault", "inject", "crash", "node2")
+        life.await_node("node2")
+
+    def stall_a_disk(self, ending):
+        life, _ = self.begin(f"stall a disk, then {ending}")
+        life.ensure_running()
+        life.command(model.unchanged, "fault", "inject", "stall-disk", "node2")
+        life.on("node2", "systemd-run --quiet touch /root/waiting")
+        if ending in ("kill", "shutdown"):
+            life.end_init(signal.SIGKILL if ending == "kill" else signal.SIGTERM)
+            life.up()
+        elif ending == "power off":
+            life.command(model.power_off, "down", "--keep")
+        elif ending == "up":
+            life.up()
+            life.await_node("node2")
+        else:
+            life.command(model.unchanged, "fault", "heal")
+            life.await_node("node2")
 
     def create_a_snapshot(self, kill):
         life, name = self.begin("create a snapshot")
@@ -202,6 +244,7 @@ HELPERS = {"__init__", "begin", "use_a_snapshot", "ensure_an_exercise"}
 # Only work that has changed since the last copy shows a loss, so the writes come more often.
 DECK = [step for name, step in inspect.getmembers(Commands, inspect.isfunction) if name not in HELPERS]
 DECK += [Commands.change_files_on_the_nodes, Commands.write_to_a_shared_disk] * 2
+DECK += [Commands.stall_a_disk]  # so that 100 steps end a stall in every way
 
 
 @pytest.mark.timeout(1800 + 60 * STEPS)

@@ -16,7 +16,8 @@ from labctl.base.errors import BadFile, unknown
 from labctl.base.not_judged import NotJudged
 from labctl.base.text import Text, listed, printable
 from labctl.diagnose.incidents.inputs import ClusterFiles, NamedInput
-from labctl.diagnose.incidents.review import review
+from labctl.diagnose.incidents.review import IncidentReview, review
+from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
 from labctl.diagnose.why.saved import SavedCluster
 from labctl.labfile.family import AUTO, load_family
 from labctl.pacemaker.corosync_conf import CorosyncConf, parse_corosync_conf
@@ -29,7 +30,10 @@ from labctl.pacemaker.report.model import empty_report
 if TYPE_CHECKING:
     from labctl.image.sandbox import Sandbox
 
-COLLECT = 'crm_report --from "YYYY-MM-DD HH:MM" outage'
+COLLECT_REPORT = Text(
+    "Run `{command}` on a node, with a time before the outage, and pass its archive.",
+    command='crm_report --from "YYYY-MM-DD HH:MM" outage',
+)
 
 
 @unprivileged_operation
@@ -77,8 +81,9 @@ def why_report(
         incidents=result.incidents,
         other_faults=result.faults,
         warnings=result.warnings,
+        left_out=result.left_out,
         cluster_at_work=result.is_at_work,
-        not_judged=None if result.is_understood else _not_judged(result.logs.files),
+        not_judged=_not_judged(result, report.gaps),
         files=lines_read(result.logs),
         logs=node_logs(result.logs),
         missing=missing,
@@ -114,13 +119,36 @@ def _unread_logs(logs: Sequence[ParsedLog]) -> list[MissingFile]:
     ]
 
 
-def _not_judged(logs: Sequence[ParsedLog]) -> NotJudged:
+def _not_judged(result: IncidentReview, gaps: Sequence[MissingFile]) -> NotJudged | None:
+    """Say why files without a known fault get no all-clear; None if they do get one, or have a fault."""
+    if not result.is_understood:
+        return _not_understood(result.logs.files)
+    has_incident = any(not incident.intended for incident in result.incidents)
+    if has_incident or any(fault.code not in UNKNOWN_ERRORS for fault in result.faults):
+        return None
+    if result.left_out:
+        first = result.left_out[0]
+        message = Text(
+            "Not judged: no fault was found, but line {line} of {file} was not understood: {text}",
+            line=first.line,
+            file=Path(first.file).name,
+            text=first.text,
+        )
+    elif damaged := [gap.file for gap in gaps if gap.code in ("report.unreadable", "report.truncated")]:
+        message = Text(
+            "Not judged: no fault was found, but these files were not read in full: {names}.",
+            names=listed([Path(file).name for file in damaged], 3),
+        )
+    else:
+        return None
+    return NotJudged(code="report.left_out", message=message, fix=COLLECT_REPORT)
+
+
+def _not_understood(logs: Sequence[ParsedLog]) -> NotJudged:
     """Say why files that show neither a fault nor a working cluster have no answer."""
     if logs:
         message = Text("Not judged: the logs have no known fault, and do not show a cluster at work.")
-        fix = Text(
-            "Run `{command}` on a node, with a time before the outage, and pass its archive.", command=COLLECT
-        )
+        fix = COLLECT_REPORT
     else:
         message = Text("Not judged: there is no log, and a CIB alone is not searched for incidents.")
         fix = Text("Run `labctl why --cib FILE` for the state in a CIB, or add the nodes' logs.")

@@ -156,10 +156,15 @@ class Overview(Result):
     warnings: list[Evidence] = Field(
         default=[], description="Further rare warnings, of an excerpt or of logs without an incident."
     )
+    left_out: list[Evidence] = Field(
+        default=[], description="The first lines that were not understood, although they may matter."
+    )
     cluster_at_work: bool = Field(
         default=False, description="Whether the files show operations, transitions, quorum or a status."
     )
-    not_judged: NotJudged | None = optional(description="Only if nothing in the files was understood.")
+    not_judged: NotJudged | None = optional(
+        description="Only if the files show no fault, and do not rule one out."
+    )
     files: list[LinesRead] = Field(default=[])
     logs: list[NodeLog] = Field(default=[])
     missing: list[MissingFile] = Field(default=[], description="What the files lack.")

@@ -116,9 +116,11 @@ class OverviewText:
             return
         main = _main_fault(overview)
         is_at_work = overview.cluster_at_work or bool(overview.incidents)
+        has_bad_state = any(fault.code == "status" for fault in overview.other_faults)
+        may_have_incident = has_bad_state or overview.left_out or _skipped_files(overview)
         if main is None and overview.files and not overview.not_judged:
             yield self._no_incident(overview)
-        elif main and is_at_work and all(fault.code != "status" for fault in overview.other_faults):
+        elif main and is_at_work and not may_have_incident:
             yield Text("No incident was found, only faults to which the logs show no reaction.")
         if main:
             yield Text(
@@ -169,6 +171,7 @@ class OverviewText:
                 Text("Advice"), list(dict.fromkeys(fault.advice for fault in faults if fault.advice))
             ),
             TextSection(Text("Evidence"), [self.quoted(fault.evidence) for fault in faults], is_code=True),
+            TextSection(Text("Not understood"), list(map(self.quoted, overview.left_out)), is_code=True),
             TextSection(OTHER_WARNINGS, warnings, is_code=True),
             TextSection(Text("Limits of this answer"), list(self._limits(overview))),
         ]

@@ -79,6 +79,7 @@ class Outage:
     is_exact: otherwise it may have ended earlier, on a node without a log.
     is_timed: the lab knows its start, so it is given to a tenth of a second.
     is_measured: a lesson or drill has measured it at the service.
+    doubt: a clause that says why it may have ended, although it has no end.
     """
 
     resource: str
@@ -89,6 +90,7 @@ class Outage:
     end: float | None = None
     is_timed: bool = False
     is_measured: bool = False
+    doubt: str = ""
 
 
 @dataclass(eq=False)

@@ -47,7 +47,7 @@ class _Linker:
 
     def __init__(self, index: RecordIndex, devices: Collection[str], clones: Collection[str]) -> None:
         self._graph = IncidentGraph()
-        tracker = OutageTracker(index, devices, clones)
+        self._tracker = tracker = OutageTracker(index, devices, clones)
         conditions: dict[str, NodeConditions] = defaultdict(NodeConditions)
         self._nodes = NodeLinker(self._graph, tracker, index, conditions)
         self._fencing = FenceLinker(self._graph, tracker, conditions)
@@ -65,6 +65,8 @@ class _Linker:
             if occurrence.event.operation == "start":
                 self._nodes.on_resource_start(occurrence)
             self._resources.on_success(occurrence)
+        elif reports(occurrence, events.StatusRunning):
+            self._tracker.seen_in_status(occurrence)
         else:
             self._add_other_record(occurrence)
 

@@ -264,7 +264,7 @@ def _unlisted_requests(
 def _harmless_standbys(index: RecordIndex) -> list[LogRecord]:
     """List a status's nodes in standby, unless it also has a stopped resource that they could explain."""
     states = index.all(events.StatusProblem)
-    if any(record.event.state == "stopped" for record in states):
+    if any(record.event.state in ("stopped", "unpromoted") for record in states):
         return []
     return [record for record in states if record.event.state == "standby"]
 

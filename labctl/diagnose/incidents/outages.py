@@ -5,11 +5,15 @@ from __future__ import annotations
 import math
 from collections.abc import Collection
 
+from labctl.base.host_names import short
 from labctl.diagnose.incidents.draft import IncidentStep, Outage
-from labctl.diagnose.incidents.index import RecordIndex
+from labctl.diagnose.incidents.index import RecordIndex, node_of
+from labctl.pacemaker.logs.events import StatusRunning
+from labctl.pacemaker.logs.records import EventRecord
 
 Role = tuple[str, bool]  # a resource, with STARTED or PROMOTED
 STARTED, PROMOTED = False, True
+STATUS_LAG_SECONDS = 30.0  # from a fault until every status shows it; a lost node needs a new membership
 
 
 class OutageTracker:
@@ -35,6 +39,23 @@ class OutageTracker:
         if outage := self.open_outages.pop(role, None):
             _close(outage, at, is_exact=is_exact)
         return outage
+
+    def seen_in_status(self, record: EventRecord[StatusRunning]) -> None:
+        """End the outages of a resource that a later status shows as running. They may have ended earlier."""
+        shown = record.event
+        if not shown.is_dated:
+            return
+        for role in {(shown.resource, STARTED), (shown.resource, shown.is_promoted)}:
+            outage = self.open_outages.get(role)
+            if outage is None or _may_be_stale(record, outage):
+                continue
+            _close(self.open_outages.pop(role), record.at, is_exact=False)
+            if intended := self._intended.pop(role, None):
+                _close(intended, record.at, is_exact=False)
+        if shown.is_promoted:  # a node that was known to be demoted may be the primary again
+            states = self._active.get((shown.resource, PROMOTED), {})
+            for node in [node for node, is_active in states.items() if not is_active]:
+                del states[node]
 
     def mark_inactive(self, role: Role, node: str, at: float, cause: IncidentStep) -> None:
         """Note that a role has ended on a node, and open an outage if it is now active nowhere."""
@@ -99,6 +120,12 @@ class OutageTracker:
     def node_returned(self, node: str) -> None:
         """Stop treating a node as dead."""
         self._dead.pop(node, None)
+
+
+def _may_be_stale(status: EventRecord[StatusRunning], outage: Outage) -> bool:
+    """Whether a status may only show a resource where it was, because the cluster has not reacted yet."""
+    is_on_same_node = short(status.event.node) in ("", short(node_of(outage.cause.record)))
+    return is_on_same_node and status.at - outage.start <= STATUS_LAG_SECONDS
 
 
 def _close(outage: Outage, at: float, *, is_exact: bool) -> None:

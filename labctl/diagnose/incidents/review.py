@@ -19,6 +19,7 @@ from labctl.diagnose.incidents.inputs import ClusterFiles, SchedulerInputs
 from labctl.diagnose.incidents.lab_history import apply_history, mark_restores
 from labctl.diagnose.incidents.linking import find_incidents
 from labctl.diagnose.incidents.masking import PasswordMask
+from labctl.diagnose.incidents.open_outages import add_doubts
 from labctl.diagnose.incidents.other_faults import fault_code, fault_ranks, other_faults
 from labctl.diagnose.incidents.reasons import ReasonFinder, StepReason
 from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault, impact, ranked
@@ -41,7 +42,7 @@ from labctl.pacemaker.logs.records import (
 )
 
 MOST_INCIDENTS, MOST_CONFIRMED = 500, 20  # the newest
-MOST_WORST, MOST_FAULTS, MOST_WARNINGS = 10, 200, 30
+MOST_WORST, MOST_FAULTS, MOST_WARNINGS, MOST_LEFT_OUT = 10, 200, 30, 30
 NAMING_A_DEVICE = (
     events.FenceDeviceNamed,
     events.FenceDeviceActed,
@@ -55,6 +56,7 @@ class IncidentReview:
     """All that the files say.
 
     warnings: the other rare ones; if there are incidents, only those after which the cluster has not gone on.
+    left_out: the first lines that were not understood, although they may report a fault or a recovery.
     notes: what limits the answer.  names: all resources and nodes that the files mention.
     is_at_work: the logs show a working cluster.  is_understood: they do, or they have a fault.
     """
@@ -62,6 +64,7 @@ class IncidentReview:
     incidents: list[Incident]
     faults: list[LoggedFault]
     warnings: list[Evidence]
+    left_out: list[Evidence]
     logs: MergedLogs
     notes: list[str]
     names: list[str]
@@ -83,6 +86,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
 
     # The incidents. All of them are needed to tell which messages belong to none.
     all_drafts = find_incidents(index, ids, devices, _clones(configuration))
+    add_doubts(all_drafts, index)
     wanted = _with_members(name, configuration)
     wanted_drafts = [draft for draft in all_drafts if not name or wanted & _incident_subjects(draft)]
     drafts = wanted_drafts[-MOST_INCIDENTS:]
@@ -117,6 +121,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
         incidents=ranked(incidents),
         faults=list(map(formatter.fault, newest_faults, fault_ranks(newest_faults))),
         warnings=[formatter.warning(line) for line in warnings],
+        left_out=_left_out_lines(logs, mask),
         logs=logs,
         notes=[*_clock_notes(logs), *_limit_notes(logs, len(wanted_drafts), len(faults)), *inputs.notes],
         names=_all_names(configuration, index),
@@ -191,6 +196,15 @@ def _other_warnings(
     if incidents:
         others = [line for line in others if not aftermath.is_settled(line.host, line.at)]
     return others[-MOST_WARNINGS:]
+
+
+def _left_out_lines(logs: MergedLogs, mask: PasswordMask) -> list[Evidence]:
+    """Quote the first lines that were not understood, although they may matter."""
+    lines = [(log, line) for log in logs.files for line in log.left_out]
+    return [
+        Evidence(file=log.file, line=line.number, node="", text=mask(line.text))
+        for log, line in lines[:MOST_LEFT_OUT]
+    ]
 
 
 def _read(source: LogSource) -> ParsedLog:

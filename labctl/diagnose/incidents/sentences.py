@@ -67,6 +67,7 @@ STATES: dict[events.StatusState, Text] = {
     "failed": Text("the status shows {resource} as failed"),
     "blocked": Text("the status shows {resource} as blocked"),
     "stopped": Text("the status shows {resource} as stopped"),
+    "unpromoted": Text("the status shows no promoted instance of {resource}"),
 }
 
 
@@ -157,6 +158,8 @@ def bare_clause(record: LogRecord) -> str:
 def outage_clause(outage: Outage) -> str:
     """Say how long a resource was down, or that the logs show no end of that."""
     if outage.end is None:
+        if outage.doubt:
+            return outage.doubt
         if not outage.is_exact:
             return Text("the available logs show no later start of {resource}", resource=outage.resource)
         if outage.promoted:

@@ -8,7 +8,9 @@ from typing import Literal
 # Who has reported a failure: the node's controller, the DC's, the attribute manager, the scheduler, crm_mon.
 FailureSource = Literal["node", "transition", "attribute", "scheduler", "status"]
 PlanVerb = Literal["Start", "Stop", "Move", "Recover", "Restart", "Demote", "Promote", "Migrate"]
-StatusState = Literal["unclean", "offline", "no-quorum", "failed", "blocked", "stopped", "standby"]
+StatusState = Literal[
+    "unclean", "offline", "no-quorum", "failed", "blocked", "stopped", "unpromoted", "standby"
+]
 SymptomCode = Literal[
     "agent-error", "agent-output", "fence-agent-error", "no-fence-device", "fencing-unconfigured",
     "fencing-needs-quorum", "fencing-disabled",
@@ -366,3 +368,13 @@ class StatusProblem(LoggedEvent):
     state: StatusState
     node: str = ""
     resource: str = ""
+
+
+@dataclass(frozen=True)
+class StatusRunning(LoggedEvent):
+    """An active resource in the output of crm_mon. is_dated: the status says when it was taken."""
+
+    resource: str
+    node: str
+    is_promoted: bool
+    is_dated: bool

@@ -10,19 +10,26 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import BinaryIO, Generic, NamedTuple, TypeVar
 
-from labctl.pacemaker.logs.events import Logged, LoggedEvent, OperationFailed, ProbedInactive, Symptom
+from labctl.pacemaker.logs.events import (
+    Logged,
+    LoggedEvent,
+    OperationFailed,
+    ProbedInactive,
+    StatusRunning,
+    Symptom,
+)
 from labctl.pacemaker.logs.lines import DAY, NO_TIME, LogLine, parse_line, parse_without_stamp
 from labctl.pacemaker.logs.markers import LOCAL_OPERATION, SUCCESSFUL_EXIT, LineSampler, has_marker, keywords
 from labctl.pacemaker.logs.messages import agent_remark, event_of, notice_of
 from labctl.pacemaker.logs.scan import LineChoice, LogScan
-from labctl.pacemaker.logs.status_text import status_entries
+from labctl.pacemaker.logs.status_text import LeftOutLine, read_status
 from labctl.pacemaker.logs.warning_store import WarningStore
 from labctl.pacemaker.logs.years import YearCount, add_years, first_year, in_real_year, years_until
 
 # The newest are kept. Symptoms have their own limit, so that a flood of them displaces no other event.
 MAX_RECORDS, MAX_SYMPTOMS = 150_000, 30_000
 BURST_LINES, BURST_SECONDS = 20, 10  # of one symptom
-MAX_UNTIMED, MAX_HOSTS = 10_000, 1000
+MAX_UNTIMED, MAX_HOSTS, MAX_LEFT_OUT = 10_000, 1000, 1000
 MAX_NOTICES = 5000  # the scheduler repeats some in every run
 MOST_REMARKS = 3  # of a log that has not even a warning
 MOST_AGENT_LINES = 6  # before a failure; in a central log, some may be of other nodes
@@ -74,6 +81,7 @@ class ParsedLog:
 
     undated: those of the records whose line has no year.  is_dated: their year is certain.
     unreadable: the number of lines with a time in an unknown format.  status_lines: those of crm_mon.
+    left_out: the lines that were not understood, although they may report a fault or a recovery.
     local_nodes: by host name, the nodes that lines without an event call local.
     nodes: by host name, its node, once the logs are merged.
     """
@@ -88,6 +96,7 @@ class ParsedLog:
     unreadable: int = 0
     first_unreadable: int = 0
     status_lines: set[int] = field(default_factory=set)
+    left_out: list[LeftOutLine] = field(default_factory=list)
     local_nodes: dict[str, set[str]] = field(default_factory=dict)
     nodes: dict[str, str] = field(default_factory=dict)
     warnings: WarningStore = field(default_factory=WarningStore)
@@ -239,11 +248,11 @@ class _LogReader:
         """
         self._log.unreadable += 1
         self._log.first_unreadable = min(self._log.first_unreadable or number, number)
-        if self._has_times:
-            return None
-        line = parse_without_stamp(text)
+        line = None if self._has_times else parse_without_stamp(text)
         if line and isinstance(_event_of(line.program, line.message), Symptom):
             return line
+        if len(self._log.left_out) < MAX_LEFT_OUT and has_marker(text):
+            self._log.left_out.append(LeftOutLine(number, shortened(text)))
         return None
 
     def _count_in_burst(self, symptom: Symptom, host: str, clock: float) -> int:
@@ -261,12 +270,15 @@ class _LogReader:
         They were put aside, so the count of New Years is reset to that at each one's place in the file.
         """
         by_number = {line.number: line for line in lines}
-        for item in status_entries((line.number, line.text) for line in lines):
+        entries, left_out = read_status((line.number, line.text) for line in lines)
+        self._log.left_out += [line._replace(text=shortened(line.text)) for line in left_out]
+        for item in entries:
             first_line = by_number[item.numbers[0]]
             self.years = first_line.years
             time = item.time or first_line.parsed or NO_TIME
             self._keep(self._events, self._entry(item.event, first_line.number, item.text, time, ""))
-            self._log.status_lines.update(item.numbers)
+            if not isinstance(item.event, StatusRunning):  # a list of resources alone is no whole status
+                self._log.status_lines.update(item.numbers)
         for line in lines:
             if line.number not in self._log.status_lines:
                 self.years = line.years

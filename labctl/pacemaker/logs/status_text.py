@@ -1,4 +1,4 @@
-"""The failures in the text of crm_mon, `pcs status` and `crm status`.
+"""The events in the text of crm_mon, `pcs status` and `crm status`.
 
 The texts are those of Pacemaker 2 and 3 (failed_action_friendly() and failed_action_technical() in
 lib/pengine/pe_output.c, stonith__history_description() in lib/fencing/st_output.c), and of 1.1.
@@ -7,8 +7,7 @@ lib/pengine/pe_output.c, stonith__history_description() in lib/fencing/st_output
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from labctl.pacemaker.logs.events import (
@@ -16,22 +15,20 @@ from labctl.pacemaker.logs.events import (
     Logged,
     LoggedEvent,
     OperationFailed,
-    StatusProblem,
-    StatusState,
     Symptom,
     UnfencingFailed,
 )
 from labctl.pacemaker.logs.forms import OPERATION, operation_name
 from labctl.pacemaker.logs.lines import MAX_LINE_BYTES, LogLine, stated_time
 from labctl.pacemaker.logs.pasted import USUAL_WIDTHS
+from labctl.pacemaker.logs.status_states import StateReader, StatusItem
 
-# The prefixes of mail, `cat -n`, `grep -n` and pdsh, and the bullet.
+# The prefixes of mail, `cat -n`, `grep -n` and pdsh, and the bullet, which Markdown may turn into a dash.
 LEAD = re.compile(
     r"[\s>]*(?:(?=[\d:]*:\d\d\b)|\d+\t|(?:[\w./-]+:)?\d+:|(?![A-Z][A-Za-z]*:)[\w.-]+:(?: |$))?"
-    r"\s*(?P<bullet>[*•] )?"
+    r"\s*(?P<bullet>[*•-] )?"
 )
 LAST_CHANGE = re.compile(r"(?<=\d{4})\s+Last change:.*")  # up to Pacemaker 1.1.15, it follows "Last updated"
-HEADER = re.compile(r"Last (?:updated|change): |Current DC: |Status of pacemakerd: |\S+ migration-threshold=")
 FAILURE = re.compile(
     r"\S+_\d+ (?:on(?: |$)|\(node=)|\S+ (?:\S+-interval )?\w+ on \S+(?: returned| could|$)"
     r"|(?:reboot|turning off|off|unfencing|turning on) of \S+ "
@@ -54,19 +51,9 @@ FENCING = re.compile(
     r"(?: \((?P<reason>.*?)\)(?=:| at |$))?"
     r"(?:: (?:delegate=(?P<delegate>[^,]*), )?client=(?P<client>[^,]*))?"
 )
-NO_QUORUM = re.compile(r"partition WITHOUT quorum|^Quorate:\s+No\b")  # the latter is corosync-quorumtool's
-NODE_STATES: dict[str, StatusState] = {"UNCLEAN": "unclean", "OFFLINE": "offline", "standby": "standby"}
-NODE = re.compile(
-    rf"(?:Remote|Guest)?Node:? (?P<node>[^\s:@]+)\S*?(?: \([\w-]+\))?: (?P<state>{'|'.join(NODE_STATES)})"
-)
-NODES = re.compile(r"(?:Remote)?(?P<state>Online|OFFLINE): \[(?P<nodes>[^\]]*)")
-PRIMITIVE = re.compile(
-    r"(?P<resource>[^\s:]+)(?::\d+)?\s*\(\w+:[^)\s]+\):?\s+(?:ORPHANED )?(?P<state>\w+)"
-    r"(?: (?:Master|Slave|Promoted|Unpromoted))?(?: (?P<node>[\w.-]+))?(?P<flags>.*)"
-)
 SUMMARY_NODE = re.compile(r"Node:? ([^\s:]+)")
 FAIL_COUNT = re.compile(r"([^\s:]+)\S* migration-threshold=(\d{1,9}) +fail-count=(\d{1,9})")
-CLONE = re.compile(r"(?:Clone|Master/Slave) Set: \S+ \[(?P<resource>\S+)\]")
+FAILURES_HEADING = re.compile(r"(?:Failed|Pending) [\w ]*[Aa]ctions:")
 
 
 class StatusEntry(NamedTuple):
@@ -78,38 +65,57 @@ class StatusEntry(NamedTuple):
     time: LogLine | None
 
 
-@dataclass
-class _Item:
-    """One entry of a status, which can have several lines."""
+class LeftOutLine(NamedTuple):
+    """A line that was not understood, although it may report a fault or a recovery.
 
-    numbers: list[int]
+    clone: the one that a status lists it under, if any.
+    """
+
+    number: int
     text: str
+    clone: str = ""
 
 
-def status_entries(lines: Iterable[tuple[int, str]]) -> Iterator[StatusEntry]:
+def read_status(lines: Iterable[tuple[int, str]]) -> tuple[list[StatusEntry], list[LeftOutLine]]:
     """Read the events in the output of crm_mon from numbered lines, and ignore other text.
 
-    Healthy items give the event Logged, which only shows that the input covers that time.
+    Also returns the lines of the status that look like a state or a failure, but are not understood.
     """
     items = _items({number: LAST_CHANGE.sub("", line) for number, line in lines})
-    now = _time_of_status(items)
-    previous_text = ""
+    _add_times(items)
+    entries, left_out, states = [], [], StateReader()
     node = ""  # whose fail counts are being listed
+    is_among_failures = False
     for item in items:
         if heading := SUMMARY_NODE.match(item.text):
             node = heading[1]
-        if item.text.startswith("Last updated"):
-            now = stated_time(item.text)
-        failure = _failed_action(item.text) or _fencing(item.text) or _reached_threshold(item.text, node)
-        if failure:
-            yield StatusEntry(failure, item.numbers, item.text, stated_time(item.text) or now)
+        is_entry = item.has_bullet or bool(FAILURE.match(item.text))
+        is_among_failures = bool(FAILURES_HEADING.match(item.text)) or (is_among_failures and is_entry)
+        if failure := _failed_action(item.text) or _fencing(item.text) or _reached_threshold(item.text, node):
+            entries.append(StatusEntry(failure, item.numbers, item.text, stated_time(item.text) or item.time))
+        elif is_among_failures and not FAILURES_HEADING.match(item.text):
+            left_out.append(LeftOutLine(item.numbers[0], item.text))
         else:
-            for state in _states(item.text, previous_text):
-                yield StatusEntry(state, item.numbers, item.text, now)
-        previous_text = item.text
+            states.read(item)
+    states.end_status()
+    entries += [StatusEntry(event, item.numbers, item.text, item.time) for item, event in states.events]
+    left_out += [LeftOutLine(item.numbers[0], item.text, clone) for item, clone in states.unknown]
+    if not entries:  # the text is no status
+        return [], []
+    return sorted(entries, key=lambda entry: entry.numbers[0]), sorted(left_out)
 
 
-def _time_of_status(items: list[_Item]) -> LogLine | None:
+def _add_times(items: list[StatusItem]) -> None:
+    """Give each item the time of its status. A text may have several, each with its "Last updated"."""
+    time, is_dated = _time_of_status(items), False
+    for item in items:
+        if item.text.startswith("Last updated"):
+            time = stated_time(item.text)
+            is_dated = time is not None
+        item.time, item.is_dated = time, is_dated
+
+
+def _time_of_status(items: list[StatusItem]) -> LogLine | None:
     """Find when the status was taken. If it does not say so, the time of its latest failure is used."""
     for item in items:
         if item.text.startswith("Last updated"):
@@ -120,19 +126,19 @@ def _time_of_status(items: list[_Item]) -> LogLine | None:
     return max(filter(None, failure_times), key=lambda time: time.clock, default=None)
 
 
-def _items(lines: dict[int, str]) -> list[_Item]:
+def _items(lines: dict[int, str]) -> list[StatusItem]:
     """Remove the lines' prefixes, and join the lines of a failure that crm_mon or a terminal has wrapped."""
     widths = [len(line) for line in lines.values()]
     widest = max(widths, default=0)
     # A terminal cuts lines at one column, even inside a word.
     is_from_terminal = widest in USUAL_WIDTHS or widths.count(widest) > 3
-    items: list[_Item] = []
+    items: list[StatusItem] = []
     for number, line in lines.items():
         lead = next(LEAD.finditer(line))  # it may be empty
         text = line[lead.end() :].replace("**", "").strip()
         begins_item = not text or lead["bullet"] or FAILURE.match(text)
         if begins_item or not items or not _continues_in(items[-1], number):
-            items.append(_Item([number], text))
+            items.append(StatusItem([number], text, has_bullet=bool(lead["bullet"])))
             continue
         item, before = items[-1], lines[number - 1]
         is_inside_word = is_from_terminal and len(before) == widest and " " not in (before[-1], line[0])
@@ -142,7 +148,7 @@ def _items(lines: dict[int, str]) -> list[_Item]:
     return items
 
 
-def _continues_in(item: _Item, number: int) -> bool:
+def _continues_in(item: StatusItem, number: int) -> bool:
     """Whether an item may go on in the line with this number: it is a failure that still lacks its time."""
     return item.numbers[-1] == number - 1 and bool(FAILURE.match(item.text)) and not stated_time(item.text)
 
@@ -188,40 +194,4 @@ def _reached_threshold(text: str, node: str) -> Symptom | None:
     resource, threshold, fail_count = match.groups()
     if 0 < int(threshold) <= int(fail_count):
         return Symptom("migration-threshold", text, resource=resource, node=node)
-    return None
-
-
-def _states(text: str, previous_text: str) -> Iterator[LoggedEvent]:
-    """Read the states of the cluster, its nodes or a resource from one item of a status."""
-    if NO_QUORUM.search(text):
-        yield StatusProblem("no-quorum")
-    elif node := NODE.match(text):
-        yield StatusProblem(NODE_STATES[node["state"]], node["node"])
-    elif node_list := NODES.match(text):
-        if node_list["state"] == "Online":
-            yield Logged()
-            return
-        for name in node_list["nodes"].split():
-            if not name.startswith("("):  # a node's id
-                yield StatusProblem("offline", name)
-    elif HEADER.match(text):
-        yield Logged()
-    elif primitive := PRIMITIVE.match(text):
-        if problem := _problem_of_primitive(primitive, previous_text):
-            yield problem
-    elif text.startswith("Stopped: [") and (clone := CLONE.match(previous_text)):
-        yield StatusProblem("stopped", "", clone["resource"])  # active instances would be listed first
-
-
-def _problem_of_primitive(match: re.Match[str], previous_text: str) -> StatusProblem | None:
-    """Read whether a primitive is blocked, has failed, or is stopped without being disabled."""
-    resource, node, state, flags = match["resource"], match["node"] or "", match["state"], match["flags"]
-    if "blocked" in flags:
-        return StatusProblem("blocked", node, resource)
-    if "FAILED" in state + flags:
-        return StatusProblem("failed", node, resource)
-    # A clone's active instances are listed first, so only a stopped first one shows that none runs.
-    is_further_instance = re.match(rf"{re.escape(resource)}(?::\d+)?\s", previous_text)
-    if state == "Stopped" and "disabled" not in flags and not is_further_instance:
-        return StatusProblem("stopped", "", resource)
     return None

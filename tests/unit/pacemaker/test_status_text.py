@@ -5,7 +5,7 @@ import textwrap
 
 import pytest
 
-from labctl.pacemaker.logs.events import FenceResult, Logged, OperationFailed, StatusProblem
+from labctl.pacemaker.logs.events import FenceResult, Logged, OperationFailed, StatusProblem, StatusRunning
 from labctl.pacemaker.logs.records import LogSource, read_log
 from labctl.pacemaker.report import open_report
 from tests.rig.cluster_logs import START
@@ -47,8 +47,10 @@ def test_states(prefix):
         StatusProblem("no-quorum"),
         StatusProblem("unclean", "b"),
         StatusProblem("offline", "c"),
+        StatusRunning("ip", "a", is_promoted=False, is_dated=True),
         StatusProblem("blocked", "a", "db"),
         StatusProblem("stopped", "", "web"),
+        StatusRunning("ping", "a", is_promoted=False, is_dated=True),
     ]
 
 
@@ -90,6 +92,10 @@ def test_states(prefix):
 )
 def test_failures(text, event, wrap):
     assert events(wrap(f"  * {text}")) == [event]
+
+
+def test_a_dash_may_stand_for_the_bullet():
+    assert events(f"- my_db start on a returned 'error' at {NOON}") == [failed("start", "error")]
 
 
 def test_a_directory_may_hold_a_status_and_the_log_of_any_program(tmp_path):

@@ -17,8 +17,8 @@ from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration, rea
 from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, REMOTE_AGENT, is_true
 from labctl.pacemaker.cib.rules import RuleContext
 
-# Fence agents that take their targets as a parameter of their own.
-TARGET_PARAMETERS = ("hostlist", "hostname", "nodename", "port", "plug")
+# Parameters that may name the target of a fence agent. Some agents take a plug or an address there instead.
+TARGET_PARAMETERS = ("hostname", "nodename", "port", "plug")
 HOST_MAP_ENTRY = r"(?<![^\s;])([^\s;:=]+)[:=]((?:\\.|[^\s;])*)"
 
 
@@ -274,10 +274,33 @@ def host_map(options: Mapping[str, str]) -> dict[str, str]:
     return {node.lower(): plugs.replace("\\", "") for node, plugs in entries}
 
 
+def plugin_hosts(parameters: Mapping[str, str]) -> tuple[str, ...]:
+    """The hosts in `hostlist`, which are all that a plugin of cluster-glue offers to the fencer.
+
+    An entry may continue with `:DOMAIN` or `=MACHINE`, and AUTO asks the hardware (`gethosts` of libvirt,
+    vcenter and rackpdu, in cluster-glue's lib/plugins/stonith/external).
+    """
+    value = parameters.get("hostlist") or parameters.get("HOSTLIST", "")
+    if value == "AUTO":
+        return ()
+    return tuple(re.findall(r"(?<![^\s,;])[^\s,;:=]+", value))
+
+
+def nodes_in(value: str, nodes: Iterable[str]) -> list[str]:
+    """The nodes that a parameter's value names, in any case."""
+    words = re.findall(r"[^\s,;]+", value.lower())
+    return [node for node in nodes if node.lower() in words]
+
+
 def fence_targets(parameters: Mapping[str, str], nodes: Sequence[str]) -> list[str]:
-    """A device without a list asks its hardware, which is assumed to know every node."""
+    """The hosts that a device can fence. Those of a list need not be among the nodes.
+
+    A device without a list asks its hardware, which is assumed to know every node.
+    """
     is_listed = parameters.get("pcmk_host_check") not in ("none", "dynamic-list", "status")
     if is_listed and (listed := fence_hosts(parameters)):
         return list(listed)
-    named = re.findall(r"[^\s,;]+", " ".join(parameters.get(key, "") for key in TARGET_PARAMETERS).lower())
-    return [node for node in nodes if node.lower() in named] or list(nodes)
+    if hosts := plugin_hosts(parameters):
+        return list(hosts)
+    named = " ".join(parameters.get(key, "") for key in TARGET_PARAMETERS)
+    return nodes_in(named, nodes) or list(nodes)

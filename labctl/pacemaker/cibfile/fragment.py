@@ -13,7 +13,7 @@ from labctl.base.text import Joined, Text, listed
 from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import is_true
-from labctl.pacemaker.cib.policy import fence_hosts, is_fencing_on
+from labctl.pacemaker.cib.policy import fence_hosts, is_fencing_on, plugin_hosts
 from labctl.pacemaker.cib.status import has_status
 from labctl.pacemaker.cibfile import CibFile
 from labctl.pacemaker.corosync_conf import parse_corosync_conf
@@ -145,7 +145,11 @@ def fenced_nodes(configuration: CibConfiguration) -> set[str]:
     """The nodes in the host lists of the fence devices."""
     names: set[str] = set()
     for device in configuration.fence_devices():
-        names.update(fence_hosts(configuration.parameters(device)))
+        parameters = configuration.parameters(device)
+        names.update(fence_hosts(parameters) or plugin_hosts(parameters))
+        # The plugins of cluster-glue for one machine name it in this parameter.
+        if configuration.agent(device).type.startswith("external/") and "hostname" in parameters:
+            names.add(parameters["hostname"])
     return names
 
 

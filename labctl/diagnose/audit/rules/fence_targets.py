@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit import advice
@@ -11,11 +11,12 @@ from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, expla
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.reasons import reason
-from labctl.pacemaker.cib.policy import TARGET_PARAMETERS, fence_hosts, host_map
+from labctl.pacemaker.cib.policy import TARGET_PARAMETERS, fence_hosts, host_map, nodes_in
 from labctl.pacemaker.fencer import FenceAttempt
 
 RULES = RuleList()
 ADDRESS_PARAMETERS = ("ip", "ipaddr", "ipport", "target", "systems_uri")
+LIST_HOSTS = Text("Name the nodes that the device can fence in pcmk_host_list or pcmk_host_map.")
 
 
 @RULES.rule("fencing.unfenceable", explained("Fencing"))
@@ -142,13 +143,66 @@ def _has_address(options: Mapping[str, str]) -> bool:
 
 @RULES.rule("fencing.no_host_list", explained("Default Check Type"))
 def _no_host_list(run: AuditRun) -> Iterator[RuleBreach]:
-    """Report the BMC devices that do not say which node they belong to."""
-    for name in bmc_devices(run.baseline):
-        options = run.baseline.fencer.devices[name].options
-        has_plug = any(key in options for key in TARGET_PARAMETERS)
-        if not fence_hosts(options) and not has_plug:
+    """Report the devices without a list of hosts that may not be able to fence every node."""
+    baseline, fencer = run.baseline, run.baseline.fencer
+    devices = [name for name in fencer.devices_without_targets if fencer.is_sufficient(name)]
+    named_nodes: set[str] = set()
+    for name in devices:
+        for value in fencer.devices[name].options.values():
+            named_nodes.update(nodes_in(value, baseline.cluster.nodes))
+    for name in devices:
+        if breach := _fixed_plug(baseline, name):
+            yield breach
+        elif name in bmc_devices(baseline):
             text = Text(
                 "Without a list of hosts, the BMC of {subjects} may be used to fence any node.", subjects=name
             )
             fix = Text("Set pcmk_host_list to the name of the BMC's node.")
-            yield unreliable_device(run.baseline, name, RuleBreach(name, text, fix), hits_other_nodes=True)
+            yield unreliable_device(baseline, name, RuleBreach(name, text, fix), hits_other_nodes=True)
+        elif breach := _unknown_target_parameter(baseline, name, named_nodes):
+            yield breach
+
+
+def _fixed_plug(baseline: Baseline, device: str) -> RuleBreach | None:
+    """Report a device that is set to one plug or host, if nothing says which node that is."""
+    options = baseline.fencer.devices[device].options
+    for parameter in TARGET_PARAMETERS:
+        value = options.get(parameter, "")
+        # For other agents than those of fence-agents, `port` may be a TCP port.
+        is_tcp_port = value.isdecimal() and not baseline.fencer.agents[device].startswith("fence_")
+        if value in ("", "dynamic") or is_tcp_port:
+            continue
+        text = Text(
+            "{subjects} has no list of hosts, and {parameter}={value} names no node, so it may fence none or"
+            " the wrong one.",
+            subjects=device,
+            parameter=parameter,
+            value=value,
+        )
+        return unreliable_device(
+            baseline, device, RuleBreach(device, text, LIST_HOSTS), hits_other_nodes=True
+        )
+    return None
+
+
+def _unknown_target_parameter(
+    baseline: Baseline, device: str, named_nodes: Collection[str]
+) -> RuleBreach | None:
+    """Report a device that names a node in a parameter which the audit does not know, if it is relied on.
+
+    named_nodes: those in the parameters of all such devices. Each of them has a device, whatever these mean.
+    """
+    other_nodes = baseline.fencer.nodes_relying_on(device, baseline.members).difference(named_nodes)
+    for parameter, value in baseline.fencer.devices[device].options.items():
+        if other_nodes and nodes_in(value, baseline.cluster.nodes):
+            text = Text(
+                "{subjects} has no list of hosts, and its parameter {parameter} may keep it from fencing"
+                " {nodes}.",
+                subjects=device,
+                parameter=parameter,
+                nodes=listed(sorted(other_nodes)),
+            )
+            return RuleBreach(
+                device, text, LIST_HOSTS, defect=Defect("fence-device", device, nodes=other_nodes)
+            )
+    return None

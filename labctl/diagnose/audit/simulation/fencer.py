@@ -7,7 +7,15 @@ from xml.etree import ElementTree as ET
 
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.pacemaker.cib.constraints import LocationScores
-from labctl.pacemaker.cib.policy import FenceSetup, LocationScore, parse_cib
+from labctl.pacemaker.cib.policy import (
+    TARGET_PARAMETERS,
+    FenceSetup,
+    LocationScore,
+    fence_hosts,
+    nodes_in,
+    parse_cib,
+    plugin_hosts,
+)
 from labctl.pacemaker.fence_methods import WATCHDOG
 from labctl.pacemaker.fencer import DeviceState, FencerModel
 
@@ -23,6 +31,17 @@ class Fencer(FencerModel):
         short_names = {node: cluster.short(node) for node in cluster.nodes}
         super().__init__(setup, states, short_names, cluster.properties)
         self.fenceable_nodes = [node for node in cluster.nodes if node not in cluster.guests]
+
+    @property
+    def devices_without_targets(self) -> list[str]:
+        """The devices that are assumed to fence every node, because no known parameter says otherwise."""
+        names = []
+        for name, device in self.devices.items():
+            if fence_hosts(device.options) or plugin_hosts(device.options) or name in self.sbd_devices:
+                continue
+            if not any(nodes_in(device.options.get(key, ""), self._nodes) for key in TARGET_PARAMETERS):
+                names.append(name)
+        return names
 
     def nodes_relying_on(self, device: str, members: frozenset[str]) -> frozenset[str]:
         """Return the nodes for whose fencing the other members would use a device."""

@@ -10,7 +10,6 @@ from labctl.diagnose.audit.rules.rule import Defect
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict, ServiceVerdict
 from labctl.diagnose.audit.weaknesses import Weakness
-from labctl.diagnose.why.links import DependencyStep, Reach
 from labctl.diagnose.why.suspect import Suspect
 
 
@@ -37,9 +36,10 @@ class ClusterDefects:
             if weakness.breach and weakness.breach.defect
         ]
         self._rejections = sorted(rejections, key=lambda rejection: not rejection.defect.is_certain)
+        self._lock_users = baseline.lock_users
         self._by_service: dict[str, list[RuleRejection]] = {}
         for rejection in self._of_kind("resource"):
-            for service in _services_that_need(baseline, rejection.defect.name):
+            for service in baseline.services_that_need(rejection.defect.name):
                 self._by_service.setdefault(service, []).append(rejection)
 
     def _of_kind(self, kind: str) -> list[RuleRejection]:
@@ -82,7 +82,8 @@ class ClusterDefects:
         must_recover = verdict.outcome == "recovers"
         of_service = self.of_service(verdict.service)
         of_fencing = self.of_fencing(scenario.fenced)
-        if not must_recover:  # it needs no fencing, and is only harmed if a device hits the wrong node
+        needs_fencing = must_recover or verdict.service in self._lock_users
+        if not needs_fencing:  # it is only harmed if a device hits the wrong node
             of_fencing = [rejection for rejection in of_fencing if rejection.defect.hits_other_nodes]
         if certain := [rejection for rejection in (*of_service, *of_fencing) if rejection.defect.is_certain]:
             return ServiceVerdict(verdict.service, "down", causes=_as_causes(certain))
@@ -97,15 +98,3 @@ class ClusterDefects:
 def _as_causes(rejections: Sequence[RuleRejection]) -> tuple[Suspect, ...]:
     """Convert rejections into the causes of a verdict, each with the id of its rule."""
     return tuple(Suspect("rule", rejection.message, edits=(), id=rejection.rule) for rejection in rejections)
-
-
-def _services_that_need(baseline: Baseline, resource: str) -> set[str]:
-    """Return the service of a resource, and those that mandatory constraints make depend on it."""
-
-    def steps_to_dependents(primitive: str) -> list[DependencyStep]:
-        steps = baseline.links.dependents(primitive)
-        return [step for step in steps if step.link.is_needed and step.link.needs_all]
-
-    reach = Reach(baseline.cluster, baseline.cluster.members(resource))
-    reach.extend(steps_to_dependents)
-    return {baseline.cluster.top(primitive) for primitive in reach.steps}

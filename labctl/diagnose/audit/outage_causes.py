@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from labctl.base.text import Text, listed
+from labctl.diagnose.audit.shared_data import lock_blockers
 from labctl.diagnose.audit.simulation.baseline import AuditedService
 from labctl.diagnose.audit.simulation.partition import ClusterSide
 from labctl.diagnose.audit.simulation.reasons import UNKNOWN_CAUSE, reason, unknown_attribute_doubt
@@ -41,6 +42,8 @@ class DownCauses:
     def explain(self, service: AuditedService) -> DownExplanation:
         """Find out why a service is down at the end of the scenario. Raises LabError."""
         ending = self._played.endings[0]
+        if blockers := lock_blockers(self._played, ending, service.id):
+            return DownExplanation(tuple(blockers), is_certain=True)
         side = next((side for side in ending.sides if side.members), None)
         if side is None or side.last_transition is None:
             return DownExplanation((_why_no_node_is_left(ending),), is_certain=True)

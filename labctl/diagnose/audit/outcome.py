@@ -12,6 +12,7 @@ from labctl.diagnose.audit.bmc import depends_on_bmc
 from labctl.diagnose.audit.double_activity import risk_verdict
 from labctl.diagnose.audit.influence import AgentInfluence
 from labctl.diagnose.audit.outage_causes import DownCauses
+from labctl.diagnose.audit.shared_data import lock_blockers, lost_lock_holders
 from labctl.diagnose.audit.simulation.baseline import AuditedService
 from labctl.diagnose.audit.simulation.reasons import reason, unknown_attribute_doubt
 from labctl.diagnose.audit.simulation.scenario import PlayedScenario, ScenarioEnding
@@ -102,7 +103,8 @@ class ScenarioJudge:
         """Yield the reasons why the final state of a service may be another on the real cluster."""
         influence, service, sides = self._influence, verdict.service, ending.surviving_sides()
         is_affected, is_down = verdict.outcome != "unaffected", verdict.outcome == "down"
-        if is_affected:  # its recovery depends on fencing, so the doubts about that count, too
+        # A recovery waits for fencing, and so do cluster-wide locks, so the doubts about it count, too.
+        if is_affected or lost_lock_holders(self._played, ending, service):
             for side in sides:
                 yield from side.doubts
         for side in sides:
@@ -143,7 +145,7 @@ class ScenarioJudge:
     def _final_state(self, service: AuditedService, ending: ScenarioEnding) -> ServiceVerdict:
         """Tell whether a service is down, unaffected or recovered in an ending, and where it runs."""
         nodes = self._serving_nodes(service, ending)
-        if not nodes:
+        if not nodes or lock_blockers(self._played, ending, service.id):
             return ServiceVerdict(service.id, "down")
         start_times = _start_times(service, ending)
         if not start_times:

@@ -14,6 +14,8 @@ CONDITIONS = (
     Text("the replica is in sync and most replicas are reachable"),
     Text("the database keeps its own quorum"),
 )
+# The paths through which an agent reaches DLM, directly or through lvmlockd.
+LOCK_MANAGER_PATHS = ("/dev/misc/dlm-control", "/run/lvm/lvmlockd.socket")
 
 
 class StateValues(NamedTuple):
@@ -52,7 +54,8 @@ class AgentBehavior:
 
     attributes: without the promotion score.  holds, replicates: a name for the data that the primitive
     keeps in memory, or of which it keeps the copy.  borrowed_from: the agent that the facts are about, if the
-    primitive's has only the same type. docs/reference/agents.md describes the other fields.
+    primitive's has only the same type.  deciding_parameters: those that choose among the description's
+    variants. docs/reference/agents.md describes the other fields.
     """
 
     source: str = ""
@@ -76,11 +79,17 @@ class AgentBehavior:
     timeouts: Mapping[str, int] = field(default_factory=dict)
     provides: tuple[str, ...] = ()
     uses: tuple[str, ...] = ()
+    deciding_parameters: frozenset[str] = frozenset()
 
     @property
     def is_described(self) -> bool:
         """Whether the facts are about this very agent, so that an error can rest on them."""
         return bool(self.source) and not self.borrowed_from
+
+    @property
+    def uses_lock_manager(self) -> bool:
+        """Whether it takes cluster-wide locks, as GFS2 and a shared volume group do."""
+        return any(path in LOCK_MANAGER_PATHS for path in self.uses)
 
     @property
     def all_attributes(self) -> dict[str, StateValues]:

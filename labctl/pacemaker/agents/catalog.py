@@ -117,6 +117,7 @@ class AgentCatalog:
             timeouts={str(operation): seconds for operation, seconds in facts.timeouts.items()},
             provides=tuple(filled(template, parameters) for template in facts.provides),
             uses=tuple(filled(template, parameters) for template in facts.uses),
+            deciding_parameters=frozenset(name for variant in description.variants for name in variant.when),
         )
 
 

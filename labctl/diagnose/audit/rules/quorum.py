@@ -16,8 +16,9 @@ ONE_LINK = reason("one-link", "")  # connects the findings that follow from coro
 
 
 def _has_dlm(baseline: Baseline) -> bool:
-    """Tell whether the cluster has a resource for the distributed lock manager."""
-    return any(resource.agent.endswith(":controld") for resource in baseline.cluster.view.resources)
+    """Tell whether the cluster has the distributed lock manager, which systemd may also start."""
+    has_agent = any(resource.agent.endswith(":controld") for resource in baseline.cluster.view.resources)
+    return has_agent or bool(baseline.lock_users)
 
 
 @RULES.rule("quorum.ignored", explained("Fencing and Quorum"))

@@ -262,6 +262,27 @@ class Baseline:
         reach.extend(self.steps_from)
         return set(reach.steps)
 
+    def services_that_need(self, resource: str) -> set[str]:
+        """Return the service of a resource, and those that mandatory constraints make depend on it."""
+
+        def steps_to_dependents(primitive: str) -> list[DependencyStep]:
+            steps = self.links.dependents(primitive)
+            return [step for step in steps if step.link.is_needed and step.link.needs_all]
+
+        reach = Reach(self.cluster, self.cluster.members(resource))
+        reach.extend(steps_to_dependents)
+        return {self.cluster.top(primitive) for primitive in reach.steps}
+
+    @cached_property
+    def lock_users(self) -> dict[str, list[str]]:
+        """By service, the primitives that take cluster-wide locks, and without which it cannot work."""
+        users: dict[str, list[str]] = {}
+        for name, behavior in self.agents.behaviors.items():
+            if behavior.uses_lock_manager:
+                for service in self.services_that_need(name):
+                    users.setdefault(service, []).append(name)
+        return users
+
     def unknown_agent_may_set(self, attribute: str) -> bool:
         """Tell whether an agent may set a node attribute, although no agent's description mentions it."""
         cluster, configuration = self.cluster, self.cluster.configuration

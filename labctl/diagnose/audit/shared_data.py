@@ -1,0 +1,39 @@
+"""Finds out whether a service on shared storage hangs, because a lost node has not been fenced.
+
+DLM grants no lock until the lost members of a lockspace are fenced (dlm_controld(8)). The scheduler does not
+know that, and counts the remaining instances of a clone as running.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from labctl.base.text import Text
+from labctl.diagnose.audit.simulation.reasons import fencing_disabled
+from labctl.diagnose.audit.simulation.scenario import PlayedScenario, ScenarioEnding
+from labctl.diagnose.why.suspect import Suspect
+
+
+def lock_blockers(played: PlayedScenario, ending: ScenarioEnding, service: str) -> list[Suspect]:
+    """Return the reasons why the locks that a service needs are never recovered; none if they are."""
+    baseline = played.baseline
+    holders = lost_lock_holders(played, ending, service)
+    if not holders:
+        return []
+    if not baseline.fencer.setup.enabled:
+        text = Text("fencing is disabled, so the lock manager waits forever for the lost node")
+        return [replace(fencing_disabled(baseline.fencer.setup), text=text)]
+    return [
+        blocker
+        for blocker in ending.recovering_side.blockers
+        if blocker.code == "unfenceable" and not holders.isdisjoint(blocker.nodes)
+    ]
+
+
+def lost_lock_holders(played: PlayedScenario, ending: ScenarioEnding, service: str) -> set[str]:
+    """Return the cluster nodes that took part in a service's locking, and are missing in the end."""
+    baseline = played.baseline
+    if service not in baseline.lock_users or not ending.sides:
+        return set()
+    lost_nodes = baseline.members - ending.recovering_side.members
+    return set(lost_nodes.intersection(baseline.side.placement.any_nodes(baseline.lock_users[service])))

@@ -30,7 +30,10 @@ ADVICE = {
     "room": Text("Give the other nodes enough capacity."),
     "ticket": Text("Audit the site that has the ticket."),
     "attribute": Text("Describe an unknown agent with --agents, or try the failure with the real agent."),
-    "diverging": Text("Colocate the two resources that the service needs, so that they move together."),
+    "diverging": Text(
+        "Check whether the service needs both colocations. If you colocate the two other resources instead,"
+        " a failure of one also interrupts the other."
+    ),
     "apart": Text("Add a node, or waive this if the service is meant to give way to the other."),
     "constraint opt-in exclusive": Text(
         "Check why the constraint is there. Relax it only if another node can really run the service."

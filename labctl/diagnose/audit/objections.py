@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 
 from labctl.base.text import Text, listed
+from labctl.diagnose.audit import advice
 from labctl.diagnose.audit.comparison import exceeding, newly_stopped
 from labctl.diagnose.audit.defects import ClusterDefects, RuleRejection
 from labctl.diagnose.audit.findings import CauseGroup
 from labctl.diagnose.audit.footprint import changes_of
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.diagnose.audit.spread import Exposure
 from labctl.diagnose.audit.weaknesses import EVEN_SPLIT, Weakness, weaknesses
 from labctl.pacemaker.cib.changes import CibChange, SetDeviceOption, SetMeta, SetProperty
 from labctl.pacemaker.protections import weakens
@@ -44,6 +46,22 @@ def objection(old: AuditRun, new: AuditRun, findings: Sequence[CauseGroup]) -> s
     if rejection := next(_defects_relied_on(old, new, findings, after), None):
         return Text("Correct this first: {message}", message=rejection.message)
     return ""
+
+
+def spread_objection(new: Baseline, exposures: Sequence[Exposure]) -> str:
+    """Name the first failure that a fix spreads to further services; empty if it spreads none.
+
+    Fencing stops all services of a node. That is the price of a protection, and no reason to do without it.
+    """
+    spread = [exposure for exposure in exposures if not exposure.is_by_fencing]
+    if not spread:
+        return ""
+    scenario = spread[0].scenario
+    return Text(
+        "If {failure}, it would also interrupt {names}.",
+        failure=advice.description(new, scenario.failures),
+        names=listed([exposure.service for exposure in spread if exposure.scenario is scenario]),
+    )
 
 
 def _added_harm(old: AuditRun, new: AuditRun, after: Sequence[Weakness]) -> Weakness | None:

@@ -11,11 +11,12 @@ from labctl.base.errors import BadFile
 from labctl.base.text import Joined, Measured, ProgressCallback, Text
 from labctl.diagnose.audit.findings import CauseGroup
 from labctl.diagnose.audit.footprint import EVERYTHING, ProofScope, changes_of, footprint, independent_batches
-from labctl.diagnose.audit.objections import objection, removes_protection
+from labctl.diagnose.audit.objections import objection, removes_protection, spread_objection
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.shortcuts import OutcomePlan
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.failures import MEMBERSHIP_KINDS, single_failures
+from labctl.diagnose.audit.spread import new_exposures
 from labctl.diagnose.audit.verdicts import SURVIVED
 from labctl.pacemaker.cib.changes import AddMonitor, CibChange
 from labctl.pacemaker.cib.clones import primitive_of
@@ -28,10 +29,12 @@ class FixProof:
 
     objection: why the fix is not proven, as sentences; empty if it is.
     interrupts: the services that it restarts or moves.
+    fenced_along: the services that more failures interrupt afterwards, because they get a node fenced.
     """
 
     objection: str = ""
     interrupts: tuple[str, ...] = ()
+    fenced_along: tuple[str, ...] = ()
 
 
 class FixProver:
@@ -78,7 +81,9 @@ class FixProver:
                 continue
             for finding in batch:
                 self.proofs[finding] = FixProof(
-                    proof.objection, self._within_reach(finding, proof.interrupts)
+                    proof.objection,
+                    self._within_reach(finding, proof.interrupts),
+                    self._within_reach(finding, proof.fenced_along),
                 )
         self._withdraw_conflicting()
 
@@ -125,7 +130,13 @@ class FixProver:
         unexamined = [failures for failures in scenarios if failures not in new.verdicts]
         OutcomePlan(new.baseline, unexamined).examine(new)
         self._examine_counterparts(new)
-        return FixProof(objection(old, new, findings), _interrupted_services(old.baseline, new.baseline))
+        if reason := objection(old, new, findings):
+            return FixProof(reason)
+        exposures = new_exposures(old, new)
+        if reason := spread_objection(new.baseline, exposures):
+            return FixProof(reason)
+        fenced_along = tuple(dict.fromkeys(exposure.service for exposure in exposures))
+        return FixProof("", _interrupted_services(old.baseline, new.baseline), fenced_along)
 
     def _trial(self, findings: Sequence[CauseGroup]) -> AuditRun:
         """Return the audit of the copy with these fixes, as far as it has come. Raises BadFile."""

@@ -9,7 +9,6 @@ from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.scenario import LEAD_SECONDS
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.changes import (
-    AddColocation,
     CibChange,
     CleanUp,
     ClearMoves,
@@ -19,7 +18,6 @@ from labctl.pacemaker.cib.changes import (
     SetProperty,
 )
 from labctl.pacemaker.cib.constraints import BY_COMMAND
-from labctl.pacemaker.cib.elements import INFINITY
 from labctl.pacemaker.fencer import seconds
 
 DELAY_SECONDS = 15
@@ -35,19 +33,8 @@ def of_cause(baseline: Baseline, cause: Suspect) -> list[CibChange]:
         return [ResumeNode(cause.nodes[0], "standby")]
     if cause.code == "node-maintenance":
         return [ResumeNode(cause.nodes[0], "maintenance")]
-    if cause.code == "diverging":
-        return _colocate(baseline, cause)
     configured = [name for name in cause.resources if name in baseline.cluster.elements]
     return _change_resource(baseline, cause, configured[0]) if configured else []
-
-
-def _colocate(baseline: Baseline, cause: Suspect) -> list[CibChange]:
-    """Return a colocation for the two resources of a cause that end on different nodes."""
-    follower, leader = (baseline.cluster.top(name) for name in cause.resources)
-    if baseline.cluster.is_clone(follower):  # it would be confined to one node
-        return []
-    role = baseline.promoted_role if cause.promotion else ""
-    return [AddColocation(follower, leader, INFINITY, role)]
 
 
 def _change_resource(baseline: Baseline, cause: Suspect, name: str) -> list[CibChange]:

@@ -1,6 +1,6 @@
 """Finds the outcomes of many failures from few scenarios, for proofs (ADR 61).
 
-Such a verdict says which services do not survive, but not where and when the others recover.
+Such a verdict lists the services that a failure affects, but not reliably where and when they recover.
 An island is a set of linked primitives whose outcomes do not depend on any other resource.
 """
 
@@ -79,41 +79,39 @@ class OutcomePlan:
         """
         if played.fenced or played.loses_quorum:  # that affects all services, so no failure can be blamed
             return []
-        harmed = self._harmed_services(run, played)
-        if harmed is None:
+        affected = self._affected_services(run, played)
+        if affected is None:
             return []
         verdicts = []
-        for failure, services in harmed.items():
+        for failure, services in affected.items():
             earlier = run.down_before((failure,))
-            is_harm_known = all(
-                verdict.outcome == "down" and verdict.service in earlier for verdict in services
-            )
-            if is_harm_known:
-                unchanged = tuple(earlier[verdict.service] for verdict in services)
-                verdicts.append(ScenarioVerdict((failure,), unchanged))
+            recoveries = [verdict for verdict in services if verdict.outcome == "recovers"]
+            harmed = [verdict for verdict in services if verdict.outcome != "recovers"]
+            if all(verdict.outcome == "down" and verdict.service in earlier for verdict in harmed):
+                unchanged = [earlier[verdict.service] for verdict in harmed]
+                verdicts.append(ScenarioVerdict((failure,), (*unchanged, *recoveries)))
         return verdicts
 
-    def _harmed_services(
+    def _affected_services(
         self, run: AuditRun, played: PlayedScenario
     ) -> dict[InjectedFailure, list[ServiceVerdict]] | None:
-        """Assign each service that does not survive a combined scenario to the failure on its island.
+        """Assign each service that a combined scenario affects to the failure on its island.
 
-        An island is a set of linked primitives that no other resource affects. Return None if one of these
-        services has no failure on its island.
+        An island is a set of linked primitives that no other resource affects. Return None if a service
+        without a failure on its island does not survive.
         """
         failure_by_primitive: dict[str, InjectedFailure] = {}
         for failure in played.failures:
             failure_by_primitive.update(dict.fromkeys(self._islands[failure.target], failure))
         judge = run.judge(played)
-        harmed: dict[InjectedFailure, list[ServiceVerdict]] = {failure: [] for failure in played.failures}
+        affected: dict[InjectedFailure, list[ServiceVerdict]] = {failure: [] for failure in played.failures}
         for service in run.baseline.services:
-            verdict = judge.outcome(service)
-            if verdict.outcome in SURVIVED:
-                continue
-            if service.parts[0] not in failure_by_primitive:
+            verdict, cause = judge.outcome(service), failure_by_primitive.get(service.parts[0])
+            if cause and verdict.outcome != "unaffected":
+                affected[cause].append(verdict)
+            elif verdict.outcome not in SURVIVED:
                 return None
-            harmed[failure_by_primitive[service.parts[0]]].append(verdict)
-        return harmed
+        return affected
 
 
 def _one_of_each(failures_by_island: Iterable[Sequence[InjectedFailure]]) -> list[Failures]:

@@ -71,11 +71,13 @@ class ServiceVerdicts:
     """Gives each service one verdict from all the evidence: the scenarios and the rules.
 
     scenarios: those of the run, in which no service survives by means of a part that a rule rejects.
+    is_input_whole: the reader has left out nothing that may change the cluster.
     """
 
-    def __init__(self, run: AuditRun, weaknesses: Sequence[Weakness]) -> None:
+    def __init__(self, run: AuditRun, weaknesses: Sequence[Weakness], *, is_input_whole: bool) -> None:
         """Correct the scenarios by the defects, and collect the single failures that harm each service."""
         self._run, baseline = run, run.baseline
+        self._is_input_whole = is_input_whole
         self._defects = ClusterDefects(baseline, weaknesses)
         self.scenarios: Mapping[Failures, ScenarioVerdict] = {
             failures: self._defects.corrected(scenario) for failures, scenario in run.verdicts.items()
@@ -111,6 +113,8 @@ class ServiceVerdicts:
             verdict, message = "uncertain", Text("may not work as configured")
         elif verdict == "survives" and self._may_rely_on_bad_fencing(service):
             verdict, message = "uncertain", Text("can run on a node whose fencing may fail")
+        elif verdict == "survives" and not self._is_input_whole:
+            verdict, message = "uncertain", Text("may depend on the input that was left out")
         failover, outage = self._failover(service)
         if outage is None and any(weakness.design for weakness in weaknesses):
             failover = ""  # the verdict already says that it stays down

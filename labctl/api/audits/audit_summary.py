@@ -41,6 +41,7 @@ class AuditInput:
     is_crmsh: the file has crmsh's syntax.
     assumed: what a fragment is completed with.
     lacks_node_attributes: the file's format cannot show them.
+    left_out: a message for each part of the file that was not applied, although it may change the cluster.
     """
 
     name: str
@@ -52,6 +53,7 @@ class AuditInput:
     is_crmsh: bool = False
     assumed: FragmentAssumptions = field(default_factory=FragmentAssumptions)
     lacks_node_attributes: bool = False
+    left_out: Sequence[str] = ()
 
     def command(self, change: CibChange) -> str:
         """Return the command line that makes a change: on a node of the lab, or in the file's syntax."""
@@ -81,12 +83,15 @@ class AuditSummary:
         self._source, self._run = sources[-1], runs[-1]
         self._old = runs[0]  # without --against, the audited cluster's again
         self._against = sources[0].name if len(sources) > 1 else None
+        self._left_out = _left_out(sources)
         self._waivers, self._scheduler_version = waivers, scheduler_version
         self._planned = sum(len(plan) for plan in plans)
         self._examined = sum(len(run.verdicts) for run in runs)
         self._is_complete = self._examined == self._planned
         self._weaknesses = list(weaknesses(self._run))
-        self._services = ServiceVerdicts(self._run, self._weaknesses)
+        self._services = ServiceVerdicts(
+            self._run, self._weaknesses, is_input_whole=not self._source.left_out
+        )
         self._reported: list[tuple[Direction | None, Weakness]]
         if self._against:
             self._reported = list(changes(self._old, self._run, is_complete=self._is_complete))
@@ -161,7 +166,14 @@ class AuditSummary:
     def _not_judged(self, verdicts: Sequence[ServiceSummary]) -> NotJudged | None:
         """Say why the audit has no verdict on some service, or on any; None if it has judged all."""
         baseline = self._run.baseline
-        if incomplete := self._source.assumed.not_judged():
+        incomplete = self._source.assumed.not_judged()
+        if self._left_out:  # that may also be why the nodes or the fence devices are missing
+            sentences = [Text("Parts of the input were left out."), *self._left_out]
+            if incomplete:
+                sentences.append(incomplete.message)
+            fix = Text("Correct or remove these lines, or run this on a node: cibadmin --query > cib.xml")
+            return NotJudged(code="audit.left_out", message=Joined(" ", sentences), fix=fix)
+        if incomplete:
             return incomplete
         if not baseline.members:
             message = Text("The cluster has no node that is online, so nothing was examined.")
@@ -250,13 +262,29 @@ class AuditSummary:
         return fault_lab.commands(group.baseline, group.example)
 
 
+def _left_out(sources: Sequence[AuditInput]) -> list[str]:
+    """Collect what was left out of the audited input, and with its file's name that of --against."""
+    *old_sources, source = sources
+    messages = list(source.left_out)
+    for old in old_sources:
+        messages += [Text("{path}: {note}", path=old.name, note=message) for message in old.left_out]
+    return messages
+
+
 def _advice(group: CauseGroup, proof: FixProof | None) -> str:
     """Return a finding's advice, and what the proof of its fix has shown."""
     sentences = [] if group.change == "better" else [group.advice]
     if proof and proof.objection:
         sentences += [Text("The audit tried this on a copy."), proof.objection]
-    elif proof and proof.interrupts:
+    if proof and proof.interrupts:
         sentences.append(Text("Applying it restarts or moves {names}.", names=listed(proof.interrupts)))
+    if proof and proof.fenced_along:
+        sentences.append(
+            Text(
+                "A failure that gets a node fenced then also interrupts {names}.",
+                names=listed(proof.fenced_along),
+            )
+        )
     return Joined(" ", sentences)
 
 

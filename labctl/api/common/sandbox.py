@@ -50,7 +50,7 @@ def read_saved(
     conf = "" if corosync_conf is None else cibfile.read_text(Path(corosync_conf)) or "\n"
 
     def convert(syntax: cibfile.InputSyntax, text: str, name: str) -> cibfile.CibFile:
-        script = PcsScript(text, name, conf) if syntax == "pcs" else CrmSession(text, name)
+        script = PcsScript(text, name, conf) if syntax == "pcs" else CrmSession(text, name, conf)
         if isinstance(script, PcsScript) and (cib := script.without_pcs()):
             return cib
         sandbox = _pcs_sandbox(context) if syntax == "pcs" else _crmsh_sandbox(context)
@@ -60,7 +60,8 @@ def read_saved(
     source = cibfile.read(file, convert)
     if needs_nodes:
         fragment.require_nodes(source, printable(str(file)))
-    return replace(source, corosync_conf=conf or source.corosync_conf)
+    notes = (*source.left_out, *source.notes)
+    return replace(source, corosync_conf=conf or source.corosync_conf, notes=notes)
 
 
 def pacemaker_sandbox(context: Context, family: str = AUTO, feature_set: str = "") -> Sandbox:

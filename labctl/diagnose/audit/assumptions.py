@@ -7,11 +7,12 @@ from collections.abc import Iterator
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.fencer import Fencer
-from labctl.pacemaker.cib.policy import fence_hosts
+from labctl.diagnose.audit.unknown_names import unknown_name_notes
 
 
 def assumptions(baseline: Baseline) -> Iterator[str]:
     """Yield a sentence for each assumption, beginning with those that are particular to this input."""
+    yield from unknown_name_notes(baseline)
     running = {service.id for service in baseline.services}
     if idle := [name for name in baseline.tops if name not in running]:
         yield Text("These resources do not run, and are not examined: {names}.", names=listed(idle, 20))
@@ -60,12 +61,7 @@ def _about_fence_devices(fencer: Fencer) -> Iterator[str]:
     if not (fencer.setup.enabled and fencer.devices):
         return
     yield Text("Fence devices are assumed to work during a split. A fenced node stays off.")
-    without_hosts = [
-        name
-        for name, device in fencer.devices.items()
-        if not fence_hosts(device.options) and name not in fencer.sbd_devices
-    ]
-    if without_hosts:
+    if without_hosts := fencer.devices_without_targets:
         yield Text(
             "These fence devices list no hosts, and are assumed to know their targets: {names}.",
             names=listed(without_hosts),

@@ -24,6 +24,7 @@ class CibFile:
     has_guessed_nodes: the text has no list of nodes, so the CIB has only those that it happens to name.
     extent: whether it is a cluster's whole configuration. That is unknown for commands, and for crmsh's text.
     lacks_node_attributes: its form cannot show them.
+    left_out: a message for each part of a text that was not applied, although it may change the cluster.
     """
 
     root: ET.Element
@@ -33,6 +34,7 @@ class CibFile:
     has_guessed_nodes: bool = False
     extent: Literal["whole", "excerpt", "unknown"] = "whole"
     lacks_node_attributes: bool = False
+    left_out: tuple[str, ...] = ()
 
     @property
     def xml(self) -> str:

@@ -8,10 +8,12 @@ from labctl.pacemaker.cibfile import transcript
 from labctl.pacemaker.cibfile.line_report import InputLine
 
 # The first words of crmsh's statements (crmsh/parse.py, parser_for).
-STATEMENT = re.compile(
-    "(?:node|primitive|group|clone|ms|master|rsc_template|bundle|location|coll?ocation|order|rsc_ticket|monitor"
-    r"|property|rsc_defaults|op_defaults|fencing[-_]topology|tag|user|role|acl_target|acl_group|xml|alert)\s"
-)
+KEYWORDS = (
+    "node", "primitive", "group", "clone", "ms", "master", "rsc_template", "bundle", "location", "colocation",
+    "collocation", "order", "rsc_ticket", "monitor", "property", "rsc_defaults", "op_defaults",
+    "fencing_topology", "fencing-topology", "tag", "user", "role", "acl_target", "acl_group", "xml", "alert",
+)  # fmt: skip
+STATEMENT = re.compile(rf"(?:{'|'.join(KEYWORDS)})\s")
 TYPICAL = re.compile(r"(?:^\s*|\bconf(?:igure)? +)(?:primitive\s+\S+\s|rsc_template \S+\s|property .*=)")
 # Each of these adds to an object that may exist, so it cannot be loaded with the others.
 EXTENDS_OBJECT = ("property", "rsc_defaults", "op_defaults", "monitor")

@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
 
+from labctl.base.spelling import closest
 from labctl.base.text import Text
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.cibfile import (
@@ -17,6 +18,7 @@ from labctl.pacemaker.cibfile import (
     conversion,
     crm_syntax,
     foreign,
+    left_out,
     shell,
     transcript,
 )
@@ -27,6 +29,7 @@ from labctl.pacemaker.cibfile.shell_syntax import ShellCommand
 
 TOP_LEVEL = ""
 STANDARD_INPUT = "-"
+NEVER_LOADED = Text("Its file is never loaded into the cluster.")
 
 
 def is_crm_text(text: str) -> bool:
@@ -43,24 +46,31 @@ class CrmSession:
     Consecutive statements are loaded together, because they may refer to later ones.
     """
 
-    def __init__(self, text: str, name: str) -> None:
+    def __init__(self, text: str, name: str, corosync_conf: str = "") -> None:
         self.report = LineReport(name)
         self.steps: list[ConversionStep] = []
         self._level = "configure"  # of the lines without a prompt
         self._change_count = 0
         self._batch: ConversionStep | None = None  # the step that further statements can join
         self._files: dict[str, Sequence[InputLine]] = {}  # those that the text writes or shows
+        self._unloaded: dict[str, InputLine] = {}  # by file, the command that has written changes into it
         self._uncommitted_shadows: dict[str, InputLine] = {}
 
         self._read_lines(command_output.with_outcomes(transcript.lines(text, self.report)))
+        self._settle_unloaded_files()
         for line in self._uncommitted_shadows.values():
             self.report.record_refusal(line, Text("This shadow CIB is never committed."))
+        left_out.report_misspelt_calls(text, self.report)
         self.report.raise_if_refused()
+        if not corosync_conf:
+            left_out.report_corosync_conf(text, self.report)
 
     def converted(self, runner: CommandRunner) -> CibFile:
         """Let crmsh apply the steps. Raises BadFile for the text, and CommandFailed if crmsh does not run."""
         cib, _ = conversion.convert(runner, "crm", self.steps, self.report, nodes={})
-        return replace(cib, notes=tuple(self.report.notes()), syntax="crmsh")
+        return replace(
+            cib, notes=tuple(self.report.notes()), left_out=self.report.omissions(), syntax="crmsh"
+        )
 
     def _read_lines(self, lines: Sequence[InputLine]) -> None:
         """Read crmsh's lines and the shell's commands, in the order of the text."""
@@ -80,6 +90,9 @@ class CrmSession:
                 self._read_crmsh_line(line)
             elif is_in_listing and not is_decoration:
                 self._load_statement(line, line.text)
+            elif keyword := _misspelt_keyword(line):
+                reason = Text("It may be a misspelling of `{command}`, and was skipped.", command=keyword)
+                self.report.leave_out(line, reason)
             while pending_commands and pending_commands[0].line.number <= line.number:
                 self._read_shell_command(pending_commands.popleft())
 
@@ -92,7 +105,7 @@ class CrmSession:
         if program == "crm":
             self._read_call(command)
         elif writes_file and not command.obstacle:
-            self._files[output_file] = here_document
+            self._write_file(line, output_file)
         elif any(is_statement(inner.text) for inner in here_document):
             is_piped_to_crm = crm_syntax.SHELL_CALL.match(line.text)  # then that call reads the statements
             if not is_piped_to_crm:
@@ -101,6 +114,31 @@ class CrmSession:
             self._files[command.words[-1]] = ()  # its statements are read where the session shows them
         else:
             foreign.check(command, self.report)
+
+    def _write_file(self, line: InputLine, file: str) -> None:
+        """Remember the here-document that a command writes to a file, for a later `configure load`."""
+        if overwritten := self._unloaded.pop(file, None):
+            self.report.leave_out(overwritten, NEVER_LOADED)
+        self._files[file] = line.document
+        if any(is_statement(inner.text) or foreign.CHANGE.search(inner.text) for inner in line.document):
+            self._unloaded[file] = line
+
+    def _settle_unloaded_files(self) -> None:
+        """Account for the files with changes that the text writes, but never loads.
+
+        A script may do nothing but build such a file, so the file is used if there is no other configuration.
+        """
+        lines = list(self._unloaded.values())
+        if self.steps:
+            for line in lines:
+                self.report.leave_out(line, NEVER_LOADED)
+        elif len(lines) == 1 and is_statement(_first_command(lines[0].document)):
+            self.report.note(lines[0], Text("its file is assumed to be loaded into the cluster."))
+            for inner in lines[0].document:
+                self._read_crmsh_line(inner)
+        else:
+            for line in lines:
+                self.report.record_refusal(line, NEVER_LOADED)
 
     def _read_call(self, command: ShellCommand) -> None:
         """Add the steps for `crm COMMAND`, or for `crm [LEVEL]` with its commands in a here-document.
@@ -198,6 +236,7 @@ class CrmSession:
         """Handle `configure load METHOD FILE`, if the text has the file's content."""
         method, _, file = arguments.partition(" ")
         if content := self._files.get(file):
+            self._unloaded.pop(file, None)
             if method != "update" and self.steps:  # `replace` and `push` discard the earlier configuration
                 self._apply(line, "configure", "erase")
             for inner in content:
@@ -231,6 +270,19 @@ class CrmSession:
         else:  # the first of a batch; a line with an unknown keyword also starts one, for crmsh to judge
             self._batch = ConversionStep(line, {"load": [statement]})
             self.steps.append(self._batch)
+
+
+def _misspelt_keyword(line: InputLine) -> str:
+    """The keyword that a line resembles, if it may be the first statement of a listing; otherwise empty."""
+    if line.prompt or not is_statement(line.following):
+        return ""
+    verb, arguments = _split_verb(line.text)
+    return closest(verb, crm_syntax.KEYWORDS) if arguments and len(verb) > 2 else ""
+
+
+def _first_command(document: Sequence[InputLine]) -> str:
+    """The first line of a here-document that is no comment."""
+    return next((line.text for line in document if not line.text.lstrip().startswith("#")), "")
 
 
 def _split_verb(text: str) -> tuple[str, str]:

@@ -36,7 +36,7 @@ def check(command: ShellCommand, report: LineReport) -> None:
             line, Text("The script has failed, and may have applied only some of its commands.")
         )
     elif _calls_script(command):
-        report.note(line, Text("the script that it calls was not read."))
+        report.leave_out(line, Text("The script that it calls was not read."))
     if command.words[0] == "alias" and re.search(r"\b(?:pcs|crm)\b", " ".join(command.words)):
         report.record_refusal(line, NOT_PLAIN)
     substitutions = SUBSTITUTION.findall(line.text)

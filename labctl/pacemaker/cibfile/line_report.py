@@ -45,19 +45,28 @@ class InputLine:
 
 @dataclass
 class LineReport:
-    """Collects the lines of a file that are refused, and remarks on those that are not taken literally."""
+    """Accounts for the lines of a file that are not applied as they stand.
+
+    refused: by line number, why the file cannot be used.  remarks: the assumptions, each with its lines.
+    left_out: by line number, what is not applied although it may belong to the configuration.
+    """
 
     name: str
     refused: dict[int, str] = field(default_factory=dict)
     remarks: dict[Text, set[int]] = field(default_factory=dict)
+    left_out: dict[int, str] = field(default_factory=dict)
 
     def record_refusal(self, line: InputLine, reason: str) -> None:
         """Record why a line cannot be applied, for raise_if_refused(). Only its first reason is kept."""
-        text = " ".join(line.text.split())
-        without_values = re.sub(r"(=| -p ).*", r"\1…", text)  # values may be passwords
-        excerpt = printable(without_values[:60])
-        entry = Text("Line {line} ({text}): {reason}", line=line.number, text=excerpt, reason=reason)
-        self.refused.setdefault(line.number, entry)
+        self.refused.setdefault(line.number, _with_excerpt(line, reason))
+
+    def leave_out(self, line: InputLine, reason: str) -> None:
+        """Record that a line is skipped although it may change the configuration."""
+        self.left_out.setdefault(line.number, _with_excerpt(line, reason))
+
+    def omissions(self) -> tuple[str, ...]:
+        """One message for each of the first lines that are left out."""
+        return tuple(self.left_out[number] for number in sorted(self.left_out)[:SHOWN_LINES])
 
     def note(self, line: InputLine, remark: Text) -> None:
         """Record an assumption about a line, or why it is skipped."""
@@ -72,13 +81,23 @@ class LineReport:
         return messages
 
     def raise_if_refused(self, code: str = "cib.not_applied") -> None:
-        """Raise BadFile if any line was refused."""
+        """Raise BadFile if any line was refused. It also names those left out, which may be the reason."""
         if not self.refused:
             return
         first_numbers = sorted(self.refused)[:SHOWN_LINES]
+        entries = [self.refused[number] for number in first_numbers]
+        entries += [entry for number, entry in sorted(self.left_out.items()) if number not in self.refused]
         raise BadFile(
             Text("Lines of {path} that cannot be applied: {count}.", path=self.name, count=len(self.refused)),
-            details=Joined("\n", [self.refused[number] for number in first_numbers]),
+            details=Joined("\n", entries[: 2 * SHOWN_LINES]),
             fix=Text("Correct or remove these lines, or run this on a node: cibadmin --query > cib.xml"),
             code=code,
         )
+
+
+def _with_excerpt(line: InputLine, reason: str) -> str:
+    """Put a line's number and its beginning before a sentence about it."""
+    text = " ".join(line.text.split())
+    without_values = re.sub(r"(=| -p ).*", r"\1…", text)  # values may be passwords
+    excerpt = printable(without_values[:60])
+    return Text("Line {line} ({text}): {reason}", line=line.number, text=excerpt, reason=reason)

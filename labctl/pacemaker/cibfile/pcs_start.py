@@ -44,8 +44,21 @@ def find(text: str, report: LineReport) -> StartingPoint:
 
     for listing in listings:
         if listing is not chosen:
-            report.note(listing.first_line, Text("this output of pcs is skipped."))
+            _report_skipped(listing, StartingPoint(chosen, commands), report)
     return StartingPoint(chosen, commands)
+
+
+def _report_skipped(listing: ConfigListing, start: StartingPoint, report: LineReport) -> None:
+    """Report a listing that is not used. It is left out if it has a resource that nothing else defines."""
+    report.note(listing.first_line, Text("this output of pcs is skipped."))
+    known_names = {word for command in start.commands for word in command.words}
+    if start.listing:
+        if start.listing.is_whole and start.listing.first_line.number > listing.first_line.number:
+            return  # the later one shows what has become of its resources
+        known_names.update(start.listing.primitives())
+    for name, line in listing.primitives().items():
+        if name not in known_names:
+            report.leave_out(line, Text("No command creates this resource, and its listing is skipped."))
 
 
 def _without_listings(text: str, listings: Sequence[ConfigListing]) -> str:

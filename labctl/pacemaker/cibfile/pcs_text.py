@@ -14,6 +14,7 @@ from labctl.pacemaker.cibfile import (
     conversion,
     foreign,
     fragment,
+    left_out,
     pcs_config,
     pcs_nodes,
     pcs_stand_ins,
@@ -78,7 +79,12 @@ class PcsScript:
         for command in start.commands:
             self._read(command)
         self._files.push_remaining()
+        left_out.report_misspelt_calls(text, self.report)
         self.report.raise_if_refused()
+        # A corosync.conf that the text only shows is the one that pcs has created or listed.
+        is_conf_from_pcs = self._setup or (self._listed_cib and self._listed_cib.corosync_conf)
+        if not corosync_conf and (not is_conf_from_pcs or left_out.WRITES_COROSYNC_CONF.search(text)):
+            left_out.report_corosync_conf(text, self.report)
 
         known_nodes = self._known_nodes(corosync_conf)
         self._has_node_list = bool(known_nodes)
@@ -113,7 +119,8 @@ class PcsScript:
 
     def _finished(self, cib: CibFile) -> CibFile:
         """Add the notes on the text's lines and, if it has no list of nodes, the nodes that it names."""
-        cib = replace(cib, notes=(*self.report.notes(), *cib.notes), syntax="pcs")
+        notes = (*self.report.notes(), *cib.notes)
+        cib = replace(cib, notes=notes, left_out=self.report.omissions(), syntax="pcs")
         return cib if self._has_node_list else fragment.with_named_nodes(cib)
 
     def _read(self, command: ShellCommand) -> None:

@@ -54,16 +54,21 @@ def lines(text: str, report: LineReport) -> list[InputLine]:
     recognized as a command if it has a known program, as in `# pcs …`.
     """
     rows = _plain_rows(text, report)
-    has_call_without_prompt = any(BARE_CALL.match(row) for row in rows)
-    is_script = text.startswith("#!") or has_call_without_prompt
+    bare_calls = sum(bool(BARE_CALL.match(row)) for row in rows)
+    is_script = text.startswith("#!") or bare_calls > 0
     all_lines = list(_input_lines(rows, first_number=1, has_root_prompt=not is_script))
     is_root_session = any(line.prompt == "root" for line in all_lines)
+    commented_changes = [line for line in all_lines if COMMENTED_CHANGE.match(line.text)]
+    # If most calls follow a #, the text is more likely a session in which a few have lost their prompt.
+    may_be_session = not text.startswith("#!") and len(commented_changes) > bare_calls > 0
     result = []
     for line in all_lines:
         if any(len(part.text) > MAX_LINE for part in (line, *line.document)):
             report.record_refusal(line, Text("It is longer than {limit} characters.", limit=MAX_LINE))
         elif not line.text.lstrip().startswith("#"):
             result.append(line)
+        elif may_be_session and COMMENTED_CHANGE.match(line.text):
+            report.leave_out(line, Text("It was read as a comment, because other commands have no prompt."))
         elif COMMENTED_CHANGE.match(line.text):  # e.g. `# pcs resource create …` in a script
             report.note(line, Text("read as a comment."))
         elif is_root_session:

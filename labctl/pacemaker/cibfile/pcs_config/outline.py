@@ -49,9 +49,13 @@ class ConfigListing:
         """Whether it reaches from the nodes to the properties, which every running cluster has."""
         return bool(self.node_names("Pacemaker Nodes") and self.section("Cluster Properties"))
 
-    @property
-    def has_resources(self) -> bool:
-        return any(RESOURCE.fullmatch(entry.text) and "=" in entry.text for entry in self.entries())
+    def primitives(self) -> dict[str, InputLine]:
+        """The first line of each primitive, by its id."""
+        return {
+            entry.text.split()[1]: entry.line
+            for entry in self.entries()
+            if RESOURCE.fullmatch(entry.text) and "=" in entry.text
+        }
 
     def section(self, heading: str) -> ListingEntry | None:
         for section in self.sections:
@@ -77,7 +81,7 @@ def listings(text: str) -> list[ConfigListing]:
     for number, row in enumerate(text.translate(transcript.SPACES).split("\n"), 1):
         finder.read_row(number, row.expandtabs().rstrip())
     finder.end_section()
-    return [listing for listing in finder.listings if listing.is_whole or listing.has_resources]
+    return [listing for listing in finder.listings if listing.is_whole or listing.primitives()]
 
 
 @dataclass

@@ -18,6 +18,7 @@ from labctl.pacemaker.cibfile.pcs_config.entries import (
 )
 
 TAGS = {"Resource": "primitive", "Group": "group", "Clone": "clone", "Master": "clone", "Bundle": "bundle"}
+AGENT_CLASSES = ("ocf", "lsb", "heartbeat", "stonith", "upstart", "service", "systemd", "nagios")
 MEMBER_TAGS = {
     "resources": ("primitive", "group", "clone", "bundle"),
     "clone": ("primitive", "group"),
@@ -161,7 +162,7 @@ def _make_promotable(configuration: CibConfiguration, clone: ET.Element) -> None
 
 
 def _is_complete(resource: ET.Element) -> bool:
-    """Whether a primitive has its agent, and a group or clone its members."""
+    """Whether a primitive has an agent of a known class, and a group or clone its members."""
     if resource.tag == "primitive":
-        return "class" in resource.attrib and "type" in resource.attrib
+        return resource.get("class") in AGENT_CLASSES and "type" in resource.attrib
     return resource.tag == "bundle" or resource.find(".//primitive") is not None

@@ -1,0 +1,108 @@
+"""Names the words of a configuration that have no effect, because they are misspelt or name no node.
+
+Pacemaker ignores them, too, so the predictions hold. But they are predictions for another cluster than the
+one that the author had in mind.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from xml.etree import ElementTree as ET
+
+from labctl.base.spelling import closest
+from labctl.base.text import Joined, Text, listed
+from labctl.diagnose.audit.simulation.baseline import Baseline
+from labctl.labfile.parser.properties import KNOWN as PROPERTIES
+from labctl.pacemaker.agents.catalog import built_in_types
+from labctl.pacemaker.cib.configuration import META, PARAMETERS
+from labctl.pacemaker.cib.policy import fence_hosts, plugin_hosts
+
+MOST_NAMES = 10
+# Pacemaker's include/crm/common/options.h, and the older names of the options for promotion.
+META_OPTIONS = frozenset({
+    "allow-migrate", "allow-unhealthy-nodes", "clone-max", "clone-min", "clone-node-max",
+    "container-attribute-target", "critical", "enabled", "failure-timeout", "globally-unique", "interleave",
+    "interval", "interval-origin", "is-managed", "maintenance", "master-max", "master-node-max",
+    "migration-threshold", "multiple-active", "notify", "on-fail", "ordered", "priority", "promotable",
+    "promoted-max", "promoted-node-max", "provides", "record-pending", "remote-addr", "remote-allow-migrate",
+    "remote-connect-timeout", "remote-node", "remote-port", "requires", "resource-stickiness", "role",
+    "start-delay", "target-role", "timeout",
+})  # fmt: skip
+# The parameters from which the audit learns which nodes a device fences, and when.
+DEVICE_PARAMETERS = frozenset({
+    "delay", "hostlist", "hostname", "pcmk_delay_base", "pcmk_delay_max", "pcmk_host_check", "pcmk_host_list",
+    "pcmk_host_map",
+})  # fmt: skip
+# The words that cluster properties and meta-attributes take as values, in lower case.
+OPTION_VALUES = frozenset({
+    "block", "demote", "false", "fence", "fencing", "freeze", "ignore", "infinity", "master", "nothing",
+    "promoted", "quorum", "restart", "slave", "standby", "started", "stop", "stopped", "suicide", "true",
+    "unfencing", "unpromoted",
+})  # fmt: skip
+OPERATIONS = frozenset({"demote", "monitor", "promote", "start", "stop"})
+
+
+def unknown_name_notes(baseline: Baseline) -> Iterator[str]:
+    """Yield a sentence for the words that seem to be misspelt, and one for the hosts that are no nodes."""
+    suggestions = {}
+    for word, keywords in dict.fromkeys(_words_to_check(baseline)):
+        if word not in keywords and (near := closest(word, keywords)):
+            suggestions[word] = near
+    misspelt = [
+        Joined("", [word, Text(" (did you mean {near}?)", near=near)]) for word, near in suggestions.items()
+    ]
+    if misspelt:
+        yield Text(
+            "These words are unknown, and have no effect: {names}.", names=Joined(", ", misspelt[:MOST_NAMES])
+        )
+    if hosts := _unknown_hosts(baseline):
+        yield Text(
+            "The fencing configuration names hosts that are not in the cluster: {names}.",
+            names=listed(hosts, MOST_NAMES),
+        )
+
+
+def _words_to_check(baseline: Baseline) -> Iterator[tuple[str, frozenset[str]]]:
+    """Yield each word of the configuration that should be a keyword, with the keywords for its place."""
+    configuration = baseline.cluster.configuration
+    yield from _option_words(configuration.properties(), PROPERTIES)
+    for options in configuration.element.iter(META):
+        yield from _option_words(_pairs(options), META_OPTIONS)
+    for operation in configuration.element.iter("op"):
+        yield operation.get("name", ""), OPERATIONS
+        for options in operation.iter(PARAMETERS):  # pcs and crmsh put an unknown attribute here
+            yield from _option_words(_pairs(options), META_OPTIONS)
+    for device in baseline.fencer.devices.values():
+        for name in device.options:
+            yield name.lower(), DEVICE_PARAMETERS
+    for primitive in configuration.primitives():
+        agent, behavior = configuration.agent(primitive), baseline.agents.behavior(primitive.get("id", ""))
+        if agent.standard == "ocf" and not behavior.source:
+            yield agent.type, built_in_types()
+        for name in configuration.declared(primitive, PARAMETERS):
+            yield name, behavior.deciding_parameters
+
+
+def _option_words(options: Mapping[str, str], names: frozenset[str]) -> Iterator[tuple[str, frozenset[str]]]:
+    """Yield the name of each option, and its value if it is one of Pacemaker's that takes a keyword."""
+    for name, value in options.items():
+        yield name, names
+        takes_any_word = name in ("cluster-name", "remote-node", "remote-addr")
+        if name in names and not takes_any_word and value.lower() not in OPTION_VALUES:
+            yield value, OPTION_VALUES
+
+
+def _pairs(options: ET.Element) -> dict[str, str]:
+    return {pair.get("name", ""): pair.get("value", "") for pair in options.iterfind("nvpair")}
+
+
+def _unknown_hosts(baseline: Baseline) -> list[str]:
+    """Return the hosts in the fence devices' lists and delays, and in fencing levels, that are no nodes."""
+    fencer, cluster = baseline.fencer, baseline.cluster
+    hosts = [target for target in fencer.setup.topology if "%" not in target]  # the others are patterns
+    for device in fencer.devices.values():
+        hosts += [*fence_hosts(device.options), *plugin_hosts(device.options)]
+        hosts += re.findall(r"(?<![^\s;])([^\s;:]+):", device.options.get("pcmk_delay_base", ""))
+    nodes = {node.lower() for node in (*cluster.nodes, *cluster.guests)}
+    return [host for host in dict.fromkeys(hosts) if host.lower() not in nodes]

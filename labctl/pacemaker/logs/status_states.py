@@ -40,6 +40,7 @@ LISTS_INACTIVE = re.compile(r"(?i)(?:Full list of|Inactive) resources")
 PRIMARY_ROLES = ("Promoted", "Master", "Masters")
 REPLICA_ROLES = ("Unpromoted", "Slave", "Slaves")
 ACTIVE_ROLES = ("Started", *PRIMARY_ROLES, *REPLICA_ROLES)
+LONE_PRIMARY = re.compile(rf"(?:{'|'.join(PRIMARY_ROLES)}): \[ \S+ \]")
 INTENDED = re.compile("disabled|target-role")
 # What only a line with a state has: an agent, the heading of a clone, or a word that crm_mon capitalizes.
 LOOKS_LIKE_STATE = re.compile(
@@ -72,6 +73,7 @@ class StateReader:
         self.events: list[tuple[StatusItem, LoggedEvent]] = []
         self.unknown: list[tuple[StatusItem, str]] = []
         self._previous_text = ""
+        self._online_nodes: set[str] = set()
         self._clone = ""  # the content of the latest clone, or the id of the latest bundle
         self._first_replicas: dict[str, StatusItem] = {}  # by clone
         self._accounted_for: set[str] = set()  # the clones that have a primary, may have one, or need none
@@ -94,6 +96,7 @@ class StateReader:
             if clone not in self._accounted_for:
                 self.events.append((item, StatusProblem("unpromoted", "", clone)))
         self._clone, self._first_replicas, self._accounted_for = "", {}, set()
+        self._online_nodes = set()
 
     def _events_of(self, item: StatusItem) -> Iterator[LoggedEvent]:
         """Yield the events of one item, which the first pattern that matches it decides."""
@@ -133,6 +136,7 @@ class StateReader:
         label, is_intended = match["label"], bool(INTENDED.search(match["remark"] or ""))
         nodes = [name for name in match["nodes"].split() if not name.startswith("(")]  # without their ids
         if label in ("Online", "RemoteOnline"):
+            self._online_nodes.update(nodes)
             yield Logged()
         elif label in ("OFFLINE", "RemoteOFFLINE"):
             yield from (StatusProblem("offline", node) for node in nodes)
@@ -142,11 +146,18 @@ class StateReader:
             for node in nodes[:1]:
                 yield StatusRunning(self._clone, node, label in PRIMARY_ROLES, item.is_dated)
         elif label == "Stopped" and self._clone:
-            # Active instances are listed first, so none runs if this directly follows the heading.
-            if RESOURCE_SET.match(self._previous_text) and not is_intended:
-                yield StatusProblem("stopped", "", self._clone)
+            if not is_intended:
+                yield from self._read_stopped_instances(item, nodes)
         elif label not in ("GuestOnline", "Containers"):
             self._add_unknown_instance(item)
+
+    def _read_stopped_instances(self, item: StatusItem, nodes: list[str]) -> Iterator[LoggedEvent]:
+        """Read the nodes on which a clone is stopped. crm_mon lists them after the active instances."""
+        if RESOURCE_SET.match(self._previous_text):  # no instance is active
+            yield StatusProblem("stopped", "", self._clone)
+        elif LONE_PRIMARY.match(self._previous_text) and self._online_nodes.intersection(nodes):
+            # No replica runs, and the status does not say whether it has failed or is banned from the node.
+            self.unknown.append((item, ""))
 
     def _read_primitive(self, item: StatusItem, match: re.Match[str]) -> Iterator[LoggedEvent]:
         """Read whether a primitive is blocked, has failed, runs, or is stopped without being disabled."""

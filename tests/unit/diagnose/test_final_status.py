@@ -125,6 +125,18 @@ def test_a_list_of_active_resources_is_an_all_clear_only_if_it_has_them_all(tmp_
     assert (overview_of(tmp_path, text).not_judged is None) == is_all_clear
 
 
+@pytest.mark.parametrize(
+    ("lines", "nodes", "is_all_clear"),
+    [
+        (["Promoted: [ ash ]", "Stopped: [ fir ]"], "Online: [ ash fir ]", False),
+        (["Promoted: [ ash ]", "Stopped: [ fir ]"], "Node fir: standby\n  * Online: [ ash ]", True),
+        (["Promoted: [ ash ]", "Unpromoted: [ fir ]", "Stopped: [ oak ]"], "Online: [ ash fir oak ]", True),
+    ],
+)
+def test_a_primary_without_a_replica_gets_no_all_clear(tmp_path, lines, nodes, is_all_clear):
+    assert (overview_of(tmp_path, status(CLONE, *lines, nodes=nodes)).not_judged is None) == is_all_clear
+
+
 def test_a_file_that_is_not_read_rules_out_an_all_clear(tmp_path):
     (tmp_path / "status").write_text(status(PRIMITIVE + "Started fir"))
     (tmp_path / "later.xml").write_text("<crm_mon version='2.1.5'></crm_mon>")

@@ -1,0 +1,4 @@
+agent: clvm
+providers: [heartbeat]
+source: resource-agents, heartbeat/clvm
+uses: [/dev/misc/dlm-control]

@@ -22,6 +22,7 @@ from labctl.diagnose.audit.reproduce import FaultLab
 from labctl.diagnose.audit.rules.stopped import STOPPED
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.failures import Failures
+from labctl.diagnose.audit.unknown_names import unknown_name_notes
 from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict
 from labctl.diagnose.audit.waivers import Waiver
 from labctl.diagnose.audit.weaknesses import Weakness, weaknesses
@@ -110,7 +111,12 @@ class AuditSummary:
             interrupted=interrupted,
             planned=self._planned,
             examined=self._examined,
-            assumptions=[*self._unused_waivers(), *self._version_note(), *self._assumptions()],
+            assumptions=[
+                *unknown_name_notes(run.baseline),  # the terminal shows only the first two
+                *self._unused_waivers(),
+                *self._version_note(),
+                *self._assumptions(),
+            ],
             scheduler=self._scheduler_version,
             not_judged=None if interrupted else self._not_judged(verdicts),
             services=[service.id for service in run.baseline.services],

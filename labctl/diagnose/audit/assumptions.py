@@ -7,12 +7,10 @@ from collections.abc import Iterator
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.fencer import Fencer
-from labctl.diagnose.audit.unknown_names import unknown_name_notes
 
 
 def assumptions(baseline: Baseline) -> Iterator[str]:
     """Yield a sentence for each assumption, beginning with those that are particular to this input."""
-    yield from unknown_name_notes(baseline)
     running = {service.id for service in baseline.services}
     if idle := [name for name in baseline.tops if name not in running]:
         yield Text("These resources do not run, and are not examined: {names}.", names=listed(idle, 20))

@@ -5,6 +5,7 @@ import pytest
 from labctl.api.audit import audit_saved
 from labctl.base.context import Context
 from labctl.base.errors import BadFile
+from labctl.cli.output.audit_output import MOST_ASSUMPTIONS
 from tests.rig.cib_states import clone, colocation, location, order
 from tests.rig.flawed_clusters import NODES, FlawedCluster, disk, power_switch, resource
 from tests.rig.misspellings import CRMSH_LISTING, PCS_CONFIG, PCS_SESSION, misspellings
@@ -65,7 +66,10 @@ def test_a_misspelt_word_keeps_the_verdict_or_is_named(audit, text):
         except BadFile as error:
             answer, is_same = [error.details], False
         else:
-            answer = [*result.assumptions, *(finding.message for finding in result.findings)]
+            answer = [
+                *result.assumptions[:MOST_ASSUMPTIONS],
+                *(finding.message for finding in result.findings),
+            ]
             answer += [result.not_judged.message] if result.not_judged else []
             is_same = (result.ok, verdicts(result)) == (original.ok, verdicts(original))
         is_named = wrong.word in " ".join(answer) or f"Line {wrong.line} (" in " ".join(answer)
@@ -74,7 +78,9 @@ def test_a_misspelt_word_keeps_the_verdict_or_is_named(audit, text):
 
 def test_options_and_hosts_without_an_effect_are_named_first(audit):
     device = resource("pdu", "fence_apc", pcmk_host_list="n1 n2 n33", pcmk_dealy_max="5")
-    result = audit(FlawedCluster(devices=[device], properties={"stonith_enabeld": "false"}))
+    result = audit(
+        FlawedCluster(devices=[device], properties={"stonith_enabeld": "false", "dc_version": "1.1.23"})
+    )
     words, hosts = result.assumptions[:2]
     assert ("stonith-enabeld" in words, "pcmk_dealy_max" in words, "n33" in hosts) == (True, True, True)
 
@@ -110,6 +116,7 @@ def shared_volume():
     [
         (lambda: disk(fstype="gfs2"), power_switch, "false", "down"),
         (shared_volume, power_switch, "false", "down"),
+        (lambda: resource("clvmd", "ocf:heartbeat:clvm"), power_switch, "false", "down"),
         (
             lambda: disk(fstype="ocfs2"),
             lambda: resource("pdu", "fence_apc", pcmk_host_list="n1"),

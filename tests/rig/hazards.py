@@ -49,7 +49,7 @@ HAZARDS = {
     ),
     "no role": Hazard("constraint.role", "redis", "with Promoted", "with"),
     "mount before promotion": Hazard("constraint.missing", "nfs-drbd", "order promote", "order start", True),
-    "mount elsewhere": Hazard("constraint.missing", "nfs-drbd", "pcs constraint colocation", "#", True),
+    "mount elsewhere": Hazard("constraint.missing", "nfs-drbd", "pcs constraint colocation", "#"),
     "order in a group": Hazard("constraint.missing", "nfs-drbd", "fsid=1", "fsid=1 --before volume"),
     "lone address": Hazard(
         "constraint.missing", "lustre", "", "pcs resource create address IPaddr2 ip=203.0.113.9"

@@ -132,7 +132,7 @@ class FixProver:
         self._examine_counterparts(new)
         if reason := objection(old, new, findings):
             return FixProof(reason)
-        exposures = new_exposures(old, new)
+        exposures = new_exposures(old, new, findings)
         if reason := spread_objection(new.baseline, exposures):
             return FixProof(reason)
         fenced_along = tuple(dict.fromkeys(exposure.service for exposure in exposures))

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from labctl.diagnose.audit.defects import ClusterDefects
+from labctl.diagnose.audit.findings import CauseGroup
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.failures import MEMBERSHIP_KINDS, single_failures
 from labctl.diagnose.audit.verdicts import ScenarioVerdict
-from labctl.diagnose.audit.weaknesses import weaknesses
 
 
 class Exposure(NamedTuple):
@@ -24,12 +24,13 @@ class Exposure(NamedTuple):
     is_by_fencing: bool = False
 
 
-def new_exposures(old: AuditRun, new: AuditRun) -> list[Exposure]:
-    """Compare the examined single failures of a changed cluster with those of the original.
+def new_exposures(old: AuditRun, new: AuditRun, findings: Sequence[CauseGroup]) -> list[Exposure]:
+    """List the services that a single failure affects after the fix of these findings, but not before.
 
-    This examines the failures that the original lacks. Raises LabError.
+    Failures that the original audit has skipped are simulated for the comparison. Raises LabError.
     """
-    candidates = list(_interruptions(old, new))
+    fixed_weaknesses = [weakness for finding in findings for weakness in finding.weaknesses]
+    candidates = list(_interruptions(old, new, ClusterDefects(old.baseline, fixed_weaknesses)))
     old_failures = {failure.key: (failure,) for failure in single_failures(old.baseline)}
     keys = dict.fromkeys(scenario.key for _, scenario in candidates)
     old.complete([old_failures[key] for key in keys if key in old_failures])
@@ -44,9 +45,10 @@ def new_exposures(old: AuditRun, new: AuditRun) -> list[Exposure]:
     return exposures
 
 
-def _interruptions(old: AuditRun, new: AuditRun) -> Iterator[tuple[str, ScenarioVerdict]]:
-    """Yield each service and single failure that interrupts it after the fix, unless the fix is blameless."""
-    defects = ClusterDefects(old.baseline, weaknesses(old))
+def _interruptions(
+    old: AuditRun, new: AuditRun, fixed_defects: ClusterDefects
+) -> Iterator[tuple[str, ScenarioVerdict]]:
+    """Yield each service with each single failure that interrupts it after the fix, if the fix may be why."""
     moved = _moved_services(old.baseline, new.baseline)
     for scenario in new.verdicts.values():
         if scenario.is_pair or scenario.is_after_failover:
@@ -57,8 +59,8 @@ def _interruptions(old: AuditRun, new: AuditRun) -> Iterator[tuple[str, Scenario
             is_own_failure = failure.is_operation and new.baseline.cluster.top(failure.target) == service
             if verdict.outcome == "unaffected" or is_own_failure:
                 continue
-            if defects.of_service(service):
-                continue  # it only seemed to be unaffected, because the CIB lacked what it needs
+            if fixed_defects.of_service(service):
+                continue  # it only seemed unaffected, because the CIB lacked the dependency that the fix adds
             if failure.kind in MEMBERSHIP_KINDS and service in moved:
                 continue  # the loss of its new node takes the place of that of its old one
             yield service, scenario

@@ -204,7 +204,8 @@ def _missing_constraint_breach(
     """Report that a primitive lacks constraints with its provider, and propose them if that is safe."""
     cluster = baseline.cluster
     is_promotable = bool(cluster.most_promoted(provider))
-    if any(isinstance(change, AddColocation) for change in missing):
+    lacks_colocation = any(isinstance(change, AddColocation) for change in missing)
+    if lacks_colocation:
         text = Text("{subjects} cannot work without {providers}, but may be placed on another node.")
         if is_promotable:
             text = Text("{subjects} cannot work without {providers}, but may be placed beside a replica.")
@@ -215,8 +216,9 @@ def _missing_constraint_breach(
     text = text.with_values(subjects=user, providers=provider)
     if cluster.top(user) == cluster.top(provider):
         return RuleBreach(user, text, Text("Put {other} earlier in the group.", other=provider))
-    # A second constraint in the opposite direction would form a loop.
-    is_safe = is_provider_certain and not _depends_on(baseline, cluster.top(provider), cluster.top(user))
+    would_form_loop = _depends_on(baseline, cluster.top(provider), cluster.top(user))
+    # With a colocation, a failure of the user moves the provider, which a verified fix must not cause.
+    is_safe = is_provider_certain and not lacks_colocation and not would_form_loop
     advice = Joined(" ", [_advice_for(change, is_promotable=is_promotable) for change in missing])
     return RuleBreach(user, text, advice, missing if is_safe else ())
 

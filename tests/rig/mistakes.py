@@ -38,8 +38,9 @@ class Mistake:
     def id(self) -> str:
         return f"{self.exercise.word}:{self.change}"
 
-    def is_named_in(self, text: str) -> bool:
-        return any(re.search(rf"(?<![A-Za-z0-9]){re.escape(mark)}(?![0-9_])", text) for mark in self.marks)
+
+def has_mark(text: str, marks: Iterable[str]) -> bool:
+    return any(re.search(rf"(?<![A-Za-z0-9]){re.escape(mark)}(?![0-9_])", text) for mark in marks)
 
 
 def mistakes(exercise: Exercise, variables: Mapping[str, str], seed: int) -> Iterator[Mistake]:

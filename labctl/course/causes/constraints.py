@@ -7,14 +7,20 @@ correct colocation. Repeating the simulation without that constraint shows whose
 from __future__ import annotations
 
 import contextlib
+import copy
 from collections.abc import Collection
+from dataclasses import replace
+from itertools import permutations
 
 from labctl.base.errors import LabError
+from labctl.base.threads import SharedResults
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck
+from labctl.course.checks.evaluate import evaluate
+from labctl.course.checks.evaluator import cluster_nodes
 from labctl.course.checks.fact_checks import ExerciseFacts
-from labctl.course.checks.scheduler_checks import passes_without
 from labctl.course.environment import ExerciseEnv
-from labctl.course.files.check_types import SchedulerCheck
+from labctl.course.files.check_types import Check
+from labctl.pacemaker.scheduler.what_if import remove_constraints
 
 
 def failures_due_to_other_tasks(
@@ -22,39 +28,39 @@ def failures_due_to_other_tasks(
 ) -> dict[str, str]:
     """Return, by the id of each such check, the id of the failed check whose constraint is at fault."""
     causes: dict[str, str] = {}
-    for failure in evidence.failures:
-        for other in evidence.failures:
-            constraints = _constraints_of_other_task(evidence, failure, other)
-            if failure.id in causes or not constraints or not isinstance(failure.check, SchedulerCheck):
-                continue
+    for failure, other in permutations(evidence.failures, 2):
+        constraints = _constraints_of_other_task(evidence, failure, other)
+        if constraints and failure.id not in causes:
             with contextlib.suppress(LabError):  # without an answer, the check keeps its own verdict
-                if passes_without(env, observed, failure.check, constraints):
+                if _passes_without(env, observed, failure.check, constraints):
                     causes[failure.id] = other.id
     return causes
 
 
 def _constraints_of_other_task(evidence: CheckEvidence, failure: FailedCheck, other: FailedCheck) -> set[str]:
     """Return the ids of the student's constraints that the other check tests and this one depends on."""
-    check, other_check = failure.check, other.check
-    if not (isinstance(check, SchedulerCheck) and isinstance(other_check, SchedulerCheck)):
-        return set()
-    tag = _tested_constraint(other_check, evidence.hostnames)
-    if check.task == other_check.task or tag == _tested_constraint(check, evidence.hostnames):
+    tag = failure.check.tested_constraint(evidence.hostnames)
+    other_tag = other.check.tested_constraint(evidence.hostnames)
+    if not tag or not other_tag or tag == other_tag or failure.check.task == other.check.task:
         return set()
     words = evidence.vocabulary.check_words
-    shared_names = words[failure.id] & words[other.id] & evidence.work.resource_ids
+    shared_resources = words[failure.id] & words[other.id] & evidence.work.resource_ids
     return {
         setting.owner
         for setting in evidence.work.new_settings
-        if setting.tag == tag and setting.value in shared_names
+        if setting.tag == other_tag and setting.value in shared_resources
     }
 
 
-def _tested_constraint(check: SchedulerCheck, nodes: Collection[str]) -> str:
-    """Return the tag of the kind of constraint that the check's expectations are about; "" if none."""
-    if check.steps:
-        return "rsc_order"
-    places = set(check.where.values()) - {"somewhere", "nowhere"}
-    if check.moved or check.stopped or not places.issubset(nodes):
-        return "rsc_colocation"
-    return "rsc_location" if places or check.prefers or check.scores or check.may or check.never else ""
+def _passes_without(
+    env: ExerciseEnv, observed: ExerciseFacts, check: Check, constraints: Collection[str]
+) -> bool:
+    """Whether the check would pass if the CIB lacked the constraints with these ids. Raises LabError."""
+    members = cluster_nodes(observed, check)
+    if not members:
+        return False
+    cib = copy.deepcopy(observed.cib(env.node(members[0])))
+    remove_constraints(cib, constraints)
+    imagined = replace(observed, cibs=SharedResults())
+    imagined.cibs.get(members[0], lambda: cib)  # stores it, so that the check does not ask the node
+    return not any(result.failed for result in evaluate(env, imagined, check))

@@ -75,7 +75,7 @@ class Lead:
 class CheckEvidence:
     """The failed checks of one grading, and the student's work that may explain them.
 
-    failures: in the order of their tasks.
+    failures: in the order of their tasks.  units: the family's systemd units by logical name.
     hostnames: by node.  attributes: the names of the cluster's node attributes.
     power_losses: when each node has last lost unsynced writes in this attempt, in seconds since the epoch.
     """
@@ -84,6 +84,7 @@ class CheckEvidence:
     failures: Sequence[FailedCheck]
     work: StudentWork
     hostnames: Mapping[str, str]
+    units: Mapping[str, str] = field(default_factory=dict)
     attributes: frozenset[str] = frozenset()
     power_losses: Mapping[str, float] = field(default_factory=dict)
 

@@ -73,6 +73,7 @@ def explain(
         vocabulary,
         failures,
         work,
+        units=env.units,
         hostnames={node.name: node.hostname for node in observed.lab.nodes},
         attributes=frozenset(name for view in clusters for _, name, _ in view.attributes),
         power_losses=power_losses.of_attempt(env, observed, reads_logs=since is not None),

@@ -10,7 +10,6 @@ from labctl.base.text import MappedText, Text, printable
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.shown import ClusterReport
 from labctl.course.causes.words import words
-from labctl.course.files.check_types import ClusterCheck, LinksCheck, Proof, QuorumCheck, UnitCheck
 from labctl.diagnose.checks.result import in_node
 from labctl.pacemaker.logs.lines import LogLine, parse_line
 from labctl.pacemaker.logs.messages import is_pacemaker, unknown_error
@@ -23,21 +22,14 @@ SHORTEST_NAME = 5
 
 def of_failed_services(evidence: CheckEvidence, failure: FailedCheck) -> list[ClusterReport]:
     """Report the error of a service that has failed, although the check needs it to run."""
-    errors = [
-        (node, line)
-        for node, work in evidence.work.nodes.items()
-        for unit, log in work.unit_logs.items()
-        if _needs_service(failure, node, unit.removesuffix(".service"))
-        for line in reversed(_errors(log))  # of equally telling lines, the latest still holds
-    ]
+    needed = {evidence.units.get(name, name).removesuffix(".service") for name in failure.check.needed_units}
+    errors = []
+    for node, work in evidence.work.nodes.items():
+        for unit, log in work.unit_logs.items():
+            if node not in failure.passed_on and unit.removesuffix(".service") in needed:
+                # Of equally telling lines, the latest one still holds, so it comes first.
+                errors += [(node, line) for line in reversed(_errors(log))]
     return [_quote(errors)] if errors else []
-
-
-def _needs_service(failure: FailedCheck, node: str, service: str) -> bool:
-    check = failure.check
-    if isinstance(check, UnitCheck):
-        return bool(check.active) and not failure.words_on(node).isdisjoint({service, f"{service}.service"})
-    return service == "corosync" and isinstance(check, ClusterCheck | QuorumCheck | LinksCheck)
 
 
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
@@ -54,7 +46,7 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
             for line in _errors(work.journal)
             if _is_involved(evidence, failure, line)
         ]
-        if isinstance(failure.check, Proof):  # it starts services, and many of them warn at every start
+        if failure.check.starts_services:
             errors = [(node, line) for node, line in errors if weight(line.message) >= ERROR]
         if errors:
             [text], command = _quote(errors)

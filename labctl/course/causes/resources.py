@@ -21,7 +21,6 @@ from labctl.course.checks import intact
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult
 from labctl.course.checks.observe import gather_facts
 from labctl.course.environment import ExerciseEnv
-from labctl.course.files.check_types import CommandCheck, IntactCheck, SchedulerCheck
 from labctl.diagnose import intent
 from labctl.diagnose.checks.failed_actions import FailedOperation, failed_operations
 from labctl.diagnose.checks.obstacles import Diagnoses
@@ -110,11 +109,11 @@ class CauseFinder:
             stopped = [resource for resource in needed if not where(view, resource)]
             if (stopped or failure.is_symptom) and self._of_down_resources:
                 return self._of_down_resources[:MAX_CAUSES]
-            if not (isinstance(check, SchedulerCheck) and check.forget):  # it judges another configuration
+            if check.judges_live_configuration:
                 causes += self._of_stopped(roster, view, stopped)
             for resource, nodes in self._expected_places(roster, view, failure, vocabulary).items():
                 causes += self._of_misplaced(roster, view, resource, nodes, thorough=thorough)
-        if isinstance(check, IntactCheck) and intact.has_stranded_resource(self._observed):
+        if check.needs_movable_resources and intact.has_stranded_resource(self._observed):
             causes += self.bans()
         return [cause for cause in causes if not self._is_prepared(cause)][:MAX_CAUSES]
 
@@ -196,19 +195,18 @@ class CauseFinder:
     ) -> dict[str, list[str]]:
         """Return, by primitive, the nodes on which a check requires it to be able to run."""
         check = failure.check
-        if isinstance(check, SchedulerCheck):
-            places = {name: [node] for name, node in (*check.where.items(), *check.prefers.items())}
-            places |= {name: list(nodes) for name, nodes in check.may.items()}
-            return {
-                resource: [node for node in nodes if node in self._observed.nodes]
-                for name, nodes in places.items()
-                for resource in self._resources_named(roster, view, {self._env.fill(name, shell=False)})
-            }
-        point = vocabulary.point_words(check)
-        nodes = [node for node in self._observed.nodes if node in point]
-        resources = self._resources_named(roster, view, point)
-        is_unambiguous = isinstance(check, CommandCheck) and len(nodes) == len(resources) == 1
-        return {resources[0]: nodes} if is_unambiguous and check.on != tuple(nodes) else {}
+        places = {}
+        for name, nodes in check.expected_places.items():
+            for resource in self._resources_named(roster, view, {self._env.fill(name, shell=False)}):
+                places[resource] = [node for node in nodes if node in self._observed.nodes]
+        if check.point_names_place:
+            point = vocabulary.point_words(check)
+            nodes = [node for node in self._observed.nodes if node in point]
+            resources = self._resources_named(roster, view, point)
+            # If the check runs on the named node, that is its client, and not the resource's place.
+            if len(nodes) == len(resources) == 1 and check.on != tuple(nodes):
+                places[resources[0]] = nodes
+        return places
 
     def _of_misplaced(
         self, roster: Roster, view: ClusterView, primitive: str, nodes: Sequence[str], *, thorough: bool

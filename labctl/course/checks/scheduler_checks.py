@@ -8,7 +8,7 @@ from __future__ import annotations
 import copy
 import itertools
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import LabError
@@ -20,22 +20,12 @@ from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.checks.resource_names import PRIMITIVES, resource_of
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import SchedulerCheck
-from labctl.course.files.roles import with_variables
 from labctl.diagnose.checks.node_names import ineffective_constraints
 from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib import elements
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.scheduler.simulation import Simulation, live_cib, simulate
-from labctl.pacemaker.scheduler.what_if import (
-    can_run,
-    failure,
-    forget,
-    move,
-    never_failed,
-    never_ran,
-    remove_constraints,
-    stop,
-)
+from labctl.pacemaker.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
 
 PARALLEL_SIMULATIONS = 2  # they share one node's processors
 
@@ -61,19 +51,6 @@ def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -
         return []
     said = [check.found.text] if check.found is not None else list(dict.fromkeys(problems))
     return [*said, *ineffective_constraints(cib)]
-
-
-def passes_without(
-    env: ExerciseEnv, observed: ExerciseFacts, check: SchedulerCheck, constraints: Collection[str]
-) -> bool:
-    """Whether the check would pass if the CIB lacked the constraints with these ids. Raises LabError."""
-    members = cluster_nodes(observed, check)
-    if not members:
-        return False
-    node = env.node(members[0])
-    cib = copy.deepcopy(observed.cib(node))
-    remove_constraints(cib, constraints)
-    return not any(_Evaluation(observed, with_variables(check, env.variables), node, cib).answers())
 
 
 def ineffective_constraints_on(node: NodeAccess) -> list[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection, Mapping, Sequence
 from typing import Annotated, Any, ClassVar, Final
 
 from pydantic import AfterValidator, BeforeValidator, Field
@@ -70,7 +71,10 @@ class BaseCheck(Frozen):
     needs_events: it reads the journals, in which the exercise's start must therefore be marked.
     finding_is_cause: it compares a single fact, so a failure needs no search in the student's files.
     uses_service: it makes a service do something, so the service's log may explain a failure.
+    starts_services: many of them warn at every start, so only their errors count.
     depends_on_resources: a stopped or misplaced resource may explain a failure.
+    point_names_place: if its point names one resource and one node, the resource must run there.
+    needs_movable_resources: a ban that leaves a resource no other node fails it.
     topics: words that it is about, besides those in its keys.
     """
 
@@ -78,7 +82,10 @@ class BaseCheck(Frozen):
     needs_events: ClassVar[bool] = False
     finding_is_cause: ClassVar[bool] = True
     uses_service: ClassVar[bool] = False
+    starts_services: ClassVar[bool] = False
     depends_on_resources: ClassVar[bool] = False
+    point_names_place: ClassVar[bool] = False
+    needs_movable_resources: ClassVar[bool] = False
     topics: ClassVar[tuple[str, ...]] = ()
 
     id: Annotated[CheckId, Role.VERBATIM]
@@ -104,3 +111,22 @@ class BaseCheck(Frozen):
     def time_server(self) -> str | None:
         """The node with which chronyd must be synchronised, which takes some seconds after its start."""
         return None
+
+    @property
+    def needed_units(self) -> tuple[str, ...]:
+        """The logical names of the systemd units that must be active. The log of a failed one is quoted."""
+        return ()
+
+    @property
+    def judges_live_configuration(self) -> bool:
+        """Whether the reasons for which the live cluster has stopped a resource also hold for this check."""
+        return True
+
+    @property
+    def expected_places(self) -> Mapping[str, Sequence[str]]:
+        """By the name of a resource, where its keys require it to be able to run."""
+        return {}
+
+    def tested_constraint(self, nodes: Collection[str]) -> str:  # noqa: ARG002 - for subclasses
+        """Return the CIB's tag for the kind of constraint that it tests, or "". nodes: those of the lab."""
+        return ""

@@ -6,7 +6,7 @@ repeats other checks; all other types change nothing.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping, Sequence
 from operator import not_
 from typing import TYPE_CHECKING, Annotated, Final, Literal, Union, get_args
 
@@ -86,6 +86,10 @@ class UnitCheck(BaseCheck):
             raise ValueError(Text("requires the key `active`, `enabled` or both"))
         return self
 
+    @property
+    def needed_units(self) -> tuple[str, ...]:
+        return self.units if self.active else ()
+
 
 class TimeSourceCheck(BaseCheck):
     """chronyd is synchronised to this node."""
@@ -124,6 +128,10 @@ class ClusterCheck(BaseCheck):
     name: Value | None = None
     found: Bilingual | None = None
 
+    @property
+    def needed_units(self) -> tuple[str, ...]:
+        return ("corosync",)
+
 
 class QuorumCheck(BaseCheck):
     """Exactly one partition has quorum; nodes may be off.
@@ -135,6 +143,10 @@ class QuorumCheck(BaseCheck):
 
     type: Literal["quorum"]
     members: Count | None = None
+
+    @property
+    def needed_units(self) -> tuple[str, ...]:
+        return ("corosync",)
 
 
 class FencingCheck(BaseCheck):
@@ -156,6 +168,10 @@ class LinksCheck(BaseCheck):
 
     type: Literal["links"]
     networks: Networks
+
+    @property
+    def needed_units(self) -> tuple[str, ...]:
+        return ("corosync",)
 
 
 class CibCheck(BaseCheck):
@@ -219,6 +235,24 @@ class SchedulerCheck(BaseCheck):
             raise ValueError(Text("`down_count` is larger than the number of nodes in `down`"))
         return self
 
+    @property
+    def judges_live_configuration(self) -> bool:
+        return not self.forget
+
+    @property
+    def expected_places(self) -> Mapping[str, Sequence[str]]:
+        single = {name: [place] for name, place in (*self.where.items(), *self.prefers.items())}
+        return {**single, **self.may}
+
+    def tested_constraint(self, nodes: Collection[str]) -> str:
+        if self.steps:
+            return "rsc_order"
+        places = set(self.where.values()) - {"somewhere", "nowhere"}
+        follows_other_resource = not places.issubset(nodes)
+        if self.moved or self.stopped or follows_other_resource:
+            return "rsc_colocation"
+        return "rsc_location" if places or self.prefers or self.scores or self.may or self.never else ""
+
 
 class CommandCheck(BaseCheck):
     """A read-only command has the expected exit code and output on each node.
@@ -233,6 +267,7 @@ class CommandCheck(BaseCheck):
     finding_is_cause = False
     uses_service = True
     depends_on_resources = True
+    point_names_place = True
 
     type: Literal["command"]
     run: ShellCommand
@@ -358,6 +393,7 @@ class IntactCheck(BaseCheck):
 
     evaluator = "intact.side_effects"
     depends_on_resources = True
+    needs_movable_resources = True
 
     type: Literal["intact"]
     ignore: Names = ()
@@ -408,6 +444,7 @@ class Proof(BaseCheck):
 
     finding_is_cause = False
     uses_service = True
+    starts_services = True
     depends_on_resources = True
 
     type: Literal["again"]

@@ -56,7 +56,8 @@ def marks_of(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes=
         for node, finding in found.items() if isinstance(found, dict) else [(None, found)]:
             results.append(result(observed, point, node, [finding] if finding else [], is_symptom=True))
     failures, hostnames = failed_checks(exercise, results), {node.name: node.hostname for node in LAB.nodes}
-    evidence = CheckEvidence(Vocabulary(exercise, {}), failures, student, hostnames, frozenset(attributes))
+    vocabulary, units = Vocabulary(exercise, {}), {"chronyd": "chrony.service"}
+    evidence = CheckEvidence(vocabulary, failures, student, hostnames, units, frozenset(attributes))
     evidence = replace(evidence, power_losses=dict(power_losses))
     causes = {failure.id: (diagnoses or {}).get(failure.id, []) for failure in failures}
     return of_checks(ExerciseEnv(LAB, None, {}, {}), exercise, apply(evidence, causes, results, LAB.name))

@@ -11,6 +11,7 @@
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py pause [--rounds N] [--json FILE]
     ci/bench.py course [--rounds N] [--json FILE]
+    ci/bench.py proofs [--commit COMMIT] [--rounds N] [--parts EXERCISE,…] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py report [--rounds N] [--json FILE]
@@ -63,6 +64,7 @@ from ci.benchmarks import (
     bench_image,
     bench_pause,
     bench_plain,
+    bench_proofs,
     bench_report,
     bench_scale,
     bench_snapshot,
@@ -89,6 +91,7 @@ BENCHES = (
     "snapshot",
     "pause",
     "course",
+    "proofs",
     "failover",
     "image",
     "report",
@@ -98,6 +101,7 @@ PARTS = {
     "first": bench_first.PARTS,
     "scale": tuple(bench_scale.SIZES),
     "audit": tuple(bench_audit.SIZES),
+    "proofs": bench_proofs.PARTS,
 }
 PLAIN, UP = "bench-plain", "bench-up"
 
@@ -119,6 +123,7 @@ def main() -> int:
             "snapshot": _bench_snapshot,
             "pause": _bench_pause,
             "course": _bench_course,
+            "proofs": _bench_proofs,
             "failover": _bench_failover,
             "image": _bench_image,
             "report": _bench_report,
@@ -141,7 +146,7 @@ def _save(arguments: argparse.Namespace, document: dict[str, Any]) -> None:
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("what", choices=BENCHES)
-    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image and gfs2 1)")
+    parser.add_argument("--rounds", type=int, help="how often each (default: 5; image, gfs2, proofs: 1)")
     parser.add_argument("--nodes", type=int, default=4, help="how many nodes (default: 4)")
     parser.add_argument("--family", default="auto", help="(default: auto)")
     parser.add_argument("--scale", action="store_true", help="then 2, 4, 8 and 16 nodes, without plain")
@@ -150,7 +155,7 @@ def _arguments() -> argparse.Namespace:
     choices = "; ".join(f"for {bench}: {','.join(parts)}" for bench, parts in PARTS.items())
     parser.add_argument("--parts", metavar="PART,…", help=f"measure only these; {choices}")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write every figure there")
-    parser.add_argument("--commit", help="for compare, first, gfs2 and audit: the commit to compare with")
+    parser.add_argument("--commit", help="the commit to compare with")
     parser.add_argument(
         "--idle", type=float, default=bench_compare.IDLE_SECONDS, metavar="SECONDS",
         help="for compare: how long to watch the idle lab (default: %(default).0f)",
@@ -169,7 +174,7 @@ def _arguments() -> argparse.Namespace:
     needs_four_nodes = {"check", "saving", "failover"} & set(arguments.parts)
     if arguments.what == "compare" and needs_four_nodes and arguments.nodes != 4:
         parser.error("the parts check, saving and failover need four nodes; select the others with --parts")
-    arguments.rounds = arguments.rounds or (1 if arguments.what in ("image", "gfs2") else 5)
+    arguments.rounds = arguments.rounds or (1 if arguments.what in ("image", "gfs2", "proofs") else 5)
     return arguments
 
 
@@ -415,6 +420,20 @@ def _bench_pause(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_course(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, bench_course.measure, bench_course.table)
+
+
+def _bench_proofs(arguments: argparse.Namespace) -> dict[str, Any]:
+    this = bench_subject.Subject(lab=UP)
+    family, names = _prepared(this, arguments.family), list(arguments.parts) * arguments.rounds
+    host = {**_host(), "family": family, "nodes": 4, "loads": [bench_table.busy()]}
+    checks, other_checks = bench_proofs.measure(this, family, names), []
+    if arguments.commit:
+        with bench_subject.checked_out(arguments.commit) as other:
+            other.prepare(family)
+            other_checks = bench_proofs.measure(other, family, names, near_misses=False)
+    print(bench_table.caption(host, arguments.rounds), end="\n\n")
+    print(bench_proofs.tables(checks, other_checks))
+    return {"host": host, "this": checks, "other": other_checks}
 
 
 def _bench_image(arguments: argparse.Namespace) -> dict[str, Any]:

@@ -82,6 +82,7 @@ def record_trial(course: Course, attempt: Mistake) -> CauseTrial:
         marks=attempt.marks,
         variables=dict(env.variables),
         hostnames={node.name: node.hostname for node in observed.lab.nodes},
+        units=dict(env.units),
         attributes=frozenset(name for view in clusters for _, name, _ in view.attributes),
         work=work,
         results=tuple(map(RecordedResult.of, results)),

@@ -56,6 +56,7 @@ class CauseTrial(Frozen):
     marks: tuple[str, ...] = ()
     variables: dict[str, str]
     hostnames: dict[str, str]
+    units: dict[str, str]
     attributes: frozenset[str] = frozenset()
     work: StudentWork
     results: tuple[RecordedResult, ...]
@@ -95,7 +96,7 @@ class CauseTrial(Frozen):
         """Return the evidence as the sources of leads get it."""
         failures = explain.failed_checks(self.definition, self.point_results())
         vocabulary = Vocabulary(self.definition, self.variables)
-        evidence = CheckEvidence(vocabulary, failures, self.work, self.hostnames, self.attributes)
+        evidence = CheckEvidence(vocabulary, failures, self.work, self.hostnames, self.units, self.attributes)
         return explain.with_diagnoses(evidence, self._reports())
 
     def explained(self) -> list[PointResult]:

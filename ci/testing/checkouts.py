@@ -25,11 +25,11 @@ class Checkout:
     source: Path = ROOT
     state: Path | None = None
 
-    def labctl(self, *arguments: str) -> RunResult:
-        """Run this version. Raises CommandFailed."""
+    def labctl(self, *arguments: str, check: bool = True) -> RunResult:
+        """Run this version. With `check`, a failure raises CommandFailed."""
         env = {"PYTHONPATH": str(self.source)} | ({"LABCTL_STATE": str(self.state)} if self.state else {})
         argv = [sys.executable, "-P", "-m", "labctl", *arguments]
-        return run(argv, timeout=COMMAND_SECONDS, env=env, cwd=Path("/"))
+        return run(argv, timeout=COMMAND_SECONDS, env=env, cwd=Path("/"), check=check)
 
     def prepare(self, family: str) -> None:
         """Install this version, and build its node image unless that exists."""

@@ -8,7 +8,7 @@ from labctl.api.course.links import other_names
 
 @operation
 def active_elsewhere(lab: LabHandle) -> str | None:
-    """The second lab that holds the active exercise of this lab's course, if there is one."""
+    """Return the name of the second lab that holds this lab's active exercise, if there is one."""
     if not other_names(lab, linked=True):
         return None
     from labctl.api.course.other_labs import working_lab

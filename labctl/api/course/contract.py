@@ -53,7 +53,7 @@ class Contract:
         self._baselines = baselines
 
     def clauses(self, depth: Depth) -> Iterator[Clause]:
-        """The steps in order. Each continues from the lab that the previous one has left."""
+        """Yield the steps in order. Each continues from the lab that the previous one has left."""
         thorough = depth == "thorough"
         if thorough and self._exercise.start not in self._baselines:
             yield Clause("baseline", Text("recording the state without an exercise"), self._record_baseline)
@@ -80,6 +80,7 @@ class Contract:
             yield Clause("finish", Text("finishing the exercise"), self._finishes_cleanly)
 
     def _alternatives(self, *, after: str) -> Iterator[Clause]:
+        """Yield a step for each alternative solution that begins with the `start` or the `solution`."""
         for number, alternative in enumerate(self._exercise.also_right, start=1):
             if alternative.after == after:
                 title = Text("alternative solution {number}: {why}", number=number, why=alternative.why.text)
@@ -132,6 +133,7 @@ class Contract:
             raise ContractBroken(message, details=Joined("\n", map(_describe, unpassed)))
 
     def _accepts(self, alternative: AlsoRight) -> None:
+        """Enter an alternative solution, and raise ContractBroken unless it passes."""
         self._apply(alternative)
         self._passes(proofs=alternative.proofs)
 
@@ -157,6 +159,7 @@ class Contract:
             run_harmless_commands(env, self._exercise)
 
     def _record_baseline(self) -> None:
+        """Remember the start state without an exercise, to which `finish` must return the lab."""
         with connected(self._course.lab) as env:
             env.control.go_to(self._exercise.start)
         self._baselines[self._exercise.start] = self._fingerprint()

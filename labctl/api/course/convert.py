@@ -85,6 +85,7 @@ def exercise_list(
 
 
 def _vm_note(lab: str, description: LabSpec | None) -> str:
+    """Explain what containers cannot do, and how to get VMs. Returns "" for a lab without containers."""
     if description and not description.has_containers:
         return ""
     if error := vm_needs.unsupported():
@@ -95,6 +96,7 @@ def _vm_note(lab: str, description: LabSpec | None) -> str:
 
 
 def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) -> results.Assignment:
+    """Describe an exercise with this lab's names and addresses. node: the one that the student works on."""
     workplace = env.lab.node(node or exercise.workplace)
     modes = {"any", *(spec.mode for spec in env.lab.nodes)}
     if env.is_slow:
@@ -135,6 +137,7 @@ def _example_command(env: ExerciseEnv, exercise: Exercise) -> str | None:
 
 
 def _experiment(env: ExerciseEnv, exercise: Exercise) -> results.ExperimentInfo | None:
+    """Describe a lesson's question and its result so far. Returns None for an ordinary exercise."""
     if exercise.experiment is None:
         return None
     return results.ExperimentInfo(
@@ -145,7 +148,7 @@ def _experiment(env: ExerciseEnv, exercise: Exercise) -> results.ExperimentInfo 
 
 
 def experiment_result(env: ExerciseEnv, exercise: Exercise) -> results.ExperimentResult | None:
-    """None until the experiment of the active lesson has run."""
+    """Return what the active lesson's experiment has measured, or None if it has not run yet."""
     notes = attempt_notes.load(lab_paths(env.lab.name))
     if not (exercise.experiment and notes.prediction and notes.observation):
         return None
@@ -167,7 +170,7 @@ def experiment_result(env: ExerciseEnv, exercise: Exercise) -> results.Experimen
 
 
 def slide(topic: str) -> Text:
-    """The topic of the slides; in Korean, the slide's own heading if the exercise names it."""
+    """Return the topic of the slides. Its Korean text is the slide's own heading, if the topic has one."""
     heading = KOREAN_HEADING.search(topic)
     return InlineTranslation(topic, ko=heading[1] if heading else topic)
 
@@ -175,6 +178,7 @@ def slide(topic: str) -> Text:
 def unavailable(
     exercises: Iterable[Exercise], home: ResolvedLab, existing: needs.Labs, course: Sequence[Exercise]
 ) -> list[results.Unavailable]:
+    """Say for each exercise what the home lab lacks, and which second lab could run it."""
     def entry(exercise: Exercise) -> results.Unavailable:
         other = needs.other_lab(exercise, home.lab, existing, course=course, is_auto=home.is_family_auto)
         lacking, command = needs.unmet(exercise, home.lab), other.command(exercise)
@@ -192,6 +196,7 @@ def unavailable(
 def hints(
     env: ExerciseEnv, exercise: Exercise, shown: Sequence[int], *, exhausted: bool = False
 ) -> results.Hints:
+    """Return the revealed hints. shown: their indexes.  exhausted: none was left to reveal."""
     return results.Hints(
         lab=env.lab.name,
         exercise=exercise.id,
@@ -217,15 +222,17 @@ def solution_step(
 def printed_steps(
     exercise: Exercise, steps: Iterable[ExplainedStep], variables: Mapping[str, str]
 ) -> list[results.SolutionStep]:
-    """The steps as a person types them."""
+    """Return the steps that a person types, without those that only labctl needs."""
     return [solution_step(exercise, step, variables) for step in steps if step.printed]
 
 
 def filled(words: str, variables: Mapping[str, str]) -> Text:
+    """Return a text whose variables are inserted after its translation."""
     return MappedText(words, lambda translated: fill(translated, variables, shell=False))
 
 
 def lesson(exercise: Exercise, fill_text: Callable[[str], Text]) -> results.Lesson | None:
+    """Return the exercise's debrief: what to remember, and a question with its answer."""
     if exercise.debrief is None:
         return None
     return results.Lesson(**{key: fill_text(text.text) for key, text in exercise.debrief})

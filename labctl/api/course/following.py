@@ -50,7 +50,10 @@ def attempt_state(home: LabHandle) -> AttemptState:
 
 @operation
 def running_start(home: LabHandle) -> dict[str, Any] | None:
-    """The exercise that some process is starting now: by language, its Briefing's document with `steps`."""
+    """Return the exercise that any process is starting now, or None if there is none.
+
+    The result has, by language, the document of its Briefing with the `steps` of the start.
+    """
     logs = home.paths.logs
     notice = files.read_object(logs / start_report.NOTICE_FILE)
     if not notice or not files.is_open_in(logs / start_report.NOTICE_LOCK, notice["pid"]):
@@ -60,13 +63,16 @@ def running_start(home: LabHandle) -> dict[str, Any] | None:
 
 @operation
 def shop_view(lab: LabHandle) -> shop.ShopView | None:
-    """The latest measurements of the active lesson's customers; None before its experiment."""
+    """Return the latest measurements of the active lesson's customers, or None before its experiment."""
     return shop.load_view(lab.paths)
 
 
 @operation
 def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
-    """This lab, and those that continue its course. One of `earlier` stays until someone else uses it."""
+    """Return the names of this lab and of the second labs that continue its course.
+
+    earlier: a previous result. Such a lab stays after `finish` has unlinked it, until someone else uses it.
+    """
     student = selection.student_of(home)
     others = [
         other.name
@@ -88,7 +94,10 @@ def continues(course: Course, name: str) -> bool:
 def lab_change(
     course: Course, name: str | None, *, reset: bool = False, other_lab: str | None = None
 ) -> LabOffer | None:
-    """The lab that must be created or started for an exercise: a second lab, or its own if that is off."""
+    """Return the lab that must be created or started for an exercise, or None if it can start at once.
+
+    That is a second lab, or the exercise's own lab if it is powered off.
+    """
     refuse_during_exam(course.lab)
     choice = starting.choose(course.lab, course.directories, name, reset=reset)
     second = starting.offer(choice, reset=reset, other_lab=other_lab)

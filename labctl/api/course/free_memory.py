@@ -129,7 +129,10 @@ def _least_room(estimate: Callable[[int], str], running: Sequence[LabHandle]) ->
 
 
 def _running_labs(home: LabHandle, student: str, *, but: str) -> list[LabHandle]:
-    """The labs of this student's course that may be powered off; the home lab comes last."""
+    """Return the running labs of this student's course that may be powered off, the home lab last.
+
+    but: the name of the lab that is to be started.
+    """
     # `finish` removes a second lab's link to its home, so labs of VMs are also recognized by their names.
     offered_name = re.compile(rf"{second_lab_name(home.name, 'vm')}(-\d+)?")
     labs = []

@@ -30,7 +30,7 @@ def valid_language(name: str) -> Code:
 
 
 def guide(page: str = "day1", language: str = "en") -> results.GuidePage:
-    """The background of a day, or "errata", as Markdown. Raises UsageError."""
+    """Return the background of a day, or the page "errata", as Markdown. Raises UsageError."""
     from labctl.course import guide as pages
 
     code = valid_language(language)
@@ -61,6 +61,7 @@ def lint(paths: Iterable[Path | str] = (), *, context: Context | None = None) ->
 
 
 def _findings(mistakes: Iterable[Mistake]) -> list[results.Finding]:
+    """Convert the linter's mistakes, without repetitions, in the order of their files and lines."""
     return [
         results.Finding(
             file=mistake.where.file,

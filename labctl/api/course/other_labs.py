@@ -25,7 +25,7 @@ from labctl.labfile.model import LabSpec
 
 
 def states(lab: LabHandle, *, linked: bool = False) -> Iterator[tuple[LabHandle, CourseProgress]]:
-    """The other labs with their course state, as far as it can be read. linked: see other_names()."""
+    """Yield each other lab with its course state, if that can be read. linked: see other_names()."""
     for name in other_names(lab, linked=linked):
         other = LabHandle(name, lab.context)
         try:
@@ -38,14 +38,14 @@ def states(lab: LabHandle, *, linked: bool = False) -> Iterator[tuple[LabHandle,
 
 
 def working_lab(home: LabHandle) -> LabHandle:
-    """The lab that holds the active exercise: a second lab that continues the course, or else this one."""
+    """Return the lab with the active exercise: a second lab that continues the course, or else `home`."""
     recovery.recover(home)
     linked = states(home, linked=True)
     return next((other for other, state in linked if state.active and state.home == home.name), home)
 
 
 def home_of(lab: LabHandle, state: CourseProgress) -> LabHandle:
-    """The lab from which the course came to this one, if it still exists; or else this one."""
+    """Return the home lab of a second lab. Without an existing one, the lab is its own home."""
     home = LabHandle(state.home, lab.context) if state.home else lab
     return home if home.exists else lab
 
@@ -88,7 +88,7 @@ def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
 def require_usable(
     home: LabHandle, exercise: Exercise, student: str, name: str, suggested: needs.OtherLab
 ) -> None:
-    """Raises UsageError if a lab of this name exists, and the student cannot do the exercise there."""
+    """Raise UsageError if a lab of this name exists, and the student cannot do the exercise there."""
     existing = candidates(home, student)
     if name not in existing:
         return

@@ -39,7 +39,7 @@ class Chapter:
 
 @dataclass(frozen=True)
 class BookContents:
-    """stages: the ids on the beginners' path, by the title of its parts."""
+    """The course as a book. stages: the ids on the beginners' path, by the title of each of its parts."""
 
     chapters: list[Chapter]
     stages: dict[str, list[str]]
@@ -54,7 +54,7 @@ def read(
     examples: bool = False,
     courses: Iterable[Path | str] = (),
 ) -> Handout:
-    """The text of an exercise, a day or "path"; by default of all exercises. Nothing is changed or recorded.
+    """Return the text of an exercise, a day or "path", by default of all. Nothing is changed or recorded.
 
     family: by default that of the lab, if it exists and the user may read it. Raises UsageError, BadFile.
     """
@@ -124,7 +124,7 @@ def first_briefing(lab: LabHandle, name: str, directories: Sequence[Path]) -> re
 
 
 def contents(context: Context) -> BookContents:
-    """The built-in course with its answers, for each family that `up` may choose."""
+    """Return the built-in course with its answers, for each family that `up` may choose."""
     course = load_catalog(context, [])
     sheets = _sheets_by_family(course.exercises)
     chapters = [

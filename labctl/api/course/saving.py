@@ -94,6 +94,7 @@ class Replacement:
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:
+        """Wrap the replacement: commit it if the block succeeds, and roll it back otherwise."""
         with undo.running(self._transaction):
             try:
                 self._begin()
@@ -106,6 +107,7 @@ class Replacement:
                 self._conclude()
 
     def _begin(self) -> None:
+        """Open the transaction that keeps the lab's files, if an exercise or exam is open."""
         if not (self._active or in_exam(self._lab)):
             return
         try:
@@ -164,6 +166,7 @@ class Replacement:
             add_details(error, kept, advice)
 
     def _boot(self) -> bool:
+        """Start the lab again after a rollback. Returns whether that has worked."""
         lab = self._lab
         lab.context.say(Text("returning to the previous work"))
         request = UpRequest(lab.name, reread=False, until=lab.resolved().until, replaces=True, boot_only=True)

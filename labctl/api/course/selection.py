@@ -19,7 +19,10 @@ from labctl.course.records.progress import CourseProgress
 
 
 def load_record(lab: LabHandle, student: str = "") -> CourseProgress:
-    """progress.load(), after migrating older formats. The lab need not exist. Raises UsageError, BadFile."""
+    """Load a student's progress in a lab, after migrating older formats. Raises UsageError, BadFile.
+
+    The lab need not exist. student: by default the owner of the active exercise.
+    """
     recovery.recover(lab)
     with suppress_full_disk():  # the old record is then read in place
         migration.migrate(lab.paths)
@@ -34,7 +37,7 @@ def student_of(lab: LabHandle) -> str:
 def load_catalog(
     context: Context, directories: Sequence[Path], only: Iterable[str] = (), *, strict: bool = False
 ) -> catalog.Catalog:
-    """The exercises. only: see catalog.load().
+    """Load the built-in exercises and those in the directories. only: see catalog.load().
 
     A teacher's invalid files are skipped with a warning; with `strict` they raise BadFile.
     """
@@ -52,7 +55,7 @@ def load_catalog(
 
 
 def directories_for(given: Sequence[Path], record: CourseProgress) -> Sequence[Path]:
-    """The given course directories, or else those with which the last exercise was started."""
+    """Return the given course directories, or else those with which the last exercise was started."""
     return given or [Path(folder) for folder in record.folders]
 
 
@@ -80,14 +83,14 @@ def active_id(lab: LabHandle, record: CourseProgress) -> str:
 def find_started(
     lab: LabHandle, directories: Sequence[Path], record: CourseProgress, name: str | None = None
 ) -> Exercise:
-    """An exercise (by default the active one), in the case in which it was last started in this lab."""
+    """Return an exercise, by default the active one, in the case in which it was last started here."""
     name = name or active_id(lab, record)
     course = load_catalog(lab.context, directories_for(directories, record), only=[name])
     return course.find_started(name, record, lab.description())
 
 
 def find_previous(lab: LabHandle, directories: Sequence[Path], record: CourseProgress) -> Exercise | None:
-    """The active exercise, to clean up after it; None if there is none, or its file is gone."""
+    """Return the active exercise, to clean up after it. It is None if there is none, or its file is gone."""
     if not record.active:
         return None
     try:
@@ -98,7 +101,7 @@ def find_previous(lab: LabHandle, directories: Sequence[Path], record: CoursePro
 
 
 def require_active(lab: LabHandle, record: CourseProgress, exercise: Exercise) -> None:
-    """Raises UsageError if another caller has ended or replaced the exercise."""
+    """Raise UsageError if another caller has ended or replaced the exercise."""
     if record.active != exercise.id:
         raise UsageError(
             Text("Exercise {id} is no longer active, so this grade is not recorded.", id=exercise.id),

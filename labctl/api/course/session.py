@@ -43,7 +43,7 @@ class Course:
         self.directories = tuple(map(Path, directories))
 
     def with_context(self, **changes: Any) -> Course:
-        """The same course with these fields of the context changed, as for a lab."""
+        """Return the same course with these fields of the context changed."""
         return Course(self.lab.with_context(**changes), self.directories)
 
     @operation
@@ -59,12 +59,12 @@ class Course:
 
     @operation
     def active_lab(self) -> str:
-        """The name of the lab that holds the active exercise; this lab's if there is none."""
+        """Return the name of the lab that holds the active exercise, or this lab's if there is none."""
         return other_labs.working_lab(self.lab).name
 
     @operation
     def revision(self) -> str:
-        """A value that changes whenever the active exercise or the student's record does. Cheap."""
+        """Return a value that changes with the active exercise or the student's record. It is cheap."""
         working = other_labs.working_lab(self.lab)
         state = progress.of_lab(working.paths)
         names = filter(None, (state.owner, progress.student_of(progress.of_lab(self.lab.paths))))
@@ -74,7 +74,7 @@ class Course:
     def offer(
         self, name: str | None = None, *, reset: bool = False, other_lab: str | None = None
     ) -> results.LabOffer | None:
-        """The second lab that start() would need for these arguments, if any. Changes nothing.
+        """Return the second lab that start() would need for these arguments, if any. Changes nothing.
 
         Raises HostLacks (exercise.no_capacity) if its virtual machines would not fit on this host, even with
         the student's other labs powered off.
@@ -87,7 +87,7 @@ class Course:
     def saved_work(
         self, name: str | None = None, *, other_lab: str | None = None
     ) -> results.SavedWork | None:
-        """The unfinished work from which start() would continue with `resume`, if any. Changes nothing."""
+        """Return the work from which start() would continue with `resume`, if any. Changes nothing."""
         refuse_during_exam(self.lab)
         return starting.saved_work(starting.choose(self.lab, self.directories, name, reset=False), other_lab)
 
@@ -132,7 +132,7 @@ class Course:
 
     @operation
     def current(self, node: str | None = None) -> results.Assignment:
-        """The active exercise. node: describe the access to this node instead of the main one."""
+        """Describe the active exercise. node: show the access to this node instead of the main one."""
         lab, exercise = self._active()
         return convert.assignment(environment_of(lab), exercise, node)
 
@@ -151,7 +151,7 @@ class Course:
         return grading.preview(*self._active(running=True))
 
     def marks(self) -> results.Marks:
-        """The state of each task at this moment, as in preview()."""
+        """Return the state of each task at this moment, as in preview()."""
         marks = self.preview().marks
         assert marks is not None  # noqa: S101 - only check_all() has none
         return marks
@@ -177,7 +177,7 @@ class Course:
 
     @operation
     def check_all(self) -> results.Grade:
-        """One check for each exercise of the course, from its last recorded grade. The lab need not exist."""
+        """Return each exercise's last recorded grade as one check. The lab need not exist."""
         record = selection.load_record(self.lab, selection.student_of(self.lab))
         course = selection.load_catalog(self.context, self.directories)
         checks = [
@@ -207,7 +207,7 @@ class Course:
 
     @operation
     def hints(self) -> results.Hints:
-        """The hints revealed so far in this attempt. Reveals no other."""
+        """Return the hints that were revealed in this attempt, without revealing another."""
         lab, exercise = self._active()
         return convert.hints(environment_of(lab), exercise, hints.revealed(lab.paths, exercise))
 
@@ -262,7 +262,7 @@ class Course:
         return results.Solution(lab=lab.name, exercise=exercise.id, executed=run, steps=steps)
 
     def _run_solution(self, env: ExerciseEnv, exercise: Exercise) -> Iterator[results.SolutionStep]:
-        """Yields the steps with their output. One that is not printed appears only if it had work to do."""
+        """Run the steps, and yield each with its output. An unprinted one appears only if it had work."""
         for step in exercise.solution:
             shown = convert.solution_step(exercise, step, env.variables)
             if step.printed:
@@ -278,7 +278,7 @@ class Course:
 
     @operation
     def example(self) -> results.Example | None:
-        """The worked example of the active exercise, if it has one. Reading it is not recorded as help."""
+        """Return the active exercise's worked example, if any. Reading it is not recorded as help."""
         lab, exercise = self._active()
         return examples.of_exercise(exercise, environment_of(lab).variables)
 
@@ -316,6 +316,7 @@ class Course:
         return self._next_steps(lab, record, name or selection.active_id(lab, record))
 
     def _next_steps(self, lab: LabHandle, record: CourseProgress, name: str) -> results.NextSteps:
+        """Suggest the exercise after this one, and list those of its day that need a second lab."""
         home = other_labs.home_of(lab, record)
         resolved = home.resolved()
         course = selection.load_catalog(self.context, selection.directories_for(self.directories, record))
@@ -354,7 +355,7 @@ class Course:
 
     @operation
     def progress(self, student: str | None = None) -> results.Export:
-        """The student's record of every exercise. The lab need not exist.
+        """Return the student's record of every exercise. The lab need not exist.
 
         student: the name in the export; by default the record's, and for root the host's.
         """
@@ -385,7 +386,10 @@ class Course:
             )
 
     def _active(self, name: str | None = None, *, running: bool = False) -> tuple[LabHandle, Exercise]:
-        """The active exercise, or the named one, and the lab that holds the active one."""
+        """Return the lab that holds the active exercise, and that exercise or the named one.
+
+        running: raise an error if that lab is powered off.
+        """
         refuse_during_exam(self.lab)
         lab = other_labs.working_lab(self.lab)
         lab.require_exists()
@@ -395,7 +399,11 @@ class Course:
 
 
 def _open_points(lab: LabHandle, exercise: Exercise) -> list[hints.OpenPoint]:
-    """The checks that fail now or at their last test; without any, those that a full grading would run."""
+    """Return the checks that a hint should help with.
+
+    These fail now, or are proofs that failed in the last full grading. If none does, they are the proofs that
+    have not run yet. If the lab cannot be graded, all checks count, those that last failed first.
+    """
     marks = None
     if lab.running and any(hint.tasks or hint.checks for hint in exercise.hints):
         with contextlib.suppress(ActionFailed):  # a broken lab is no reason to withhold a hint

@@ -46,6 +46,7 @@ STEP_OPENINGS: Final = {  # by the template of the progress message with which a
 
 
 def reset_steps(exercise: Exercise) -> list[str]:
+    """Return the keys of STEP_TITLES that a reset to the exercise's start goes through."""
     return ["reset", "boot"] if exercise.start == "nodes" else ["reset", "boot", "cluster"]
 
 
@@ -117,6 +118,7 @@ class StartReport:
         return True
 
     def _steps(self) -> list[results.ResetStep]:
+        """Return the planned steps, each with its state."""
         names = [name for name in STEP_TITLES if name in self._planned]
         current = names.index(self._reached) if self._reached else 0
         steps = []

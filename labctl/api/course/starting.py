@@ -58,6 +58,7 @@ class Choice:
         return selection.load_catalog(self.home.with_context(on_event=None).context, self.directories)
 
     def plan(self, exercise: Exercise, name: str | None = None) -> needs.OtherLab:
+        """Plan the second lab for an exercise: a fitting one that exists, or the options of a new one."""
         existing = other_labs.candidates(self.home, self.student)
         home, course = self.home.resolved(), self.course.exercises
         return needs.other_lab(exercise, home.lab, existing, name or "", course, is_auto=home.is_family_auto)
@@ -107,7 +108,7 @@ def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, 
 
 
 def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabOffer | None:
-    """The second lab for the choice, if it needs one."""
+    """Return the offer of a second lab, or None if the chosen exercise needs none."""
     if (exercise := choice.elsewhere) is None:
         return None
     home = choice.home
@@ -122,13 +123,14 @@ def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabO
 
 
 def restart_offer(choice: Choice, *, reset: bool) -> results.LabOffer | None:
-    """The choice's own lab, if it can run the exercise but is powered off."""
+    """Return the offer to start the chosen exercise's lab, if that can run it but is powered off."""
     if choice.exercise is None or choice.elsewhere or choice.lab.running:
         return None
     return _offer(choice, choice.exercise, needs.OtherLab(choice.lab.name, {}), reset=reset)
 
 
 def _offer(choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: bool) -> results.LabOffer:
+    """Describe what it takes to run the exercise in the planned lab, including the labs to power off."""
     from labctl.api.course.free_memory import room_for
 
     room = room_for(choice.home, choice.student, exercise, plan)
@@ -148,6 +150,7 @@ def _offer(choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: b
 
 
 def _resumes(lab: LabHandle, exercise: Exercise, *, reset: bool) -> bool:
+    """Whether starting the exercise would only take up its active attempt, and replace nothing."""
     return not reset and lab.exists and cases.is_active(exercise, selection.load_record(lab))
 
 
@@ -201,7 +204,7 @@ def _provide(
 
 
 def _refuse(choice: Choice, exercise: Exercise) -> None:
-    """Raises UsageError with the offer of a second lab, or HostLacks if there is no room for that."""
+    """Raise UsageError with the offer of a second lab, or HostLacks if there is no room for one."""
     from labctl.api.course import free_memory as rooms
 
     plan = choice.plan(exercise)
@@ -238,7 +241,7 @@ def work_at_risk(
 
 @dataclass(frozen=True, kw_only=True)
 class StartOptions:
-    """As for Course.start()."""
+    """The arguments of Course.start(), which describes them."""
 
     reset: bool
     other_lab: str | None
@@ -249,6 +252,7 @@ class StartOptions:
 
 
 def start(choice: Choice, options: StartOptions) -> results.Started:
+    """Start, resume or continue the chosen exercise, and report the steps to the caller and the pages."""
     with contextlib.closing(StartReport(choice.home)) as report:
         home, lab = (handle.with_context(on_event=report.follow) for handle in (choice.home, choice.lab))
         return _start(replace(choice, home=home, lab=lab), options, report)
@@ -321,6 +325,7 @@ def _resume(choice: Choice, lab: LabHandle, exercise: Exercise) -> dict[str, obj
 
 
 def _in_saved_case(lab: LabHandle, exercise: Exercise, work: results.SavedWork) -> Exercise:
+    """Return the exercise in the case that the saved work belongs to."""
     from labctl.lab.snapshots.saved_work import labels
 
     case = labels(lab.paths)[work.snapshot].case
@@ -330,7 +335,7 @@ def _in_saved_case(lab: LabHandle, exercise: Exercise, work: results.SavedWork) 
 def _continue(
     choice: Choice, lab: LabHandle, exercise: Exercise, snapshot: str, save: bool | None
 ) -> dict[str, object]:
-    """Return to saved work."""
+    """Restore the snapshot with the student's saved work, and take up its attempt."""
     from labctl.api.course import saving
     from labctl.lab.progress import UpProgress
 
@@ -348,7 +353,7 @@ def _begin(
     *,
     is_new: bool,
 ) -> dict[str, object]:
-    """Start a new attempt."""
+    """Reset the lab and start a new attempt. is_new: the lab was just created for it, and needs no reset."""
     from labctl.api.course import saving
 
     if refusal := mirror_refusal(lab, exercise):
@@ -387,7 +392,7 @@ def _begin(
 
 
 def _to_clear(choice: Choice) -> set[str]:
-    """The exercises whose records a reset deletes: those of its day, unless they are a teacher's grades."""
+    """Return the exercises whose records a reset of a day deletes. A class keeps them for the teacher."""
     if choice.day and defaults.exist(choice.student):  # a class names a student after their lab
         note = Text("In a class, your results are kept. To repeat another exercise, start it by its name.")
         choice.home.context.note(note)

@@ -15,7 +15,7 @@ from labctl.lab.down import labs
 
 @operation
 def record(_context: Context, name: str) -> results.Export:
-    """The exercises that the student has started. Raises UsageError for an invalid name, and BadFile."""
+    """Return the student's record of the started exercises. Raises UsageError, BadFile."""
     found = student.load(student.valid_name(name))
     known = CourseProgress(lab="", exercises=found.exercises)
     export = gradebook.export((), known, student=found.student, exams=found.exams)
@@ -23,14 +23,14 @@ def record(_context: Context, name: str) -> results.Export:
 
 
 def current_exercise(export: results.Export) -> str | None:
-    """The exercise that was started last, unless it was finished."""
+    """Return the id of the exercise that was started last, unless it was finished."""
     started = {name: entry for name, entry in export.exercises.items() if entry.started}
     name = max(started, key=lambda name: started[name].started, default=None)
     return None if name is None or started[name].finished else name
 
 
 def hints_used(export: results.Export, name: str) -> int:
-    """The number of hints in all attempts at an exercise of the export."""
+    """Count the hints that were used in all attempts at an exercise of the export."""
     entry, activity = export.exercises[name], export.activity.get(name)
     return max(entry.hints, entry.shown, activity.all_hints if activity else 0)
 
@@ -43,7 +43,7 @@ def has_used_solution(export: results.Export, name: str) -> bool:
 
 @operation
 def dump(_context: Context, name: str) -> bytes:
-    """The whole record, for merge() on another host."""
+    """Return the whole record as bytes, for merge() on another host."""
     return student.load(student.valid_name(name)).model_dump_json().encode()
 
 
@@ -67,7 +67,7 @@ def merge(_context: Context, name: str, dumped: bytes, *, is_source: bool) -> No
 
 @operation
 def revision(_context: Context, name: str) -> str:
-    """A value that changes whenever the student's record does."""
+    """Return a value that changes whenever the student's record does."""
     return revision_of(student.path_of(student.valid_name(name)))
 
 

@@ -149,7 +149,7 @@ def handout_of(
 
 
 def unmet_needs(lab: LabSpec, courses: Iterable[Path | str] = ()) -> list[ExerciseFit]:
-    """Every exercise in the order of the timetable, with what such a lab lacks for it."""
+    """List every exercise in the order of the timetable, with what such a lab lacks for it."""
     return [
         ExerciseFit(id=exercise.id, core=core, needs=unmet(exercise, lab))
         for day in timetable.days(load_catalog(current(), [*map(Path, courses)]))
@@ -183,6 +183,7 @@ def require_known(name: str, courses: Iterable[Path | str] = ()) -> None:
 
 
 def _needs(exercise: Exercise) -> str:
+    """Name what the exercise needs beyond the default lab of containers, or return ""."""
     if needs_vms(exercise):
         return Text("virtual machines")
     if exercise.needs_mirror:

@@ -56,7 +56,7 @@ class LabChoice(LabOptions):
         return given | needed
 
     def obstacle(self, exercise: Exercise, family: str | None = None) -> str:
-        """Why the exercise cannot run with these options; "" if it can. family: what `auto` chose."""
+        """Return why the exercise cannot run with these options, or "". family: the one that `auto` chose."""
         if self.mode == "container" and needs.needs_vms(exercise):
             return Text("It needs virtual machines.")
         if self.storage == "none" and "block" in exercise.needs:
@@ -205,6 +205,7 @@ class ExerciseTester:
 
 
 def _failed(result: TestedExercise, error: LabError) -> TestedExercise:
+    """Return the result as failed in its last step, with this error."""
     step = result.steps[-1]
     # The advice of a later step names the temporary lab, which will be gone.
     own_fix = step.id == "lab"

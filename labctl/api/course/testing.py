@@ -77,9 +77,9 @@ def run_tests(
 
 
 def select(names: Sequence[str], directories: Sequence[Path] = ()) -> list[Exercise]:
-    """The named exercises, days and cases, in every variant and each once. Raises UsageError, BadFile.
+    """Return the named exercises, days and cases, once in each variant. Raises UsageError, BadFile.
 
-    Without names: the exercises in the directories, or without those the built-in course.
+    Without names, these are the exercises in the directories, or without those the built-in course.
     """
     course = load_catalog(current(), directories, strict=True)  # a skipped file would seem to have passed
     chosen: list[Exercise] = []
@@ -135,7 +135,7 @@ def _given_directory(path: Path) -> Path:
 
 
 def _default_directory() -> Path:
-    """A new directory for this run. Those of old runs are removed."""
+    """Create a directory for the journals of this run, and remove those of old runs."""
     root = exercise_tests_root()
     root.mkdir(parents=True, exist_ok=True)
     for old in root.iterdir():

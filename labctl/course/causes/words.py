@@ -10,18 +10,18 @@ SEPARATOR = re.compile(r"[/:@]")
 
 
 def tokens(text: str) -> list[str]:
-    """The names in a text, in order, without the punctuation after them and the dashes of an option."""
+    """Return the names in a text in order, without the punctuation after them or the dashes of an option."""
     stripped = (token.lstrip("-").rstrip("./:-") for token in TOKEN.findall(text))
     return [token for token in stripped if token]
 
 
 def parts(token: str) -> list[str]:
-    """The components of a name such as /etc/hosts, root@node1 or ocf:heartbeat:apache."""
+    """Split a name such as /etc/hosts, root@node1 or ocf:heartbeat:apache into its components."""
     return [part for part in SEPARATOR.split(token) if part]
 
 
 def words(*texts: str) -> set[str]:
-    """All names in the texts, and their components."""
+    """Return all names in the texts, together with their components."""
     found: set[str] = set()
     for text in texts:
         for token in tokens(text):

@@ -25,6 +25,7 @@ def membership(observed: ExerciseFacts, check: ClusterCheck) -> list[str]:
 
 
 def _membership_problems(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
+    """Yield each difference from a healthy cluster, as seen by the member with the best view of it."""
     for name in check.members:
         if why := silent(observed, name):
             yield why
@@ -104,6 +105,7 @@ def _is_pacemaker_stopped(observed: ExerciseFacts, hostname: str) -> bool:
 
 
 def _name_problems(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
+    """Yield a problem unless all members' corosync has the cluster name that the check expects."""
     names = {corosync.cluster_name for corosync in _corosyncs(observed, check.members)} - {""}
     if check.name is not None and names != {check.name}:
         actual = ", ".join(sorted(names)) or Text("unknown")
@@ -113,5 +115,5 @@ def _name_problems(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str
 
 
 def _corosyncs(observed: ExerciseFacts, nodes: Collection[str]) -> list[Corosync]:
-    """The state of corosync on those of the nodes that run it."""
+    """Return the state of corosync on those of the nodes that run it."""
     return [facts.corosync for name, facts in observed.answered.items() if name in nodes and facts.corosync]

@@ -30,6 +30,7 @@ def events(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> lis
 
 
 def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> list[str]:
+    """Read the nodes' journals, and return how their events differ from the check's patterns."""
     programs = frozenset(event.program for event in (*check.happened, *check.never) if event.program)
     journals: dict[str, list[str]] = {}
 
@@ -54,7 +55,10 @@ def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> 
 
 
 def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
-    """Names by corosync's id: as configured on the node, and for removed nodes as the lab has them."""
+    """Return the nodes' names by corosync's node id, which is all that its log has.
+
+    The node's own corosync.conf counts first. The lab supplies the names of nodes that were removed from it.
+    """
     facts = observed.answered.get(node)
     nodelist = facts.corosync.nodelist if facts and facts.corosync else {}
     configured = {number: name for number, (name, _) in nodelist.items()}
@@ -77,7 +81,7 @@ def differences(
     never: Sequence[EventPattern],
     resolve: Resolver,
 ) -> Iterator[str]:
-    """The first event of `happened` that is missing, or else the events of `never` that occurred."""
+    """Report the first missing event of `happened`, or else each event of `never` that has occurred."""
     position = 0
     for number, pattern in enumerate(happened):
         later = range(position, len(records))
@@ -96,6 +100,7 @@ def differences(
 
 
 def _fits(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bool:
+    """Whether an event meets all conditions of a pattern."""
     return (
         _same_kind(record, pattern, resolve)
         and (not pattern.node or record.node in pattern.node)
@@ -105,6 +110,7 @@ def _fits(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bo
 
 
 def _same_kind(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bool:
+    """Whether an event has the pattern's kind and subject, on whichever node it has happened."""
     event = record.event
     return (
         event.kind == pattern.event
@@ -116,6 +122,10 @@ def _same_kind(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) 
 def _missing(
     records: Sequence[ExerciseEvent], pattern: EventPattern, previous: EventPattern | None, resolve: Resolver
 ) -> str:
+    """Say that an event is missing, and name the latest similar ones, such as a start on another node.
+
+    records: the events after the one that has matched `previous`, the pattern before this one.
+    """
     text = (
         Text("no {event} after the {previous}", event=_noun(pattern), previous=_noun(previous))
         if previous
@@ -131,6 +141,7 @@ def _missing(
 
 
 def _noun(pattern: EventPattern) -> str:
+    """Describe a pattern as a noun phrase, such as "start of web on node2"."""
     nodes = "/".join(pattern.node)
     words = {"resource": pattern.resource or Text("a resource"), "node": nodes or Text("a node")}
     of_resources = {
@@ -156,6 +167,7 @@ def _noun(pattern: EventPattern) -> str:
 
 
 def _sentence(record: ExerciseEvent) -> str:
+    """Describe an event that has happened, for a finding."""
     event = record.event
     if event.kind != "logged":
         return sentence(event)

@@ -56,10 +56,11 @@ class ExerciseFacts:
         return {name: facts for name, facts in self.facts.items() if isinstance(facts, NodeFacts)}
 
     def cib(self, node: NodeAccess) -> ET.Element:
-        """The node's CIB with its status, which the caller must not change. Raises LabError."""
+        """Return the node's CIB with its status. The caller must not change it. Raises LabError."""
         return self.cibs.get(node.name, lambda: live_cib(node))
 
     def targets(self, check: BaseCheck) -> tuple[str, ...]:
+        """Return the nodes on which a check is evaluated."""
         return self.nodes if check.on in (None, ("all",)) else check.on or ()
 
 
@@ -86,7 +87,10 @@ def result(
     *,
     is_symptom: bool = False,
 ) -> PointResult:
-    """A passed result if there are no problems; otherwise "Expected: ... Found: ..."."""
+    """Build a check's result, which has passed if there are no problems.
+
+    node: None for a result of the whole lab.  is_symptom: see PointResult.
+    """
     point = check.point.text
     if not problems:
         return PointResult(check.id, node, CheckStatus.PASSED, point, expected=point, task=check.task)
@@ -123,12 +127,12 @@ def skipped(check: BaseCheck, reason: str) -> PointResult:
 
 
 def unanswered(node: str, error: LabError) -> str:
-    """The finding for a command that could not run."""
+    """Return the finding for a command that could not run."""
     return Text("{node} does not answer: {reason}", node=node, reason=error.message)
 
 
 def silent(observed: ExerciseFacts, node: str) -> str:
-    """Why a node has no facts; "" if it responded."""
+    """Return the finding for a node that has not answered the probe, or "" if it has."""
     facts = observed.facts.get(node)
     if isinstance(facts, NodeFacts):
         return ""

@@ -55,7 +55,7 @@ def _unit(fact: NodeFacts, name: str, unit: Unit) -> str:
 
 
 def differences(before: Fingerprint, after: Fingerprint) -> list[str]:
-    """One line for each value that differs."""
+    """Return a line for each value that differs between two fingerprints."""
     return [
         Text("{node}: {key} was {old!r} and is {new!r}", node=node, key=key, old=old, new=new)
         for node in sorted({*before, *after})
@@ -65,7 +65,7 @@ def differences(before: Fingerprint, after: Fingerprint) -> list[str]:
 
 
 def digest(facts: Facts) -> str:
-    """A hash of the fingerprint and the CIB; "" if a node does not respond."""
+    """Return a hash of the fingerprint and the CIB, or "" if a node does not respond."""
     if not facts or not all(isinstance(fact, NodeFacts) for fact in facts.values()):
         return ""
     whole = [fingerprint(facts), sorted({fact.cib for fact in facts.values() if isinstance(fact, NodeFacts)})]

@@ -55,7 +55,10 @@ ASSUMED: Final = (Guarantee("fencing"), Guarantee("quorum"))
 
 
 def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
-    """Waits for the resources, which may still be starting after a restore. Raises LabError."""
+    """Store which guarantees hold at the exercise's start, for side_effects(). Raises LabError.
+
+    It first waits for the resources, which may still be starting after a restore.
+    """
     if not exercise.has_closing_check:
         return
     observed = await_stable(env, exercise)
@@ -70,6 +73,7 @@ def side_effects(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) 
 
 
 def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> list[str]:
+    """Compare the guarantees of the exercise's start with the lab as it is now."""
     before = attempt_notes.load(lab_paths(env.lab.name)).guarantees or ASSUMED
     members = [held.name for held in before if held.aspect == "online" and _counts(held, check)]
     if members and not views(observed.lab, observed.facts):
@@ -87,7 +91,11 @@ def has_stranded_resource(observed: ExerciseFacts) -> bool:
 
 
 def losses(before: Collection[Guarantee], now: Mapping[Guarantee, str], check: IntactCheck) -> list[str]:
-    """The first loss of each node and resource. now: from assess()."""
+    """Return a finding for each node or resource that has lost a guarantee.
+
+    Only its first loss in the order of ASPECTS is reported, because the later ones often follow from it.
+    before: the guarantees that held at the start.  now: the result of assess().
+    """
     lost = {
         guarantee: problem
         for guarantee, problem in now.items()
@@ -105,17 +113,19 @@ def losses(before: Collection[Guarantee], now: Mapping[Guarantee, str], check: I
 
 
 def _counts(guarantee: Guarantee, check: IntactCheck) -> bool:
+    """Whether the check's keys `ignore` and `only` leave this guarantee to be judged."""
     words = {*guarantee, f"{guarantee.aspect} {guarantee.name}"}
     return words.isdisjoint(check.ignore) and not (check.only and words.isdisjoint(check.only))
 
 
 def assess(env: ExerciseEnv, observed: ExerciseFacts) -> dict[Guarantee, str]:
-    """Each guarantee that applies to the lab, with its problem or "". Raises LabError."""
+    """Return each guarantee that applies to the lab, with its problem or "". Raises LabError."""
     # Two clusters may use one name. A problem in either counts.
     return dict(sorted(_assessments(env, observed), key=lambda assessment: bool(assessment[1])))
 
 
 def _assessments(env: ExerciseEnv, observed: ExerciseFacts) -> Iterator[Assessment]:
+    """Assess the machines, and then each cluster. A guarantee may occur more than once."""
     clusters = [roster for roster in rosters(observed.lab, observed.facts) if roster.reference]
     yield from nodes.of_machines(observed)
     yield from files.of_files(env, observed, clusters)

@@ -89,6 +89,7 @@ def exclude_boot(env: ExerciseEnv, exercise: Exercise) -> None:
 
 
 def _exclude_since(env: ExerciseEnv, exercise: Exercise, began: str) -> None:
+    """Log that the events from `began` until now are labctl's. records() then skips them."""
     _write(env, exercise, f"Tests of the exercise ran since {began}")
 
 
@@ -97,7 +98,7 @@ def _needs_events(exercise: Exercise) -> bool:
 
 
 def _now(env: ExerciseEnv, exercise: Exercise) -> str:
-    """The time by the nodes' clock, which in virtual machines is not the host's; "" if none responds."""
+    """Return the time by the nodes' clock, which in VMs is not the host's, or "" if no node responds."""
     for name in exercise.nodes:
         with contextlib.suppress(LabError):
             return env.node(name).run(["date", "+%s.%N"], timeout=SECONDS).stdout.strip()
@@ -105,6 +106,7 @@ def _now(env: ExerciseEnv, exercise: Exercise) -> str:
 
 
 def _write(env: ExerciseEnv, exercise: Exercise, line: str, *, script: str = WRITE) -> None:
+    """Write a line to the journal of each of the exercise's nodes that responds."""
     def write(name: str) -> None:
         try:
             env.node(name).run(["sh", "-c", script, line], timeout=SECONDS)
@@ -115,7 +117,7 @@ def _write(env: ExerciseEnv, exercise: Exercise, line: str, *, script: str = WRI
 
 
 def lines_of(env: ExerciseEnv, node: str, programs: Collection[str]) -> list[str]:
-    """A node's cluster events, and all lines of these programs. Raises LabError."""
+    """Return a node's journal lines with cluster events, and all of these programs. Raises LabError."""
     wanted = (TAG, *programs)
     markers = "\n".join([*EVENT_MARKERS, *PLACEMENT_MARKERS, *(f" {name}[" for name in wanted)])
     argv = ["bash", "-c", FILTERED, markers, *JOURNAL, *(f"--identifier={name}" for name in wanted)]
@@ -127,7 +129,7 @@ def records(
     members: Mapping[str, Mapping[int, str]],
     programs: Collection[str] = (),
 ) -> list[ExerciseEvent]:
-    """The events since the exercise's start, oldest first, without those that proofs caused.
+    """Return the events since the exercise's start, oldest first, without those that proofs have caused.
 
     journals: lines by node.  members: for each node, the names of its cluster's nodes by corosync's id.
     programs: those whose lines become "logged" events.
@@ -152,13 +154,17 @@ def records(
 
 
 def _record(event: LogEvent, reporter: str) -> ExerciseEvent:
+    """Find the node that an event is about. reporter: the node whose journal has it."""
     if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
         return ExerciseEvent(replace(event, about=reporter), reporter)
     return ExerciseEvent(event, short(event.about if event.kind in OF_NODES else event.node))
 
 
 def _with_running(ordered: Iterable[ExerciseEvent]) -> Iterator[ExerciseEvent]:
-    """Follow the resources from node to node, and drop the events that serve only that."""
+    """Add to each event the resources that were running on its node at that moment.
+
+    They are tracked through the events. Those that serve only this tracking are not yielded.
+    """
     running: dict[str, set[str]] = {}
     unclean: set[str] = set()
     for record in ordered:

@@ -16,14 +16,17 @@ PROBE_SECONDS = 15.0
 
 
 def observe(env: ExerciseEnv, exercise: Exercise, *, fresh: bool = True) -> ExerciseFacts:
-    """The facts of the exercise's nodes, or of all for a closing check. fresh: see gather()."""
+    """Gather the facts that the exercise's checks judge. fresh: see gather().
+
+    A closing check examines all nodes of the lab, and the others only those of the exercise.
+    """
     nodes = env.node_names if exercise.has_closing_check else exercise.nodes
     facts = _gather(env, nodes, _judged_units(env, exercise), fresh=fresh)
     return ExerciseFacts(env.lab, exercise.nodes, facts, env.units, env.engine.timeout_factor)
 
 
 def gather_facts(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:
-    """The facts of these nodes, including every unit that the family names."""
+    """Gather new facts of these nodes, including every unit that the family names."""
     return _gather(env, nodes, env.units.values(), fresh=True)
 
 

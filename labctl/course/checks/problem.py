@@ -12,11 +12,11 @@ MESSAGE = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
 
 
 def reported(stderr: str) -> str:
-    """The message that a script passed to `problem`; "" if it did not call it."""
+    """Return the message that a script has passed to `problem`, or "" if it has not called it."""
     said = MESSAGE.search(stderr)
     return InlineTranslation(said[1], ko=said[2]) if said else ""
 
 
 def reason(stderr: str) -> str:
-    """The message that a command passed to `problem`, or else the end of its stderr."""
+    """Return the message that a command has passed to `problem`, or else the end of its stderr."""
     return reported(stderr) or stderr.strip()[-300:]

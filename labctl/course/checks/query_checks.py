@@ -112,7 +112,7 @@ def _for_each_node(
 
 
 def _passed_anywhere(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:
-    """One result that fails only if the check has failed on every node."""
+    """Merge the nodes' results into one, which fails only if the check has failed on every node."""
     if not all(outcome.failed for outcome in results):
         return result(observed, check, None, [])
     findings = dict.fromkeys(problem for outcome in results for problem in outcome.found)
@@ -121,7 +121,10 @@ def _passed_anywhere(observed: ExerciseFacts, check: CommandCheck, results: list
 
 
 def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, node: str) -> PointResult:
-    """A failure counts as a symptom, unless the command has named its own `problem`."""
+    """Run the check's command on one node, and judge its exit code and output.
+
+    A failure counts as a mere symptom, unless the command has explained it by calling `problem`.
+    """
 
     def failed(problem: str, *, is_symptom: bool = False) -> PointResult:
         return result(observed, check, node, [problem], is_symptom=is_symptom)
@@ -158,7 +161,7 @@ def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandChe
 
 
 def _expected_output(check: CommandCheck) -> str:
-    """The expected output if it is a single line, else ""."""
+    """Return the expected output if it is a single line, or else ""."""
     right = (check.contains or check.equals or "").strip()
     return "" if "\n" in right else right
 
@@ -176,6 +179,11 @@ def _output_differs(check: CommandCheck, output: str) -> Iterator[bool]:
 
 
 def _found(check: CommandCheck, what: str, right: str, output: str, rc: int | None) -> str:
+    """Describe how a command has failed.
+
+    what: names the command.  right: the expected output, if it may be shown.
+    rc: the exit code if it is the wrong one; None if only the output differs.
+    """
     if check.found is not None:
         return check.found.text
     if names := UNTRUSTED.findall(output):
@@ -196,13 +204,13 @@ def _found(check: CommandCheck, what: str, right: str, output: str, rc: int | No
 
 
 def _error_line(output: str) -> str:
-    """The line of a failed command's output that tells most about the error; else the whole output."""
+    """Return the line of a failed command's output that tells most about the error, or else all of it."""
     errors = [line for line in output.splitlines() if is_warning(line) and weight(line)]
     return max(errors, key=weight, default=output)
 
 
 def _shortened(output: str) -> str:
-    """The output on one line. If it is too long: its end, or of a web page the title."""
+    """Put the output on one line. Of a long one, only the end remains, or the title of a web page."""
     text = " | ".join(output.strip().splitlines())
     if len(text) <= MAX_OUTPUT:
         return text
@@ -213,6 +221,7 @@ def _shortened(output: str) -> str:
 
 
 def _password_problems(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:
+    """Compare the password with the hash in the node's /etc/shadow."""
     user = check.user
     argv = ["python3", "-IS", "-c", scripts.source("has_password.py"), user]
     try:
@@ -225,6 +234,7 @@ def _password_problems(env: ExerciseEnv, check: PasswordCheck, node: str) -> lis
 
 
 def _login_problems(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck, name: str) -> list[str]:
+    """Try a key login from the source to one node, by its short and by its full name."""
     node = observed.lab.node(name)
     problems: list[str] = []
     for word in (node.name, node.hostname):
@@ -251,7 +261,7 @@ def _login_problems(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck
 
 
 def _without_key(env: ExerciseEnv, check: LoginCheck, word: str) -> str:
-    """The finding if ssh has no key to offer; otherwise ""."""
+    """Explain a failed login if ssh on the source has no key to offer. Otherwise return ""."""
     argv = ["bash", "-c", UNUSED_KEYS, f"{check.user}@{word}"]
     try:
         answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
@@ -270,6 +280,7 @@ def _without_key(env: ExerciseEnv, check: LoginCheck, word: str) -> str:
 
 
 def _port_problems(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str) -> list[str]:
+    """Connect to one node's port, and report if it is open or closed against the expectation."""
     address = str(observed.lab.node(name).address(observed.lab.cluster.links[0]))
     # A node's firewall does not block the node itself, so the source's ports are tested from another one.
     source = (
@@ -298,6 +309,7 @@ def _port_problems(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, 
 
 
 def _cib_problems(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str]:
+    """Count the XPath's matches. Without any, show the values or entries that the CIB has instead."""
     running = cluster_nodes(observed, check)
     if not running:
         return [no_cluster(observed.targets(check))]
@@ -328,7 +340,10 @@ def _nearest_entries(facts: NodeFacts, xpath: str) -> list[str]:
 
 
 def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> list[str]:
-    """If the XPath ends in a comparison of an attribute: the values of the elements that match the rest."""
+    """Report the value that the CIB has, if only the XPath's last comparison has failed.
+
+    For `//nvpair[@name='a'][@value='1']`, it searches `//nvpair[@name='a']`, and shows that `value`.
+    """
     last = LAST_COMPARISON.fullmatch(xpath.strip())
     if last is None or "|" in xpath or last["attribute"] in IDENTIFYING:
         return []
@@ -350,6 +365,7 @@ def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> lis
 
 
 def _restore_problems(env: ExerciseEnv, observed: ExerciseFacts, check: RestoredCheck) -> list[str]:
+    """Report unless the snapshot exists, and the lab was last restored from it after it was taken."""
     age = env.control.snapshots().get(check.snapshot)
     if age is None:
         return [Text("the lab has no snapshot {name}", name=check.snapshot)]

@@ -87,7 +87,7 @@ def recovered(
 
 
 def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> str:
-    """Why the proof cannot start yet; "" if it can.
+    """Return why the next proof cannot start yet, or "" if it can.
 
     A node fenced from its disk stays out of the cluster until it reboots, so a proof that reboots it does not
     wait for it.
@@ -108,7 +108,7 @@ def _stays_out(observed: ExerciseFacts, name: str) -> bool:
 
 
 def away(before: ExerciseFacts, observed: ExerciseFacts) -> list[str]:
-    """The nodes that have stopped responding or gone offline since `before`."""
+    """Return the nodes that have stopped responding or gone offline since `before`."""
     return [
         node.name
         for node in before.lab.nodes
@@ -130,7 +130,7 @@ def _online(observed: ExerciseFacts, name: str) -> bool:
 
 
 def too_slow(observed: ExerciseFacts) -> list[str]:
-    """The nodes on which a command of the probe timed out, or that did not answer a check in time."""
+    """Return the nodes on which a command of the probe or of a check has timed out."""
     return [
         name
         for name, fact in observed.answered.items()
@@ -139,14 +139,14 @@ def too_slow(observed: ExerciseFacts) -> list[str]:
 
 
 def still_booting(observed: ExerciseFacts) -> list[str]:
-    """The nodes that were powered on recently, and whose systemd has jobs or does not answer yet."""
+    """Return the nodes that were powered on recently, and whose systemd has jobs or does not answer yet."""
     longest = scaled(NODE_STARTS, observed)
     recent = {name: fact for name, fact in observed.answered.items() if fact.uptime < longest}
     return [name for name, fact in recent.items() if fact.jobs or not fact.booted]
 
 
 def coming_back(observed: ExerciseFacts) -> list[str]:
-    """The unresponsive nodes that were recently rebooted by fencing."""
+    """Return the unresponsive nodes that fencing has rebooted recently, and that should return soon."""
     names = {node.hostname: node.name for node in observed.lab.nodes if node.name not in observed.answered}
     # The history has the nodes' time, which may differ from the host's.
     ahead = max((fact.clock[0] for fact in observed.answered.values()), default=0.0)
@@ -163,7 +163,11 @@ def coming_back(observed: ExerciseFacts) -> list[str]:
 
 
 def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
-    """What is still changing; "" if the lab is stable. out: nodes that are not expected to join."""
+    """Return why the lab is still changing, or "" if it is stable.
+
+    wrong: the failed checks, which tell whether chronyd is worth waiting for.
+    out: the nodes that are not expected to join the cluster.
+    """
     if fenced := coming_back(observed):
         return Text("{node} is booting after being fenced", node=", ".join(fenced))
     known = observed.answered

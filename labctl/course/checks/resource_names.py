@@ -11,7 +11,7 @@ PRIMITIVES = ("primitive",)  # has operations, and can fail
 
 
 def resource_of(cib: ET.Element, name: str, kinds: Collection[str] = (*PRIMITIVES, "group", "clone")) -> str:
-    """The id of the resource with this id, agent type or parameter value; "" if there is none."""
+    """Return the id of the resource with this id, agent type or parameter value, or "" if there is none."""
     configuration = CibConfiguration(cib)
     resources = {key: element for key, element in configuration.resources().items() if element.tag in kinds}
     if name in resources:
@@ -25,7 +25,7 @@ def resource_of(cib: ET.Element, name: str, kinds: Collection[str] = (*PRIMITIVE
 
 
 def primitives_of(cib: ET.Element, name: str) -> frozenset[str]:
-    """The id of the primitive that resource_of() finds, or the ids of those in a group or clone."""
+    """Return the id of the primitive that resource_of() finds, or the ids of those in a group or clone."""
     configuration = CibConfiguration(cib)
     element = configuration.resources().get(resource_of(cib, name))
     return frozenset(() if element is None else configuration.members(element))

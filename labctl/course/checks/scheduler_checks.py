@@ -41,7 +41,7 @@ def scheduler(env: ExerciseEnv, observed: ExerciseFacts, check: SchedulerCheck) 
 
 
 def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -> list[str]:
-    """How the simulation differs from the check's expectations. node: any cluster member."""
+    """Return how the simulation differs from the check's expectations. node: any cluster member."""
     try:
         cib = observed.cib(node)
         problems = list(_Evaluation(observed, check, node, cib).answers())
@@ -54,7 +54,7 @@ def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -
 
 
 def ineffective_constraints_on(node: NodeAccess) -> list[str]:
-    """ineffective_constraints() of the node's cluster; [] if it has none."""
+    """Describe the constraints in the node's cluster that have no effect. Without a cluster, it is []."""
     try:
         return list(ineffective_constraints(live_cib(node)))
     except LabError:
@@ -128,6 +128,7 @@ class _Evaluation:
             yield Text("{resource} would run nowhere", resource=moved)
 
     def _allowed(self) -> Iterator[str]:
+        """Report each node of `may` on which a resource cannot run, and each of `never` on which it can."""
         cases = [
             (resource, name, wanted)
             for wanted, nodes_of in ((True, self._check.may), (False, self._check.never))
@@ -183,6 +184,7 @@ class _Evaluation:
                 )
 
     def _differs(self, then: Simulation) -> Iterator[str]:
+        """Report how one simulation differs from the check's `where`, `prefers`, `scores` and `steps`."""
         for resource, right in self._check.where.items():
             yield from self._placed(then, resource, right)
         for resource, node in self._check.prefers.items():
@@ -214,7 +216,10 @@ class _Evaluation:
                 )
 
     def _placed(self, then: Simulation, resource: str, right: str) -> Iterator[str]:
-        """right: a node, another resource whose nodes it must share, `somewhere` or `nowhere`."""
+        """Report a resource that the simulation does not put where the check expects it.
+
+        right: a node, another resource whose nodes it must share, `somewhere` or `nowhere`.
+        """
         at = then.where.get(resource_of(self._cib, resource), frozenset())
         words = {"resource": resource, "found": ", ".join(sorted(map(short, at)))}
         if right == "nowhere":
@@ -230,5 +235,6 @@ class _Evaluation:
 
 
 def _prefixed(case: list[str], problems: Iterable[str]) -> Iterator[str]:
+    """Put the simulated conditions, such as "without node1", before each problem."""
     for problem in problems:
         yield Joined(": ", [Joined(", ", case), problem]) if case else problem

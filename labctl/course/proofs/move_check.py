@@ -46,7 +46,7 @@ class ResourceTour:
         self._say = say
 
     def location(self) -> str:
-        """Where the resource runs; "" if nowhere."""
+        """Return the node that runs the resource, or "" if none does."""
         argv = ["crm_resource", "--resource", self.resource, "--locate", "--quiet"]
         return self.node.run(argv, timeout=SECONDS).stdout.strip()
 
@@ -54,7 +54,7 @@ class ResourceTour:
         return fresh_view(self.node)
 
     def failures(self) -> list[str]:
-        """The failed actions in the cluster's status, also of resources that it has recovered elsewhere."""
+        """Return the failed actions in the cluster's status, also of resources that run elsewhere now."""
         view = self.view()
         return [operation.text for operation in failed_operations(view)] if view else []
 
@@ -144,6 +144,7 @@ class ResourceTour:
         self.in_standby = []
 
     def _available_nodes(self) -> set[str]:
+        """Return the nodes that are online and not in standby."""
         view = self.view()
         if view is None:
             raise ActionFailed(Text("no cluster is running on {names}", names=self.node.name))

@@ -61,10 +61,12 @@ class _StepFile:
         self._reported = 0
 
     def follow(self, ended: threading.Event) -> None:
+        """Report the script's new messages every second, until it has ended."""
         while not ended.wait(host_seconds(poll_interval(POLL_SECONDS, self._node))):
             self._report_new(["cat", self.path])
 
     def finish(self) -> None:
+        """Report the last messages, and delete the file."""
         self._report_new(["sh", "-c", 'cat "$1"; rm -f "$1"', "sh", self.path])
 
     def _report_new(self, read: list[str]) -> None:

@@ -75,6 +75,10 @@ class Prover:
         self._service: ServiceProof | None = None
 
     def prove(self, check: Proof) -> PointResult:
+        """Run the next proof, once the lab has recovered from the previous one.
+
+        A failure that the lab's own slowness has caused is returned as not judged.
+        """
         check = with_variables(check, self._env.variables)
         is_stable, self._lead = True, ""
         if not self._number:
@@ -128,21 +132,25 @@ class Prover:
         return None
 
     def _not_judged(self, check: Proof, error: LabError) -> PointResult:
+        """Return the result of a proof that has no verdict because of this error."""
         error.fix = for_lab(self._before.lab.name, error.fix)
         cause = NotJudged.of(error)
         outcome = result(self._before, check, None, [cause.message])
         return replace(outcome, message=cause.message, hint=cause.fix, not_judged=cause)
 
     def _continues_service(self, check: Proof) -> bool:
+        """Whether the proof tests the same service as the previous one, and so continues its moves."""
         proof = self._service
         return proof is not None and (proof.service, (proof.client_node,)) == (check.service, check.on)
 
     def _end_service(self) -> None:
+        """Bring the service of the previous proofs back to where the student had it."""
         proof, self._service = self._service, None
         if proof is not None:
             proof.close()
 
     def _prove_service(self, check: Proof, service: ExerciseService) -> PointResult:
+        """Run a proof with `service`."""
         before, client = self._before, self._before.targets(check)[0]
         members = [name for name in views(before.lab, before.facts) if name in before.nodes]
         if not members:
@@ -161,7 +169,7 @@ class Prover:
         return result(before, check, None, list(dict.fromkeys(problems)))
 
     def _recheck(self, proof: Proof, down: Sequence[str]) -> list[str]:
-        """The problems of the proof's checks on the nodes that are not down."""
+        """Repeat the proof's checks on the nodes that are not down, and return their problems."""
         wanted: list[Check] = []
         for check in self._exercise.checks:
             nodes = tuple(name for name in self._before.targets(check) if name not in down)
@@ -236,7 +244,7 @@ def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: Prog
 
 
 def _distinct_failures(results: Iterable[PointResult]) -> list[str]:
-    """The distinct failures, each prefixed with its nodes."""
+    """Return each finding once, with its nodes and the expected state. Consequences are left out."""
     nodes: dict[str, list[str]] = {}
     for outcome in results:
         if outcome.failed and not outcome.cause:
@@ -289,12 +297,13 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
 
 
 def _short(command: str) -> str:
-    """The command if it is short enough to show and does not describe its own steps, else ""."""
+    """Return the command if it is short enough to show and does not describe its own steps, or else ""."""
     is_short = "\n" not in command and len(command) <= MAX_SHOWN_COMMAND
     return command if is_short and not reports_progress(command) else ""
 
 
 def _after(check: Proof) -> str:
+    """Describe the disturbance as the prefix of a finding, such as "after a reboot of node1"."""
     if check.reboot:
         return Text("after a reboot of {node}", node=", ".join(check.on or ()))
     short = _short(check.run or "")

@@ -47,8 +47,9 @@ class ClientRecord(NamedTuple):
 
 
 class ProofClient:
-    """Its methods raise LabError if the client's node does not answer.
+    """Reads and writes numbered values as a client of a service, to find out whether any get lost.
 
+    Its methods raise LabError if the client's node does not answer.
     confirmed: the numbers that the service has confirmed so far.
     """
 
@@ -65,7 +66,7 @@ class ProofClient:
         return self._run(self._service.read)
 
     def missing(self, answer: RunResult) -> set[int]:
-        """The confirmed numbers that the output of read() lacks."""
+        """Return the confirmed numbers that the output of read() lacks."""
         stored = set(re.findall(r"\d+", answer.stdout))
         return {number for number in self.confirmed if str(number) not in stored}
 
@@ -107,7 +108,7 @@ class ProofClient:
                 self._node.run(["sh", "-c", f"{STOP}; rm -rf {DIRECTORY}"], timeout=COMMAND_SECONDS)
 
     def record(self) -> ClientRecord:
-        """The replies so far, while it is working."""
+        """Return the replies so far. Call it within working()."""
         return self._record("")
 
     def stop(self) -> ClientRecord:
@@ -118,6 +119,7 @@ class ProofClient:
         return record
 
     def _record(self, first: str) -> ClientRecord:
+        """Read the client's replies and its node's clock. first: shell code to run between the two."""
         script = f"date +%s.%N\n{first}\ncat {DIRECTORY}/ledger"
         now, _, lines = self._node.run(["sh", "-c", script], timeout=COMMAND_SECONDS).stdout.partition("\n")
         return ClientRecord(float(now), ledger.parse(lines))

@@ -58,7 +58,7 @@ def untied(
 def _nodes_without(
     runner: CommandRunner, cib: ET.Element, address: str, part: str, node: str
 ) -> frozenset[str]:
-    """The nodes that would have the address without the part, if the part could not run on `node`."""
+    """Ban one part from `node` in a simulation, and return the nodes that then have the address alone."""
     changed, banned = copy.deepcopy(cib), _clone_or_itself(cib, part)
     ban(changed, banned, node)
     where = simulate(runner, changed).where
@@ -72,7 +72,7 @@ def _nodes_without(
 
 
 def _group_of(cib: ET.Element, resource: str) -> list[str]:
-    """The other members of the resource's group."""
+    """Return the other members of the resource's group."""
     configuration = CibConfiguration(cib)
     for owner in configuration.lineage(configuration.resources()[resource]):
         if owner.tag == "group":

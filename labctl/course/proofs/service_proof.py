@@ -121,6 +121,10 @@ class ServiceProof:
     # -- one failover ---------------------------------------------------------------------------------
 
     def _fail_over(self, tour: ResourceTour, check: Proof, recheck: Recheck, judged: set[str]) -> list[str]:
+        """Fence the service's node or put it into standby while the client works, and return the problems.
+
+        judged: the nodes on which the service has passed. The new node is added to it.
+        """
         before = tour.location() or tour.return_to(self._home)
         name = short(before)
         if problem := stranded(tour.node, tour.resource, before):
@@ -204,6 +208,7 @@ class ServiceProof:
         return ""
 
     def _await_fenced_node(self, tour: ResourceTour) -> list[str]:
+        """Wait until the fenced node, if any, is online again. Returns the problem if it stays away."""
         victim = self._fenced
         if not victim:
             return []
@@ -228,6 +233,7 @@ class ServiceProof:
     # -- every node -----------------------------------------------------------------------------------
 
     def _visit_all(self, tour: ResourceTour, check: Proof, recheck: Recheck, judged: set[str]) -> list[str]:
+        """Judge the service on each eligible node that is not in `judged`, and then bring it home."""
         def judge() -> list[str]:
             self._say(Text("test: checking the service on {node}", node=short(tour.location())))
             return self._judge(tour, check, partial(recheck, []))
@@ -272,6 +278,7 @@ class ServiceProof:
         return recheck() or self._write()
 
     def _write(self) -> list[str]:
+        """Write one value as the client, and return the problem if the service does not confirm it."""
         failure = self._client.write()
         return [Text("the service does not confirm a write: {found}", found=_why(failure))] if failure else []
 
@@ -298,6 +305,7 @@ class ServiceProof:
         return False
 
     def _has_new_failures(self, tour: ResourceTour) -> bool:
+        """Whether the cluster has a failed action that it did not have before the proofs."""
         return not set(tour.failures()) <= set(self._old_failures)
 
 

@@ -108,7 +108,7 @@ def _is_booting(facts: NodeFacts | ProbeFailure) -> bool:
 
 
 def _await_end(env: ExerciseEnv, name: str, say: ProgressCallback) -> NodeFacts | ProbeFailure:
-    """The node's facts when its boot has ended, or after WATCH_SECONDS."""
+    """Wait until the node's boot has ended, at most WATCH_SECONDS, and return its facts."""
     seen: list[NodeFacts | ProbeFailure] = []
 
     def busy() -> str:
@@ -149,5 +149,5 @@ def _watched(
 
 
 def span_seconds(line: str) -> float:
-    """The time span in a line of systemd-analyze(1)."""
+    """Convert the time span in a line of systemd-analyze(1), such as "1min 3s", to seconds."""
     return sum(float(number) * UNIT_SECONDS[unit] for number, unit in TIME_SPAN.findall(line))

@@ -73,6 +73,7 @@ def of_primitives(view: ClusterView, cib: CibConfiguration) -> Iterator[Assessme
 
 
 def _monitors(cib: CibConfiguration, primitive: ET.Element) -> Iterator[CibOptions]:
+    """Yield the options of each recurring monitor operation of a resource."""
     for options in cib.operations(primitive):
         if options.get("name") == "monitor" and milliseconds(options.get("interval", "0")):
             yield options
@@ -102,6 +103,7 @@ def _unmonitored(name: str, monitors: list[CibOptions]) -> str:
 def _short_timeout(
     name: str, cib: CibConfiguration, primitive: ET.Element, monitors: list[CibOptions]
 ) -> str:
+    """Return a problem if an operation has less than a second, as with a timeout given in ms; else ""."""
     operations = [(action, cib.operation(primitive, action, 0)) for action in ("start", "stop")]
     for action, options in (*operations, *product(["monitor"], monitors)):
         if 0 < seconds(options.get("timeout")) < MIN_TIMEOUT_SECONDS:
@@ -145,6 +147,7 @@ def of_placement(runner: CommandRunner, view: ClusterView, live: ET.Element) -> 
 
 
 def _with_standby(live: ET.Element, node: str) -> ET.Element:
+    """Return a copy of the CIB in which this node is in standby."""
     cib = copy.deepcopy(live)
     standby = option_set(PARAMETERS, "labctl-standby", {"standby": "on"}, score="INFINITY")
     CibConfiguration(cib).nodes()[node].append(standby)

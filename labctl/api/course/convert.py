@@ -179,6 +179,7 @@ def unavailable(
     exercises: Iterable[Exercise], home: ResolvedLab, existing: needs.Labs, course: Sequence[Exercise]
 ) -> list[results.Unavailable]:
     """Say for each exercise what the home lab lacks, and which second lab could run it."""
+
     def entry(exercise: Exercise) -> results.Unavailable:
         other = needs.other_lab(exercise, home.lab, existing, course=course, is_auto=home.is_family_auto)
         lacking, command = needs.unmet(exercise, home.lab), other.command(exercise)

@@ -98,20 +98,9 @@ def _observe(
     Raises ActionFailed if this does not happen in time.
     """
     seconds = experiment.timeout + experiment.hold
-    lab.context.say(Text("customers are ordering"))
-    run_steps(env, exercise, shop.customers(scaled(2 * OPENING_SECONDS + seconds, env.engine)))
-    wait_until(
-        Text("a reply from the service"),
-        lambda: all(_read_and_show(lab, env, None).receipts),
-        timeout=Deadline(OPENING_SECONDS, env.engine),
-        every=1,
-    )
-    options = experiment.fault.model_dump(exclude={"kind", "nodes"})
-    clock_offset, requested = _clock_offset(env), time.time()
-    fault = faults.inject(lab, experiment.fault.kind, *experiment.fault.nodes, **options).fault
-    injections = (event for event in fault_history.read(lab.paths).events if event.about == fault.id)
-    began = next((event.at for event in injections), requested) + clock_offset
-    lab.context.note(Text("The fault is active: {fault}", fault=fault.arguments))
+    _start_customers(lab, env, exercise, seconds)
+    clock_offset = _clock_offset(env)
+    began = _inject_fault(lab, experiment) + clock_offset
 
     deadline, state, since = Deadline(seconds, env.engine), "stays", began
     while True:
@@ -120,27 +109,50 @@ def _observe(
         if records.outcome != state:
             state, since = records.outcome, records.now
             lab.context.note(Text("Now {state}.", state=STATES[state]))
-        problems: list[str] = [STATES[state]]
+        problem: str = STATES[state]
         if state == experiment.outcome and records.now - since >= experiment.hold:
             events = _events(env, exercise, experiment, began)
-            problems = [
-                *event_checks.differences(events, experiment.events, (), lambda name: frozenset({name}))
-            ]
             observation = observation_of(records, events, began)
-            problems += [
-                Text("the explanation uses {name}, which did not occur", name=name)
-                for name in experiment.unmeasured(observation.measured)
-            ]
-            if not problems:
-                if state == "moves":
-                    gap = records.outage(began)
-                    fault_history.append(
-                        lab.paths,
-                        MeasuredOutage(shop.RESOURCE, gap.begin - clock_offset, gap.end - clock_offset),
-                    )
-                return observation
+            if not (problem := _missing_evidence(experiment, events, observation)):
+                break
         if deadline.expired:
-            raise ActionFailed(problems[0])
+            raise ActionFailed(problem)
+    if state == "moves":  # the page's timeline then shows the same outage as the lesson
+        gap = records.outage(began)
+        outage = MeasuredOutage(shop.RESOURCE, gap.begin - clock_offset, gap.end - clock_offset)
+        fault_history.append(lab.paths, outage)
+    return observation
+
+
+def _start_customers(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, seconds: float) -> None:
+    """Let the customers order for an experiment of this length, and wait until each has been served."""
+    lab.context.say(Text("customers are ordering"))
+    run_steps(env, exercise, shop.customers(scaled(2 * OPENING_SECONDS + seconds, env.engine)))
+    wait_until(
+        Text("a reply from the service"),
+        lambda: all(_read_and_show(lab, env, None).receipts),
+        timeout=Deadline(OPENING_SECONDS, env.engine),
+        every=1,
+    )
+
+
+def _inject_fault(lab: LabHandle, experiment: Experiment) -> float:
+    """Inject the lesson's fault, and return when it took effect, by the host's clock."""
+    options, requested = experiment.fault.model_dump(exclude={"kind", "nodes"}), time.time()
+    fault = faults.inject(lab, experiment.fault.kind, *experiment.fault.nodes, **options).fault
+    lab.context.note(Text("The fault is active: {fault}", fault=fault.arguments))
+    injections = (event for event in fault_history.read(lab.paths).events if event.about == fault.id)
+    return next((event.at for event in injections), requested)
+
+
+def _missing_evidence(
+    experiment: Experiment, events: Sequence[ExerciseEvent], observation: LessonObservation
+) -> str:
+    """Name the first event or measurement that the lesson's explanation needs but lacks, or return ""."""
+    problems = list(event_checks.differences(events, experiment.events, (), lambda name: frozenset({name})))
+    unmeasured = experiment.unmeasured(observation.measured)
+    problems += [Text("the explanation uses {name}, which did not occur", name=name) for name in unmeasured]
+    return problems[0] if problems else ""
 
 
 def _read_and_show(lab: LabHandle, env: ExerciseEnv, began: float | None) -> ShopRecords:

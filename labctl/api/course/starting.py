@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import shlex
 from dataclasses import dataclass, replace
-from functools import cached_property, partial
+from functools import cached_property
 from pathlib import Path
 
 from labctl.api.common import resuming
@@ -65,6 +65,10 @@ class Choice:
 
 
 def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, reset: bool) -> Choice:
+    """Find the exercise that a name selects, and its lab. Changes nothing. Raises UsageError.
+
+    name: an exercise, a day or "path"; None for the active exercise.
+    """
     working = other_labs.working_lab(home)
     show = shlex.join(["labctl", "exercise", "show", *filter(None, [name])])
     working.require_exists(alternative=Text("`{show}` prints the tasks without a lab.", show=show))
@@ -79,32 +83,33 @@ def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, 
         exercise = course.find(name)
         return Choice(home, working if exercise.id == record.active else home, student, directories, exercise)
 
-    day = course.of_day(name)
-    active = next(
-        (
-            candidate
-            for candidate in day
-            if candidate.id == record.active and not record.of(candidate.id).passed
-        ),
-        None,
-    )
-    if active and not reset and working is not home:
-        return Choice(home, working, student, directories, active, name, day)
-    description = home.description()
-    basis = CourseProgress(lab=home.name) if reset else selection.load_record(home, student)
-    ahead = next_exercise.path_ahead(course, basis) if name == catalog.PATH else day
-    found = next_exercise.of_day(ahead, basis, description)
+    choice = Choice(home, home, student, directories, None, track=name, day=course.of_day(name))
+    # The student continues an unfinished exercise of the day in its second lab.
+    if working is not home and not reset and not record.of(record.active).passed:
+        for exercise in choice.day:
+            if exercise.id == record.active:
+                return replace(choice, lab=working, exercise=exercise)
+    # A reset of a day begins with its first exercise, as if none had been passed.
+    record = CourseProgress(lab=home.name) if reset else selection.load_record(home, student)
+    return _with_next_of_day(choice, course, record)
+
+
+def _with_next_of_day(choice: Choice, course: catalog.Catalog, record: CourseProgress) -> Choice:
+    """Complete the choice of a day or the path with its first unpassed exercise that the lab can run."""
+    description = choice.home.description()
+    ahead = next_exercise.path_ahead(course, record) if choice.track == catalog.PATH else choice.day
+    found = next_exercise.of_day(ahead, record, description)
     no_mirror = None
-    if found.exercise and found.exercise.id != basis.active:
-        no_mirror = mirror_refusal(home, found.exercise)
+    if found.exercise and found.exercise.id != record.active:
+        no_mirror = mirror_refusal(choice.home, found.exercise)
     if no_mirror:
         without_mirror = [candidate for candidate in ahead if not candidate.needs_mirror]
-        found = next_exercise.of_day(without_mirror, basis, description)
-    unfit = tuple(candidate for candidate in day if needs.unmet(candidate, description))
-    if found.skipped and unfit == day:
-        return Choice(home, home, student, directories, found.skipped[0], name, day)
-    skipped = tuple(candidate for candidate in unfit if not basis.of(candidate.id).passed)
-    return Choice(home, home, student, directories, found.exercise, name, day, skipped, no_mirror)
+        found = next_exercise.of_day(without_mirror, record, description)
+    unfit = tuple(candidate for candidate in choice.day if needs.unmet(candidate, description))
+    if found.skipped and unfit == choice.day:  # the whole day needs a second lab, which is then offered
+        return replace(choice, exercise=found.skipped[0])
+    skipped = tuple(candidate for candidate in unfit if not record.of(candidate.id).passed)
+    return replace(choice, exercise=found.exercise, skipped=skipped, no_mirror=no_mirror)
 
 
 def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabOffer | None:
@@ -159,39 +164,30 @@ def _provide(
     report: StartReport,
     exercise: Exercise,
     plan: needs.OtherLab,
-    *,
-    reset: bool,
-    power_off: bool,
-    wait: float,
+    options: StartOptions,
 ) -> bool:
     """Make room for a lab, and create or start it as far as the exercise needs. Returns whether it is new."""
     from labctl.api.course import free_memory as rooms
-    from labctl.api.course.reading import expected_environment
 
-    home = choice.home
+    home, lock_timeout = choice.home, options.lock_timeout
     lab = LabHandle(plan.name, home.context)
     if lab.running:
         return False
     room = rooms.room_for(home, choice.student, exercise, plan)
-    if room.power_off and not power_off:
+    if room.power_off and not options.power_off:
         if plan.options or lab.description().has_vms:
             raise rooms.refusal(home, exercise, plan, room)
         room = rooms.Room()  # the memory of containers is only estimated
     try:
-        with rooms.made(home, room, wait):
-            if plan.options:
-                env = expected_environment(lab, plan.options)
-                upcoming = cases.to_start(
-                    sizes.fitted(exercise, env.lab), selection.load_record(lab, choice.student)
-                )
-                report.announce(env, upcoming, ["create", *preparation_steps(upcoming)])
-                return other_labs.create(home, exercise, plan, wait)
-            if _resumes(lab, exercise, reset=reset):  # otherwise the reset starts the lab
-                active = cases.last_started(
-                    sizes.fitted(exercise, lab.description()), selection.load_record(lab)
-                )
+        with rooms.made(home, room, lock_timeout):
+            if plan.options:  # only a lab that does not exist yet has them
+                _announce_creation(choice, report, exercise, plan)
+                return other_labs.create(home, exercise, plan, lock_timeout)
+            if _resumes(lab, exercise, reset=options.reset):  # otherwise the reset starts the lab
+                fitted = sizes.fitted(exercise, lab.description())
+                active = cases.last_started(fitted, selection.load_record(lab))
                 report.announce(environment_of(lab), active, ["boot"])
-                rooms.power_on(lab, wait)
+                rooms.power_on(lab, lock_timeout)
     except HostLacks as error:
         if error.code != rooms.NO_MEMORY:
             raise
@@ -201,6 +197,16 @@ def _provide(
             raise
         raise rooms.refusal(home, exercise, plan, larger) from None
     return False
+
+
+def _announce_creation(choice: Choice, report: StartReport, exercise: Exercise, plan: needs.OtherLab) -> None:
+    """Show the exercise's texts for a lab that is yet to be created, so that the student can read on."""
+    from labctl.api.course.reading import expected_environment
+
+    lab = LabHandle(plan.name, choice.home.context)
+    env = expected_environment(lab, plan.options)
+    upcoming = cases.to_start(sizes.fitted(exercise, env.lab), selection.load_record(lab, choice.student))
+    report.announce(env, upcoming, ["create", *preparation_steps(upcoming)])
 
 
 def _refuse(choice: Choice, exercise: Exercise) -> None:
@@ -259,22 +265,20 @@ def start(choice: Choice, options: StartOptions) -> results.Started:
 
 
 def _start(choice: Choice, options: StartOptions, report: StartReport) -> results.Started:
+    """Provide the exercise's lab, and then resume its attempt, continue saved work, or begin anew."""
     home, lab, exercise, created = choice.home, choice.lab, choice.exercise, False
     skipped, other_lab = choice.skipped, options.other_lab
     if error := choice.no_mirror:
         warning = Text("{reason} It is left out. To do it, {fix}.", reason=error.message, fix=error.fix)
         home.context.warn(warning)
-    provide = partial(
-        _provide, choice, report, reset=options.reset, power_off=options.power_off, wait=options.lock_timeout
-    )
-    if other_lab and (elsewhere := choice.elsewhere):
+    if other_lab and (elsewhere := choice.elsewhere):  # the student has accepted a second lab
         other_labs.require_usable(home, elsewhere, choice.student, other_lab, choice.plan(elsewhere))
-        created = provide(elsewhere, choice.plan(elsewhere, other_lab))
+        created = _provide(choice, report, elsewhere, choice.plan(elsewhere, other_lab), options)
         lab, exercise, skipped = LabHandle(other_lab, home.context), elsewhere, ()
     elif exercise and choice.elsewhere:
         _refuse(choice, exercise)
-    elif exercise and (options.power_off or other_lab == lab.name):
-        provide(exercise, needs.OtherLab(lab.name, {}))
+    elif exercise and (options.power_off or other_lab == lab.name):  # its own lab may be powered off
+        _provide(choice, report, exercise, needs.OtherLab(lab.name, {}), options)
     result = results.Started(lab=lab.name, exercise=None, student=choice.student)
     if skipped:
         existing = other_labs.candidates(home, choice.student)

@@ -82,7 +82,7 @@ def differences(
     resolve: Resolver,
 ) -> Iterator[str]:
     """Report the first missing event of `happened`, or else each event of `never` that has occurred."""
-    position = 0
+    position = 0  # each event must come after the one that has matched the pattern before it
     for number, pattern in enumerate(happened):
         later = range(position, len(records))
         index = next((index for index in later if _fits(records[index], pattern, resolve)), None)
@@ -90,7 +90,8 @@ def differences(
             yield _missing(records[position:], pattern, happened[number - 1] if number else None, resolve)
             return
         position = index + 1
-    # The latest occurrence counts, so that a learner can try again.
+    # Search backwards for the latest occurrence of the whole sequence. Forbidden events count only from its
+    # beginning, so that a learner can try again.
     since = len(records) if happened else 0
     for pattern in reversed(happened):
         since = max(index for index in range(since) if _fits(records[index], pattern, resolve))

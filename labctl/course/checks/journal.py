@@ -107,6 +107,7 @@ def _now(env: ExerciseEnv, exercise: Exercise) -> str:
 
 def _write(env: ExerciseEnv, exercise: Exercise, line: str, *, script: str = WRITE) -> None:
     """Write a line to the journal of each of the exercise's nodes that responds."""
+
     def write(name: str) -> None:
         try:
             env.node(name).run(["sh", "-c", script, line], timeout=SECONDS)
@@ -165,8 +166,8 @@ def _with_running(ordered: Iterable[ExerciseEvent]) -> Iterator[ExerciseEvent]:
 
     They are tracked through the events. Those that serve only this tracking are not yielded.
     """
-    running: dict[str, set[str]] = {}
-    unclean: set[str] = set()
+    running: dict[str, set[str]] = {}  # by node
+    unclean: set[str] = set()  # the nodes that are about to be fenced
     for record in ordered:
         kind, resource = record.event.kind, record.event.about
         here = running.setdefault(record.node, set())

@@ -20,6 +20,7 @@ from labctl.course.files.exercise import Exercise
 from labctl.diagnose.checks.cluster import best_view, views
 from labctl.nodes.facts import TIMED_OUT, NodeFacts
 from labctl.pacemaker.idle import is_busy_state
+from labctl.pacemaker.status import ClusterView
 
 # How long each may keep changing after it starts, at timeout factor 1.
 CLUSTER_STARTS, CHRONY_STARTS, NODE_STARTS = 60.0, 20.0, 40.0
@@ -170,29 +171,34 @@ def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[
     """
     if fenced := coming_back(observed):
         return Text("{node} is booting after being fenced", node=", ".join(fenced))
-    known = observed.answered
     if booting := still_booting(observed):
         return Text("{node} is still booting", node=", ".join(booting))
     seen = views(observed.lab, observed.facts)
-    for view in seen.values():
-        controllers = [
-            fact.controller for name, fact in known.items() if observed.lab.node(name).hostname == view.dc
-        ]
-        if any(is_busy_state(state, of_dc=True) for state in controllers) or any(
-            node.pending for node in view.nodes
-        ):
-            return Text("the cluster is still busy")
-    if any(_joining(observed, fact) for name, fact in known.items() if name not in out):
+    is_joining = any(_joining(observed, fact) for name, fact in observed.answered.items() if name not in out)
+    if is_joining or any(_is_in_transition(observed, view) for view in seen.values()):
         return Text("the cluster is still busy")
+    return Text("chronyd has just started") if _is_synchronising(observed, wrong) else ""
+
+
+def _is_in_transition(observed: ExerciseFacts, view: ClusterView) -> bool:
+    """Whether a cluster's DC is carrying out actions, or a node of it is still pending."""
+    for name, fact in observed.answered.items():
+        if observed.lab.node(name).hostname == view.dc and is_busy_state(fact.controller, of_dc=True):
+            return True
+    return any(node.pending for node in view.nodes)
+
+
+def _is_synchronising(observed: ExerciseFacts, wrong: Sequence[Check]) -> bool:
+    """Whether a chronyd has just started, and has yet to select the server that a failed check expects."""
     servers = [check.time_server for check in wrong if check.time_server]
     addresses = {str(observed.lab.node(name).address(observed.lab.cluster.links[0])) for name in servers}
-    for fact in known.values():
+    for fact in observed.answered.values():
         daemon = fact.unit("chronyd", "chrony")
         # Waiting does not bring a source that is not configured.
         coming = any(source.address in addresses and source.state != "*" for source in fact.sources)
         if coming and daemon is not None and daemon.age < scaled(CHRONY_STARTS, observed):
-            return Text("chronyd has just started")
-    return ""
+            return True
+    return False
 
 
 def _joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
@@ -202,11 +208,8 @@ def _joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
     if daemon is None or os.strerror(errno.ENOENT) in fact.silent.get("crm_mon", ""):
         return False
     if daemon.active not in ("active", "activating"):
-        return (
-            fact.corosync_conf
-            and daemon.enabled == "enabled"
-            and fact.uptime < scaled(CLUSTER_STARTS, observed)
-        )
+        starts_at_boot = fact.corosync_conf and daemon.enabled == "enabled"
+        return starts_at_boot and fact.uptime < scaled(CLUSTER_STARTS, observed)
     if daemon.active == "active" and daemon.age >= scaled(CLUSTER_STARTS, observed):
         return False
     node = next((node for node in observed.lab.members if node.hostname == fact.hostname), None)

@@ -234,6 +234,7 @@ class ServiceProof:
 
     def _visit_all(self, tour: ResourceTour, check: Proof, recheck: Recheck, judged: set[str]) -> list[str]:
         """Judge the service on each eligible node that is not in `judged`, and then bring it home."""
+
         def judge() -> list[str]:
             self._say(Text("test: checking the service on {node}", node=short(tour.location())))
             return self._judge(tour, check, partial(recheck, []))

@@ -133,8 +133,8 @@ def reset_for(
     # Grading compares with the state at the start, and counts only the commands and events after it.
     intact.record_start(env, exercise)
     shell_history.start_recording(env)
-    work.record_start(env, exercise)
     journal.mark_start(env, exercise)
+    work.record_start(env, exercise)  # after the last change by labctl, which must not count as work
     flush_system_disks(env.engine, env.node_names)  # the first task may be to fence a node
     paths.boot.unlink(missing_ok=True)  # the preparation came after that boot
     return saved

@@ -32,7 +32,7 @@ MOST_WRITTEN_BY_HAND, SETTINGS_SUFFIXES = 15, (".conf", ".cnf")
 # Programs write these by themselves, or they are large and never part of a task.
 IGNORED = re.compile(
     r"^/(?:dev|proc|sys)(?:/|$)|^/etc/(?:ssl|pki|rc\w\.d|alternatives|selinux|mtab|adjtime|lvm/(?:archive|backup))\b"
-    r"|^/usr/local/lib/labctl(?:/|$)|/__pycache__(?:/|$)"
+    r"|^/usr/local/lib/labctl(?:/|$)|^/etc/profile\.d/labctl-|/__pycache__(?:/|$)"
     r"|/\.(?:cache|local|targetcli|\w+_history|lesshst|viminfo|pwd\.lock)$|/known_hosts|(?:~|-|\.sw\w|\.bak|\.old)$"
 )
 # Only their names are compared: they have secrets, logs, or the software of packages.

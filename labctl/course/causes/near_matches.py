@@ -172,7 +172,7 @@ class _Matcher:
                 return name in self._work.nodes[edit.node].missing
             return name not in self._on_node[edit.node] and len(name) > SHORTEST
         follows_same_word = any(
-            name in (value, *parts(value)) for value in self._vocabulary.solution_values.get(previous, ())
+            name in (value, *parts(value)) for value in self._vocabulary.solution_successors.get(previous, ())
         )
         is_required = name in self._required
         if len(name) < DISTINCT_LENGTH - is_required and not follows_same_word:

@@ -7,12 +7,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from itertools import pairwise
 
 from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
-from labctl.course.causes.words import parts, tokens
+from labctl.course.causes.words import names_with_values, parts
 from labctl.course.causes.work import StudentEdit, describe_place
 from labctl.pacemaker.cib.elements import milliseconds
 
@@ -32,7 +31,7 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
     settings: list[tuple[StudentEdit, str, str]] = []
     given: dict[tuple[str, str], set[str]] = {}
     for edit in evidence.work.edits:
-        for name, value in pairwise(tokens(edit.text)):
+        for name, value in names_with_values(edit.text):
             # A device has many names, so another one than the solution's may be just as right.
             if name in expected_values and not _is_list(name, value) and not value.startswith("/dev/"):
                 settings.append((edit, name, value))

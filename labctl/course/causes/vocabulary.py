@@ -9,7 +9,7 @@ from functools import cached_property
 from itertools import pairwise
 from typing import Any
 
-from labctl.course.causes.words import tokens, words
+from labctl.course.causes.words import names_with_values, tokens, words
 from labctl.course.files.check_types import Check
 from labctl.course.files.exercise import Exercise, ExplainedStep
 from labctl.course.files.variables import fill
@@ -53,7 +53,16 @@ class Vocabulary:
 
     @cached_property
     def solution_values(self) -> dict[str, set[str]]:
-        """For each word of the solution, those that follow it, such as the values of an option."""
+        """For each option or setting in the solution, its values."""
+        values: dict[str, set[str]] = {}
+        for line in self._solution_lines:
+            for name, value in names_with_values(line):
+                values.setdefault(name, set()).add(value)
+        return values
+
+    @cached_property
+    def solution_successors(self) -> dict[str, set[str]]:
+        """For each word of the solution, all those that follow it."""
         following: dict[str, set[str]] = {}
         for command in self.solution_commands:
             for word, value in pairwise(command):
@@ -63,9 +72,7 @@ class Vocabulary:
     @cached_property
     def solution_commands(self) -> list[list[str]]:
         """The words of each line of the solution."""
-        return [
-            tokens(line) for script in self._solution for line in script.replace("\\\n", " ").splitlines()
-        ]
+        return [tokens(line) for line in self._solution_lines]
 
     @cached_property
     def known(self) -> set[str]:
@@ -107,6 +114,10 @@ class Vocabulary:
     @cached_property
     def _solution(self) -> list[str]:
         return [self._fill(step.run) for step in self._steps]
+
+    @cached_property
+    def _solution_lines(self) -> list[str]:
+        return [line for script in self._solution for line in script.replace("\\\n", " ").splitlines()]
 
     @cached_property
     def _steps(self) -> list[ExplainedStep]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from itertools import pairwise
 
 # A name, path, address or option; not a shell variable.
 TOKEN = re.compile(r"(?<![\w$/.:@#+-])(?:~?/|-{0,2}|#)[\w.][\w./:@+-]*", re.ASCII)
@@ -13,6 +14,14 @@ def tokens(text: str) -> list[str]:
     """Return the names in a text in order, without the punctuation after them or the dashes of an option."""
     stripped = (token.lstrip("-").rstrip("./:-") for token in TOKEN.findall(text))
     return [token for token in stripped if token]
+
+
+def names_with_values(text: str) -> list[tuple[str, str]]:
+    """Return each name in a text with the word after it, unless that word is an option such as `-v`."""
+    pairs = [
+        (tokens(name), tokens(value)) for name, value in pairwise(TOKEN.findall(text)) if value[0] != "-"
+    ]
+    return [(name[0], value[0]) for name, value in pairs if name and value]
 
 
 def parts(token: str) -> list[str]:

@@ -50,7 +50,21 @@ def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -
     if not problems:
         return []
     said = [check.found.text] if check.found is not None else list(dict.fromkeys(problems))
-    return [*said, *ineffective_constraints(cib)]
+    return [*said, *ineffective_constraints(cib, _constrained_ids(cib, check))]
+
+
+def _constrained_ids(cib: ET.Element, check: SchedulerCheck) -> set[str]:
+    """Return the ids of the resources that a check places, with their groups, clones and members."""
+    configuration, ids = CibConfiguration(cib), set()
+    for name in _placed_names(check):
+        if (element := configuration.resources().get(resource_of(cib, name))) is not None:
+            ids.update(configuration.members(element))
+            ids.update(owner.get("id", "") for owner in configuration.lineage(element))
+    return ids
+
+
+def _placed_names(check: SchedulerCheck) -> list[str]:
+    return [*check.where, *check.may, *check.never, *check.prefers, *check.scores]
 
 
 def ineffective_constraints_on(node: NodeAccess) -> list[str]:
@@ -79,8 +93,7 @@ class _Evaluation:
     def answers(self) -> Iterator[str]:
         """Simulate each situation that the check describes, and yield the problems."""
         check, cib = self._check, self._cib
-        wanted = [*check.where, *check.may, *check.never, *check.prefers, *check.scores]
-        missing = [name for name in wanted if not resource_of(cib, name)]
+        missing = [name for name in _placed_names(check) if not resource_of(cib, name)]
         primitives = [*check.watched, *check.every, *check.restarts]
         missing += [name for name in primitives if not resource_of(cib, name, PRIMITIVES)]
         if missing:

@@ -66,12 +66,12 @@ def nearest_entries(cib: CibConfiguration, xpath: str) -> list[str]:
 def _details(entry: ET.Element, terms: XPathTerms) -> Iterator[str]:
     """Yield the attributes, members and settings of an entry that the query tests."""
     yield from (f"`{name}={value}`" for name, value in entry.items() if name in terms.attributes)
+    if members := [child.get("id", "") for child in entry if child.tag in RESOURCE_TAGS]:
+        yield Text("the members {names}", names=", ".join(members))
     for child in entry:
-        if child.tag in RESOURCE_TAGS:
-            yield Text("the member {name}", name=child.get("id"))
-        elif child.tag == "recipient":
+        if child.tag == "recipient":
             yield Text("the recipient `{value}`", value=child.get("value"))
-        else:
+        elif child.tag not in RESOURCE_TAGS:
             for pair in child.iter("nvpair"):
                 name, value = pair.get("name", ""), pair.get("value", "")
                 if not terms.values.isdisjoint({name, value}):

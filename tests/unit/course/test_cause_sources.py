@@ -172,6 +172,14 @@ def test_another_name_of_a_device_is_no_wrong_value():
     assert explained({"user": "none"}, typed("mounter device=/dev/sdb"), exercise=exercise)[1][0] == "none"
 
 
+def test_an_option_of_the_solution_is_not_taken_for_a_value():
+    solution = [{"on": ["all"], "run": "iscsiadm -n node.startup -v automatic", "why": TEXT}]
+    exercise = made(tasks=TASKS, checks=CHECKS, solution=solution)
+    finding = "node.startup is manual"
+    student = typed("echo node.startup = automatic >>record")
+    assert explained({"user": finding}, student, exercise=exercise)[1][0] == finding
+
+
 def test_a_mistake_in_a_task_that_passes_is_not_shown_for_another():
     _, findings = explained({"user": "none"}, configured(resource(migration_threshold=70)))
     assert findings[0] == "none"

@@ -6,12 +6,13 @@ The solution only tells which setting takes which of the tasks' values. A lead n
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
-from labctl.course.causes.words import names_with_values, parts
+from labctl.course.causes.words import names_with_values, parts, tokens
 from labctl.course.causes.work import StudentEdit, describe_place
 from labctl.pacemaker.cib.elements import milliseconds
 
@@ -22,70 +23,95 @@ SHAPES = {
     "path": re.compile(r"/.*"),
     "node": re.compile(r"node\d+(?:\..*)?"),
 }
+# It does not match a value that the shell completes, as in `iqn.2023-02.com.example:$name`.
+WRITTEN = r"""(?P<dashes>-*){name}(?P<separator>[\s=:]+)["']?{value}(?![\w./:-]*\$)"""
 OPTION_NAME = re.compile(r"\w+[-_.][\w.-]+")
 
 
+class GivenValue(NamedTuple):
+    """A value that the student has given to a setting which the solution also has.
+
+    written: both as they stand in the edit, such as `token: 100`.
+    """
+
+    edit: StudentEdit
+    name: str
+    value: str
+    written: str
+
+
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
-    """Yield one lead for each such value, at the first place that has it."""
-    expected_values = evidence.vocabulary.solution_values
-    settings: list[tuple[StudentEdit, str, str]] = []
-    given: dict[tuple[str, str], set[str]] = {}
-    for edit in evidence.work.edits:
-        for name, value in names_with_values(edit.text):
-            # A device has many names, so another one than the solution's may be just as right.
-            if name in expected_values and not _is_list(name, value) and not value.startswith("/dev/"):
-                settings.append((edit, name, value))
-                given.setdefault((edit.node, name), set()).add(value)
+    """Yield one lead for each wrong value, at the first place that has it."""
+    settings = [setting for edit in evidence.work.edits for setting in _given_values(evidence, edit)]
     reported: set[str] = set()
-    for edit, name, value in settings:
-        if value in reported or any(_is_same(value, expected) for expected in expected_values[name]):
+    for setting in settings:
+        if setting.value in reported:
             continue
-        is_assignment = re.search(rf"{re.escape(name)}\s*=", edit.text) is not None
-        others = given[edit.node, name] | given.get(("", name), set())
-        for expected in sorted(expected_values[name]):
-            is_comparable = _shape(value) == _shape(expected) and bool(is_assignment or _shape(value))
-            if edit.kind == "command" and _shape(value) in ("address", "node"):
-                is_replaced = evidence.work.is_corrected(edit, value, expected)  # many commands name these
-            else:
-                is_replaced = any(_is_same(other, expected) for other in others)
-            if not is_comparable or is_replaced:
-                continue
-            if failure := _failure(evidence, edit, name, expected):
-                reported.add(value)
-                nodes = _nodes_with(value, edit, settings)
-                text = Text(
-                    "{place} has `{setting}`",
-                    place=describe_place(edit, nodes),
-                    setting=_as_written(edit.text, name, value),
-                )
-                subject = frozenset(evidence.work.context(edit))
-                yield Lead(failure.id, text, value, is_mistake=True, subject=subject)
-                break
+        missing = _missing_values(evidence, setting, settings)
+        if failure := next(filter(None, (_failure(evidence, setting, value) for value in missing)), None):
+            reported.add(setting.value)
+            place = describe_place(setting.edit, _nodes_with(setting, settings))
+            text = Text("{place} has `{setting}`", place=place, setting=setting.written)
+            # A finding may well have a plain word, such as a resource's id, without being about this setting.
+            quoted = setting.value if _shape(setting.value) else setting.name
+            subject = frozenset(evidence.work.context(setting.edit))
+            yield Lead(failure.id, text, quoted, is_mistake=True, subject=subject)
 
 
-def _as_written(text: str, name: str, value: str) -> str:
-    written = re.search(rf"-*{re.escape(name)}[\s=:]+{re.escape(value)}", text)
-    return written[0] if written else f"{name}={value}"
+def _given_values(evidence: CheckEvidence, edit: StudentEdit) -> Iterator[GivenValue]:
+    """Yield the settings in an edit that can be compared with the solution's."""
+    for name, value in names_with_values(edit.text):
+        # A device has many names, so another one than the solution's may be just as right.
+        if name not in evidence.vocabulary.solution_values or value.startswith("/dev/"):
+            continue
+        pattern = WRITTEN.format(name=re.escape(name), value=re.escape(value))
+        if (written := re.search(pattern, edit.text)) and _is_setting(edit, name, value, written):
+            yield GivenValue(edit, name, value, re.sub("[\"']", "", written[0]))
 
 
-def _is_list(first: str, second: str) -> bool:
-    """Whether two words are part of a list, as in a shell's loop, and not a name and its value."""
-    return first == "in" or (
-        _shape(first) in ("node", "address", "amount") and _shape(first) == _shape(second)
-    )
+def _is_setting(edit: StudentEdit, name: str, value: str, written: re.Match[str]) -> bool:
+    """Whether two adjacent words are a name and its value, and not merely two arguments of a command."""
+    if "=" in written["separator"]:
+        return True
+    shape = _shape(value)
+    if name == "in" or shape == _shape(name):  # a list, as in a shell's loop
+        return False
+    if value.isdecimal() and edit.kind == "command":  # `--count 3` is a setting, but `sleep 3` is not
+        return bool(written["dashes"]) or ":" in written["separator"]
+    return shape in ("amount", "address", "node")
 
 
-def _nodes_with(value: str, edit: StudentEdit, settings: list[tuple[StudentEdit, str, str]]) -> list[str]:
-    """Return the nodes that have a value in the same place as an edit."""
-    nodes = []
-    for other, _, other_value in settings:
-        if (other.kind, other.place, other_value) == (edit.kind, edit.place, value):
-            nodes.append(other.node)
-    return nodes
+def _missing_values(
+    evidence: CheckEvidence, setting: GivenValue, settings: Sequence[GivenValue]
+) -> list[str]:
+    """Return the solution's values for a setting that the student should have given instead of this one."""
+    expected = sorted(evidence.vocabulary.solution_values[setting.name])
+    if any(_is_same(setting.value, value) for value in expected):
+        return []
+    edit, shape = setting.edit, _shape(setting.value)
+    comparable = [value for value in expected if _shape(value) == shape]
+    if edit.kind == "command" and shape in ("address", "node"):
+        # Many commands name these, so only the same command counts: with the node elsewhere, or typed again.
+        absent = [value for value in comparable if value not in tokens(edit.text)]
+        return [value for value in absent if not evidence.work.is_corrected(edit, setting.value, value)]
+    # A setting may rightly occur twice, or the student has corrected it later or in the CIB.
+    given = [
+        other.value for other in settings if other.name == setting.name and other.edit.node in (edit.node, "")
+    ]
+    return [value for value in comparable if not any(_is_same(other, value) for other in given)]
 
 
-def _failure(evidence: CheckEvidence, edit: StudentEdit, name: str, expected: str) -> FailedCheck | None:
+def _nodes_with(setting: GivenValue, settings: Sequence[GivenValue]) -> list[str]:
+    """Return the nodes that have a setting's value in the same place."""
+    place = (setting.edit.kind, setting.edit.place, setting.value)
+    return [
+        other.edit.node for other in settings if (other.edit.kind, other.edit.place, other.value) == place
+    ]
+
+
+def _failure(evidence: CheckEvidence, setting: GivenValue, expected: str) -> FailedCheck | None:
     """Return the failed check of a task that states the expected value, or else one that tests the option."""
+    edit, name = setting.edit, setting.name
     stating = [task for task, names in evidence.vocabulary.task_names.items() if _is_stated(expected, names)]
     if stating:
         failure = evidence.failure_for(evidence.work.context(edit), name, stating)
@@ -93,7 +119,8 @@ def _failure(evidence: CheckEvidence, edit: StudentEdit, name: str, expected: st
         if edit.kind == "command" and _shape(expected) in ("address", "node"):
             return failure or evidence.failure_for(evidence.work.context(edit))
         return failure if failure and (failure.check.task in stating or OPTION_NAME.fullmatch(name)) else None
-    if OPTION_NAME.fullmatch(name):
+    # If no task states a word, another one may work as well, as `yes` does for `true`.
+    if OPTION_NAME.fullmatch(name) and _shape(expected):
         return next((failure for failure in evidence.failures if evidence.mentions(failure, name)), None)
     return None
 
@@ -108,9 +135,11 @@ def _is_stated(value: str, names: set[str]) -> bool:
 
 
 def _is_same(first: str, second: str) -> bool:
-    """Whether two values are equal, or are spellings of one duration."""
+    """Whether two values are equal, or are spellings of one node or one duration."""
     if first.lower() == second.lower():
         return True
+    if _shape(first) == _shape(second) == "node":
+        return short(first) == short(second)
     duration = milliseconds(first) if AMOUNT.fullmatch(first) and AMOUNT.fullmatch(second) else None
     return duration is not None and duration == milliseconds(second)
 

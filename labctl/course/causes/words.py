@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from itertools import pairwise
 
 # A name, path, address or option; not a shell variable.
@@ -16,12 +17,13 @@ def tokens(text: str) -> list[str]:
     return [token for token in stripped if token]
 
 
-def names_with_values(text: str) -> list[tuple[str, str]]:
-    """Return each name in a text with the word after it, unless that word is an option such as `-v`."""
-    pairs = [
-        (tokens(name), tokens(value)) for name, value in pairwise(TOKEN.findall(text)) if value[0] != "-"
-    ]
-    return [(name[0], value[0]) for name, value in pairs if name and value]
+def names_with_values(text: str) -> Iterator[tuple[str, str]]:
+    """Yield each word of a text with the next one, if the two could be a name and its value."""
+    for first, second in pairwise(TOKEN.finditer(text)):
+        is_value_itself = text[: first.start()].endswith("=")
+        is_before_option = second[0].startswith("-")
+        if not is_value_itself and not is_before_option:
+            yield from zip(tokens(first[0]), tokens(second[0]), strict=False)
 
 
 def parts(token: str) -> list[str]:

@@ -172,12 +172,25 @@ def test_another_name_of_a_device_is_no_wrong_value():
     assert explained({"user": "none"}, typed("mounter device=/dev/sdb"), exercise=exercise)[1][0] == "none"
 
 
-def test_an_option_of_the_solution_is_not_taken_for_a_value():
-    solution = [{"on": ["all"], "run": "iscsiadm -n node.startup -v automatic", "why": TEXT}]
-    exercise = made(tasks=TASKS, checks=CHECKS, solution=solution)
-    finding = "node.startup is manual"
-    student = typed("echo node.startup = automatic >>record")
-    assert explained({"user": finding}, student, exercise=exercise)[1][0] == finding
+@pytest.mark.parametrize(
+    ("solved", "alternative"),
+    [
+        ("iscsiadm -n node.startup -v automatic", "echo node.startup = automatic >>record"),
+        ("pcs property set node.startup=true", "pcs property set node.startup=yes"),
+        ("setup courier node1 node2", "setup courier node2 node1"),
+        ("sleep 7", "sleep 1"),
+        ("cat /etc/courier", "cat /etc/hosts"),
+        ("echo name=courier:node1", "echo name=courier:$(hostname -s)"),
+    ],
+)
+def test_another_way_to_write_the_solution_has_no_wrong_value(solved, alternative):
+    tasks = [
+        {"en": "Set up `courier` on `node1` in 7 s, with `/etc/courier` and `name=courier:node1`."},
+        *TASKS[1:],
+    ]
+    checks = [CHECKS[0] | {"run": "test node.startup"}, *CHECKS[1:]]
+    exercise = made(tasks=tasks, checks=checks, solution=[{"on": ["all"], "run": solved, "why": TEXT}])
+    assert explained({"user": "none"}, typed(alternative), exercise=exercise)[1][0] == "none"
 
 
 def test_a_mistake_in_a_task_that_passes_is_not_shown_for_another():

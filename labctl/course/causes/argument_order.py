@@ -12,17 +12,22 @@ from labctl.course.causes.work import COMMAND_WORDS, StudentEdit, describe_place
 
 
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
-    """Yield a lead for each such command. Only the order of resources has a meaning, as in a constraint."""
+    """Yield a lead for each typed command that names two resources in another order than the solution does.
+
+    Only resources are compared, because their order has a meaning, as in a constraint.
+    """
     resources = evidence.work.resource_ids
     for command in evidence.vocabulary.solution_commands:
-        names = [word for word in dict.fromkeys(command[COMMAND_WORDS:]) if word in resources]
+        subcommand, arguments = command[:COMMAND_WORDS], command[COMMAND_WORDS:]
+        names = [word for word in dict.fromkeys(arguments) if word in resources]
         for first, second in combinations(names, 2):
-            edit = _last_attempt(evidence, command[:COMMAND_WORDS], {first, second})
+            edit = _last_attempt(evidence, subcommand, {first, second})
             if edit is None or tokens(edit.text).index(first) < tokens(edit.text).index(second):
                 continue
             subject = frozenset(evidence.work.context(edit))
-            if failure := evidence.failure_for(command[:COMMAND_WORDS]):
+            if failure := evidence.failure_for(subcommand):
                 place = describe_place(edit, [edit.node])
+                # The text gives the student's order, which is the reverse.
                 text = Text(
                     "{place} has `{first}` before `{second}`", place=place, first=second, second=first
                 )

@@ -25,21 +25,22 @@ def root_causes(evidence: CheckEvidence, leads: Sequence[Lead], proven: Mapping[
             check = causes[check]
         return check
 
-    def follows(check: str, cause: str) -> None:
+    def link(check: str, cause: str) -> None:
         if check not in causes and root(cause) != check:  # the first cause counts, and none may form a cycle
             causes[check] = cause
 
     for check, cause in proven.items():
-        follows(check, cause)
+        link(check, cause)
     for failure in others:
         for cause in _suspected_causes(evidence, failure, mistakes):
-            follows(failure.id, cause)
-    tasks = {failure.id: failure.check.task for failure in evidence.failures}
+            link(failure.id, cause)
+    # A check also follows from a failed task that its task builds on, unless its task has broken that one.
+    task_of = {failure.id: failure.check.task for failure in evidence.failures}
     for failure in others:
         needed = _prerequisites(evidence.vocabulary.exercise, failure.check.task)
         for earlier in evidence.failures:
-            if earlier.check.task in needed and tasks[root(earlier.id)] != failure.check.task:
-                follows(failure.id, earlier.id)
+            if earlier.check.task in needed and task_of[root(earlier.id)] != failure.check.task:
+                link(failure.id, earlier.id)
     return {check: root(check) for check in causes}
 
 
@@ -56,14 +57,19 @@ def _suspected_causes(
 
 
 def _check_to_blame(evidence: CheckEvidence, mistakes: Sequence[Lead], clauses: Sequence[str]) -> str:
-    """Of the checks that share a diagnosis, return the one whose task has most likely caused it."""
+    """Return the id of the check whose task has most likely caused a diagnosis that several checks share.
+
+    clauses: the diagnosis, such as why a resource is stopped.
+    """
     subject = words(*clauses)
-    ids = {setting.value for setting in evidence.work.cib if setting.name == "id"}
-    named_ids = (subject & ids) - set(evidence.hostnames.values())
+    cib_ids = {setting.value for setting in evidence.work.cib if setting.name == "id"}
+    named_ids = (subject & cib_ids) - set(evidence.hostnames.values())
     sharing = [failure for failure in evidence.failures if clauses[0] in failure.diagnosis]
+    # A known mistake decides, if it is in one of these checks or concerns a resource of the diagnosis.
     for mistake in mistakes:
         if mistake.check in {failure.id for failure in sharing} or not named_ids.isdisjoint(mistake.subject):
             return mistake.check
+    # Otherwise, choose the task that best fits the diagnosis and the student's settings for those resources.
     for edit in evidence.work.edits:
         if edit.kind == "setting" and edit.place in named_ids:
             subject |= evidence.work.context(edit)
@@ -74,7 +80,7 @@ def _check_to_blame(evidence: CheckEvidence, mistakes: Sequence[Lead], clauses: 
 def _prerequisites(exercise: Exercise, task: int | None) -> set[int]:
     """Return the tasks that a task builds on, also indirectly."""
     needed = {task} if task else set()
-    for number in range(task or 0, 0, -1):
+    for number in range(task or 0, 0, -1):  # a task builds only on earlier ones, so one pass is enough
         if number in needed:
             needed.update(exercise.tasks[number - 1].builds_on)
     return needed - {task}

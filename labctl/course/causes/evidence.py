@@ -96,16 +96,19 @@ class CheckEvidence:
     def failure_for(
         self, subject: Collection[str], name: str = "", tasks: Collection[int] = ()
     ) -> FailedCheck | None:
-        """Return the failed check that the words of a change belong to, or None if their task has not failed.
+        """Return the failed check that a student's change is about, or None if its task has not failed.
 
-        name: the most important of the words.  tasks: those that state this name, which are preferred.
+        subject: the words of the change.  name: the most important of them.
+        tasks: the numbers of the tasks to choose from; by default all.
         """
         relevance = self.vocabulary.relevance({*subject, name})
         candidates = tasks or list(relevance)
         best = max(relevance[task] for task in candidates)
+        # Several tasks may be about the same thing, so those that come close to the best one count, too.
         related = [task for task in candidates if relevance[task] and relevance[task] >= best / 2]
 
         def rank(failure: FailedCheck) -> tuple[float, bool, int]:
+            """Prefer the most relevant task, then a check that has the name, then more words in common."""
             mentioned = {failure.id, *self.vocabulary.check_words[failure.id], *failure.found_words}
             return relevance.get(failure.check.task or 0, 0.0), name in mentioned, len(mentioned & {*subject})
 

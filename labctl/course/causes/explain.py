@@ -54,19 +54,21 @@ def explain(
     """Return the results with an explanation of each failure. No result changes its status.
 
     since: when the checks began, by the host's clock. None is for live grading, which reads no logs.
-    fresh: see Diagnostician.
+    fresh: ask the cluster again why a resource does not run, instead of using a cached answer.
     """
     if not failed_checks(exercise, results):
         return list(results)
-    if lab_paths(env.lab.name).exam.exists():
+    if lab_paths(env.lab.name).exam.exists():  # an exam gives no leads, only the cluster's failed actions
         return list(map(CauseFinder(env, observed, fresh=fresh).explain, results))
     vocabulary = Vocabulary(exercise, env.variables)
-    if since is None and env.is_slow:  # reading the work after every command would keep emulated nodes busy
+    is_live = since is None
+    if is_live and env.is_slow:  # reading the work after every command would keep emulated nodes busy
         work = StudentWork()
     else:
-        work = read_work(env, observed, vocabulary, None if exercise.conceal else since)
+        logs_since = None if exercise.conceal else since  # the logs would give a concealed fault away
+        work = read_work(env, observed, vocabulary, logs_since)
     finder = CauseFinder(env, observed, fresh=fresh, work=work)
-    # A proof's findings may already name a failed action. Its advice marks them as specific.
+    # The advice is added first, because a check that has advice needs no circumstantial lead.
     failures = failed_checks(exercise, list(map(finder.with_advice, results)))
     clusters = views(observed.lab, observed.facts).values()
     evidence = CheckEvidence(
@@ -76,10 +78,10 @@ def explain(
         units=env.units,
         hostnames={node.name: node.hostname for node in observed.lab.nodes},
         attributes=frozenset(name for view in clusters for _, name, _ in view.attributes),
-        power_losses=power_losses.of_attempt(env, observed, reads_logs=since is not None),
+        power_losses=power_losses.of_attempt(env, observed, reads_logs=not is_live),
     )
     reports = {
-        failure.id: finder.of_failure(failure, vocabulary, thorough=since is not None) for failure in failures
+        failure.id: finder.of_failure(failure, vocabulary, thorough=not is_live) for failure in failures
     }
     proven = failures_due_to_other_tasks(env, observed, evidence)
     return [finder.with_advice(result) for result in apply(evidence, reports, results, env.lab.name, proven)]
@@ -92,9 +94,10 @@ def apply(
     lab: str,
     proven_causes: Mapping[str, str] | None = None,
 ) -> list[PointResult]:
-    """Do the part of explain() that does not ask the lab.
+    """Give each failed result the cluster's reports, its lead, and the failure that it follows from.
 
-    reports: the cluster's, by check.  proven_causes: by check, the check that it is known to follow from.
+    This does not ask the lab, so it also works on recorded evidence.
+    reports: by the id of a check.  proven_causes: by check, the check that it is known to follow from.
     """
     evidence = with_diagnoses(evidence, reports)
     leads = [lead for source in SOURCES.values() for lead in source(evidence)]
@@ -109,19 +112,30 @@ def apply(
             shown_reports[root] = shown_reports[root] or shown_reports[check]
 
     shown_leads = {failure.id: lead_to_show(failure, leads) for failure in evidence.failures}
-    explained = [
-        with_lead(with_reports(result, shown_reports[result.id], lab), shown_leads[result.id], lab)
-        if result.failed and result.id in shown_reports
-        else result
-        for result in results
-    ]
-    first_failure = {result.id: result for result in reversed(explained) if result.failed}
-    return [
-        replace(result, cause=first_failure[roots[result.id]])
-        if result.failed and result.id in roots
-        else result
-        for result in explained
-    ]
+    explained = []
+    for result in results:
+        if result.failed and result.id in shown_reports:
+            reported = with_reports(result, shown_reports[result.id], lab)
+            explained.append(with_lead(reported, shown_leads[result.id], lab))
+        else:
+            explained.append(result)
+    return _linked_to_causes(explained, roots)
+
+
+def _linked_to_causes(results: Sequence[PointResult], roots: Mapping[str, str]) -> list[PointResult]:
+    """Let each failure that is a consequence refer to the first failed result of the check that causes it.
+
+    roots: by the id of a consequence, the id of that check.
+    """
+    first_failure: dict[str, PointResult] = {}
+    for result in results:
+        if result.failed:
+            first_failure.setdefault(result.id, result)
+    linked = []
+    for result in results:
+        is_consequence = result.failed and result.id in roots
+        linked.append(replace(result, cause=first_failure[roots[result.id]]) if is_consequence else result)
+    return linked
 
 
 def with_diagnoses(evidence: CheckEvidence, reports: Mapping[str, Sequence[ClusterReport]]) -> CheckEvidence:

@@ -24,11 +24,12 @@ def overridden(evidence: CheckEvidence) -> Iterator[Lead]:
 
 
 def _in_files(evidence: CheckEvidence) -> Iterator[Lead]:
+    """Yield a lead for each line of the student's that the same setting in another file has overridden."""
     for failure in evidence.failures:
         for node in failure.nodes:
             definitions = evidence.work.nodes[node].definitions if node in evidence.work.nodes else ()
             for definition in definitions:
-                if _has_won(evidence, failure, node, definition):
+                if _is_other_in_effect(evidence, failure, node, definition):
                     text = Text(
                         "you have set `{line}` in {path}, but {other_path} on {node} has `{other_line}`",
                         line=_on_one_line(definition.line),
@@ -41,7 +42,9 @@ def _in_files(evidence: CheckEvidence) -> Iterator[Lead]:
                     yield Lead(failure.id, text, definition.other_path, is_mistake=True, subject=subject)
 
 
-def _has_won(evidence: CheckEvidence, failure: FailedCheck, node: str, definition: OtherDefinition) -> bool:
+def _is_other_in_effect(
+    evidence: CheckEvidence, failure: FailedCheck, node: str, definition: OtherDefinition
+) -> bool:
     """Whether the check has seen the other definition's value on this node, instead of the student's.
 
     Which file takes precedence depends on the program, so only the finding can tell.
@@ -58,6 +61,7 @@ def _has_won(evidence: CheckEvidence, failure: FailedCheck, node: str, definitio
 
 
 def _in_cib(evidence: CheckEvidence) -> Iterator[Lead]:
+    """Yield a lead for each new option of a group, a clone or the defaults that a resource overrides."""
     work = evidence.work
     for setting in work.new_settings:
         failures = [failure for failure in evidence.failures if evidence.mentions(failure, setting.name)]
@@ -76,6 +80,7 @@ def _in_cib(evidence: CheckEvidence) -> Iterator[Lead]:
 
 
 def _overrides(other: CibSetting, setting: CibSetting) -> bool:
+    """Whether `other` belongs to another resource, and gives the same option another value."""
     is_of_resource = other.tag in RESOURCE_TAGS and other.owner != setting.owner
     return is_of_resource and other.name == setting.name and other.value != setting.value
 
@@ -90,8 +95,10 @@ def not_restarted(evidence: CheckEvidence) -> Iterator[Lead]:
         subject = {word.lower() for word in evidence.vocabulary.check_words[failure.id] | failure.found_words}
         for node, work in evidence.work.nodes.items():
             for path, service in _changed_since_start(work):
-                is_subject = any(word.startswith(service.removesuffix("d")) for word in subject)
-                if is_subject and node in (failure.nodes or [node]):
+                program = service.removesuffix("d")  # a check of chronyd may only name chronyc
+                is_about_service = any(word.startswith(program) for word in subject)
+                has_failed_here = node in failure.nodes or not failure.nodes
+                if is_about_service and has_failed_here:
                     text = Text(
                         "{path} on {node} was changed after the last start of {service}",
                         path=path,
@@ -106,7 +113,8 @@ def _changed_since_start(work: NodeWork) -> Iterator[tuple[str, str]]:
     for file in work.files.values():
         if file.lines and (program := PROGRAM.match(file.path)):
             for service in (program[1], f"{program[1]}d"):
-                if work.services.get(service, file.modified) < file.modified:
+                started = work.services.get(service)
+                if started is not None and started < file.modified:
                     yield file.path, service
 
 

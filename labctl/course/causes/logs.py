@@ -39,24 +39,24 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
     for failure in evidence.failures:
         if not failure.check.uses_service or failure.diagnosis:
             continue
-        errors = [
-            (node, line)
-            for node, work in evidence.work.nodes.items()
-            if node in failure.nodes or not failure.passed_on
-            for line in _errors(work.journal)
-            if _is_involved(evidence, failure, line)
-        ]
-        if failure.check.starts_services:
+        errors = []
+        for node, work in evidence.work.nodes.items():
+            # If the check has passed nowhere, the server may be on any node.
+            if node in failure.nodes or not failure.passed_on:
+                errors += [
+                    (node, line) for line in _errors(work.journal) if _is_involved(evidence, failure, line)
+                ]
+        if failure.check.starts_services:  # many services warn at every start
             errors = [(node, line) for node, line in errors if weight(line.message) >= ERROR]
         if errors:
-            [text], command = _quote(errors)
-            yield Lead(failure.id, text, command=command)
+            quote = _quote(errors)
+            yield Lead(failure.id, quote.clauses[0], command=quote.command)
 
 
 def _quote(errors: Sequence[tuple[str, LogLine]]) -> ClusterReport:
     """Quote the most telling of these lines, each of which comes with its node."""
     node, line = max(errors, key=lambda error: weight(error[1].message))
-    message = unknown_error(line.program, line.message).words
+    message = unknown_error(line.program, line.message).words  # without the prefixes of the log's format
     quoted = textwrap.shorten(message, MAX_QUOTED, placeholder=" …", break_on_hyphens=False).rstrip(".")
     text = Text("{program} on {node} logged: {line}", program=line.program, node=node, line=quoted)
     command = in_node(node, "journalctl", "-t", line.program, "-n", "20")
@@ -64,6 +64,7 @@ def _quote(errors: Sequence[tuple[str, LogLine]]) -> ClusterReport:
 
 
 def _errors(journal: Sequence[str]) -> list[LogLine]:
+    """Parse a journal, and return the lines that report a problem."""
     lines = filter(None, map(parse_line, journal))
     return [line for line in lines if is_warning(line.message) and weight(line.message)]
 
@@ -73,7 +74,7 @@ def _is_involved(evidence: CheckEvidence, failure: FailedCheck, line: LogLine) -
 
     Pacemaker's lines about resources and nodes are left to the diagnosis, which knows what still holds.
     """
-    if is_pacemaker(line.program):
+    if is_pacemaker(line.program):  # the diagnosis does not cover alerts
         return "alert" in line.message.lower() and evidence.vocabulary.is_about(failure.check, "alert")
     names = evidence.vocabulary.task_names.get(failure.check.task or 0, set()) & words(line.message)
     has_name = any(len(name) >= SHORTEST_NAME for name in names - evidence.node_names)

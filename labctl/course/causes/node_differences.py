@@ -46,20 +46,21 @@ def _suspects(evidence: CheckEvidence, failure: FailedCheck) -> list[str]:
 
 
 def _differences(evidence: CheckEvidence, failure: FailedCheck, node: str) -> Iterator[Lead]:
+    """Yield a lead for each relevant configuration file in which a node differs from the other nodes."""
     nodes = evidence.work.nodes
     peers = [name for name in failure.passed_on or nodes if name in nodes and name != node]
     for path in _comparable_paths(nodes[node], [nodes[peer] for peer in peers]):
         is_configuration = CONFIGURATION.match(path) or path in evidence.vocabulary.paths
         if not is_configuration or not _relevance(evidence, failure, path):
             continue
-        having = [peer for peer in peers if path in nodes[peer].files]
+        peers_with_file = [peer for peer in peers if path in nodes[peer].files]
         # The solution tells which nodes need a file. For another file, all passing nodes must agree.
-        is_on_all_passing = len(failure.passed_on) > 1 and having == peers
-        separates = is_on_all_passing and path not in evidence.vocabulary.solution_names
-        if not separates and not _is_needed_on_both(evidence, path, node, having):
+        is_on_all_passing = len(failure.passed_on) > 1 and peers_with_file == peers
+        is_agreed = is_on_all_passing and path not in evidence.vocabulary.solution_names
+        if not is_agreed and not _is_needed_on_both(evidence, path, node, peers_with_file):
             continue
-        others = [nodes[peer].files[path] for peer in having]
-        if text := _describe(node, nodes[node].files.get(path), others, ", ".join(having)):
+        others = [nodes[peer].files[path] for peer in peers_with_file]
+        if text := _describe(node, nodes[node].files.get(path), others, ", ".join(peers_with_file)):
             yield Lead(failure.id, text, path)
 
 
@@ -90,7 +91,10 @@ def _relevance(evidence: CheckEvidence, failure: FailedCheck, path: str) -> int:
 
 
 def _describe(node: str, file: FileChange | None, others: Sequence[FileChange], peers: str) -> str:
-    """Say how a node's file differs from what the other nodes have in common; "" if it does not."""
+    """Say how a node's file differs from what the other nodes have in common; "" if it does not.
+
+    file: None if the node has not changed it.  others: the same file on those nodes, which `peers` names.
+    """
     first = others[0]
     values = {"path": first.path, "node": node, "peers": peers}
     if file is None and first.is_new:
@@ -103,7 +107,8 @@ def _describe(node: str, file: FileChange | None, others: Sequence[FileChange], 
     if missing and is_comparable:
         line = textwrap.shorten(missing[0].replace("`", "'"), MAX_QUOTED, placeholder=" …")
         return Text("{path} on {node} lacks a line that it has on {peers}: `{line}`", line=line, **values)
-    if file and {other.access for other in others} == {first.access} != {file.access}:
+    others_agree_on_access = all(other.access == first.access for other in others)
+    if file and others_agree_on_access and file.access != first.access:
         return Text(
             "{path} has the mode and owner `{found}` on {node}, but `{usual}` on {peers}",
             found=file.access,

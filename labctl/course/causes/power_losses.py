@@ -28,9 +28,10 @@ echo $(($(date +%s) - $(echo "$last" | grep -o '^[0-9][0-9]*' | tail -n 1)))
 
 
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
-    """Yield a lead for each check that fails only on such nodes, or else for the first that uses a service.
+    """Yield a lead for each check that fails only on nodes that have lost unsynced writes.
 
-    A service may lack a file of a shared disk on any node.
+    If there is no such check, the first one that uses a service gets the lead: the lost file may be on a
+    shared disk, and is then missing on every node.
     """
     lost = evidence.power_losses
     if not lost:
@@ -40,7 +41,8 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
     ]
     blamed = blamed or [failure for failure in evidence.failures if failure.check.uses_service][:1]
     for failure in blamed:
-        node = max(lost.keys() & failure.nodes or lost, key=lost.__getitem__)
+        candidates = lost.keys() & failure.nodes or lost.keys()
+        node = max(candidates, key=lambda name: lost[name])  # the one with the latest loss
         text = Text(
             "{node} lost power at {time} without saving its last writes, so a file that you wrote just"
             " before may be empty or missing",

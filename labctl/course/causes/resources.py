@@ -42,7 +42,7 @@ SHOW_CONSTRAINTS = ("pcs", "constraint", "config", "--full")
 class CauseFinder:
     """Finds the cluster's reports for failed checks, in one observation of the lab.
 
-    It asks the nodes only for what a failed check needs. fresh: see Diagnostician.
+    It asks the nodes only for what a failed check needs. With `fresh`, it uses no cached diagnosis.
     """
 
     def __init__(
@@ -107,6 +107,7 @@ class CauseFinder:
         for roster, view in self._clusters:
             needed = self._resources_named(roster, view, mentioned)
             stopped = [resource for resource in needed if not where(view, resource)]
+            # A failed action that keeps a resource down is the best explanation, so nothing else is reported.
             if (stopped or failure.is_symptom) and self._of_down_resources:
                 return self._of_down_resources[:MAX_CAUSES]
             if check.judges_live_configuration:
@@ -158,6 +159,7 @@ class CauseFinder:
                 yield ClusterReport([ban.text], in_node(roster.reference or "", *SHOW_CONSTRAINTS))
 
     def _new_bans(self, roster: Roster) -> list[LeftOverConstraint]:
+        """Return the bans that the student's commands have left. An exam reveals none."""
         if self._is_exam or not roster.reference:
             return []
         policy = self._observed.answered[roster.reference].configuration or ClusterPolicy()
@@ -185,10 +187,13 @@ class CauseFinder:
         }
         named = []
         for resource in view.resources:
-            primitive, *_ = aliases = (*names_of(resource), resource.agent.rpartition(":")[2])
+            agent_type = resource.agent.rpartition(":")[2]
+            aliases = (*names_of(resource), agent_type)
+            primitive = aliases[0]
             if not resource.fences and (primitive in by_value or any(alias in names for alias in aliases)):
                 named.append(primitive)
-        return list(dict.fromkeys(named)) if roster.reference in self._observed.nodes else []
+        is_exercise_cluster = roster.reference in self._observed.nodes
+        return list(dict.fromkeys(named)) if is_exercise_cluster else []
 
     def _expected_places(
         self, roster: Roster, view: ClusterView, failure: FailedCheck, vocabulary: Vocabulary
@@ -211,18 +216,24 @@ class CauseFinder:
     def _of_misplaced(
         self, roster: Roster, view: ClusterView, primitive: str, nodes: Sequence[str], *, thorough: bool
     ) -> list[ClusterReport]:
+        """Report why a running resource is not on the machines where a check expects it.
+
+        thorough: if no ban explains it, also ask the scheduler, which is slow.
+        """
         running_on = where(view, primitive)
         if not running_on or not nodes:
             return []
         if bans := list(self._bans(roster, names_of(find(view, primitive)[0]), nodes)):
             return bans
         members = [node.name for node in view.nodes if roster.machine_of(node.name) in nodes]
-        has_changed = bool(self._work.new_settings or view.counts)
-        if not (thorough and has_changed and len(members) == 1) or members[0] in running_on:
+        # Before the student has changed a setting or caused a failure, the reason would give the task away.
+        has_begun = bool(self._work.new_settings or view.counts)
+        if not thorough or not has_begun or len(members) != 1 or members[0] in running_on:
             return []
-        if (primitive, members[0]) not in self._absences:
-            self._absences[primitive, members[0]] = self._diagnostician(roster).absence(primitive, members[0])
-        reason = self._absences[primitive, members[0]]
+        member = members[0]
+        if (primitive, member) not in self._absences:
+            self._absences[primitive, member] = self._diagnostician(roster).absence(primitive, member)
+        reason = self._absences[primitive, member]
         text = Text(
             "{resource} does not run on {node}: {reason}", resource=primitive, node=nodes[0], reason=reason
         )
@@ -231,6 +242,7 @@ class CauseFinder:
     def _of_stopped(
         self, roster: Roster, view: ClusterView, primitives: list[str]
     ) -> Iterator[ClusterReport]:
+        """Report why these resources are stopped: they are disabled, or the scheduler cannot place them."""
         instances = [instance for name in primitives for instance in find(view, name)]
         if tops := [instance.top for instance in instances if instance.disabled]:
             disabled = dict.fromkeys(part.id for top in tops for part in find(view, top) if part.disabled)
@@ -239,6 +251,7 @@ class CauseFinder:
             )
             return
         diagnostician = self._diagnostician(roster)
+        # A gap is a resource that lacks running instances.
         gaps = [gap for gap in diagnostician.gaps() if not set(gap.names).isdisjoint(primitives)]
         if gaps and roster.name not in self._placements:
             self._placements[roster.name] = diagnostician.placements(
@@ -247,7 +260,7 @@ class CauseFinder:
         for gap in gaps:
             diagnosis = self._placements[roster.name].get(gap.key)
             codes = {reason.code for reason in diagnosis.reasons} if diagnosis else set()
-            if diagnosis and codes - {"busy"}:
+            if diagnosis and codes - {"busy"}:  # a cluster that is still at work is no cause
                 is_constrained = bool(codes & {"ban", "constraint"})
                 command = in_node(roster.reference or "", *SHOW_CONSTRAINTS) if is_constrained else ""
                 yield ClusterReport([describe_gap(view, gap, diagnosis)], command)

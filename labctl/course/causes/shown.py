@@ -28,8 +28,8 @@ def clauses_of(reports: Sequence[ClusterReport]) -> list[str]:
 
 def with_reports(outcome: PointResult, reports: Sequence[ClusterReport], lab: str) -> PointResult:
     """Append reports to a result's findings, and suggest the first command that shows one."""
-    own_findings = "\n".join(outcome.found)
-    clauses = [clause for clause in clauses_of(reports) if clause not in own_findings]
+    findings = "\n".join(outcome.found)
+    clauses = [clause for clause in clauses_of(reports) if clause not in findings]
     if not clauses:
         return outcome
     command = next((report.command for report in reports if report.command), "")

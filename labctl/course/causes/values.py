@@ -48,7 +48,8 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
         if setting.value in reported:
             continue
         missing = _missing_values(evidence, setting, settings)
-        if failure := next(filter(None, (_failure(evidence, setting, value) for value in missing)), None):
+        failures = (_failure(evidence, setting, value) for value in missing)
+        if failure := next(filter(None, failures), None):
             reported.add(setting.value)
             place = describe_place(setting.edit, _nodes_with(setting, settings))
             text = Text("{place} has `{setting}`", place=place, setting=setting.written)
@@ -112,13 +113,16 @@ def _nodes_with(setting: GivenValue, settings: Sequence[GivenValue]) -> list[str
 def _failure(evidence: CheckEvidence, setting: GivenValue, expected: str) -> FailedCheck | None:
     """Return the failed check of a task that states the expected value, or else one that tests the option."""
     edit, name = setting.edit, setting.name
-    stating = [task for task, names in evidence.vocabulary.task_names.items() if _is_stated(expected, names)]
-    if stating:
-        failure = evidence.failure_for(evidence.work.context(edit), name, stating)
+    task_names = evidence.vocabulary.task_names
+    if stating_tasks := [task for task, names in task_names.items() if _is_stated(expected, names)]:
+        failure = evidence.failure_for(evidence.work.context(edit), name, stating_tasks)
         # A later task may use a node or address without stating it again.
         if edit.kind == "command" and _shape(expected) in ("address", "node"):
             return failure or evidence.failure_for(evidence.work.context(edit))
-        return failure if failure and (failure.check.task in stating or OPTION_NAME.fullmatch(name)) else None
+        # Another task's check counts only if it has the name of an option, which cannot occur by chance.
+        if failure and (failure.check.task in stating_tasks or OPTION_NAME.fullmatch(name)):
+            return failure
+        return None
     # If no task states a word, another one may work as well, as `yes` does for `true`.
     if OPTION_NAME.fullmatch(name) and _shape(expected):
         return next((failure for failure in evidence.failures if evidence.mentions(failure, name)), None)

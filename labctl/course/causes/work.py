@@ -133,12 +133,8 @@ class StudentWork:
         for later in self.edits[self.edits.index(command) + 1 :]:
             is_similar = len(intended.intersection(tokens(later.text))) >= SAME_COMMAND * len(intended)
             later_words = words(later.text)
-            if (
-                later.node == command.node
-                and is_similar
-                and right in later_words
-                and wrong not in later_words
-            ):
+            has_right_word = right in later_words and wrong not in later_words
+            if later.node == command.node and is_similar and has_right_word:
                 return True
         return False
 
@@ -160,7 +156,7 @@ def describe_place(edit: StudentEdit, nodes: Sequence[str]) -> str:
         return Text("{path} on {nodes}", path=edit.place, nodes=names)
     if edit.kind == "command":
         return Text("your command `{command} …` on {nodes}", command=edit.place, nodes=names)
-    if edit.text == f"id={edit.place}":
+    if edit.text == f"id={edit.place}":  # the sentence goes on to quote this id
         return Text("the cluster's configuration")
     return Text("{name} in the cluster's configuration", name=edit.place)
 
@@ -192,13 +188,14 @@ def read_work(
 ) -> StudentWork:
     """Ask the nodes for their changes, and for their logs since a time on the host's clock, if given."""
     answered = {name: facts for name, facts in observed.answered.items() if name in observed.nodes}
+    # One member of the cluster also returns the CIB as it was at the start.
     member = next((name for name, facts in answered.items() if facts.configuration_xml), "")
 
     def ask(name: str) -> dict[str, Any]:
         request: dict[str, Any] = {"paths": vocabulary.paths, "cib": name == member}
         if logs_since is not None:
-            # A node's clock may be behind the host's.
-            request["since"] = logs_since + min(answered[name].clock[0], 0.0)
+            least_clock_offset = answered[name].clock[0]  # negative if its clock is behind the host's
+            request["since"] = logs_since + min(least_clock_offset, 0.0)
             request["units"] = answered[name].failed_units[:MAX_FAILED_UNITS]
         return _run(MonitorRunner(env.node(name)), request)
 

@@ -15,7 +15,7 @@ from labctl.base.text import ENGLISH
 from labctl.bubble import start
 from labctl.cli.output import console
 from labctl.course.records import student
-from labctl.host import packages, processes
+from labctl.host import libvirt_build, packages, processes
 from labctl.lab import engine, resolved
 from labctl.lab.power_cycle import PowerOffRecord
 from labctl.lab.up.options import LabOptions
@@ -50,6 +50,7 @@ def plain_root(monkeypatch: pytest.MonkeyPatch) -> None:
 def no_installation(monkeypatch: pytest.MonkeyPatch) -> None:
     """Commands that run in the tests' process must not install packages on this host."""
     monkeypatch.setattr(packages, "install_missing", lambda groups: None)
+    monkeypatch.setattr(libvirt_build, "provide_binding", lambda: None)
 
 
 @pytest.fixture(autouse=True)

@@ -15,7 +15,7 @@ from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, OK, USAGE, ActionFa
 from labctl.classroom import lifecycle, serve
 from labctl.cli.main import run
 from labctl.host import doctor as host_doctor
-from labctl.host import packages, vm_needs
+from labctl.host import libvirt_build, packages, vm_needs
 from labctl.image import base_image
 from labctl.image.store import ImageStore
 from labctl.labfile.family import load_family
@@ -58,8 +58,9 @@ class StandInHost:
 
 
 @pytest.fixture(autouse=True)
-def no_installation():
-    """Replaces the fixture of conftest.py."""
+def no_installation(monkeypatch):
+    """Replaces the fixture of conftest.py. Whether this host has libvirt's bindings must not matter."""
+    monkeypatch.setattr(libvirt_build, "provide_binding", lambda: None)
 
 
 @pytest.fixture(autouse=True)

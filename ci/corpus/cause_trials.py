@@ -67,14 +67,15 @@ class CauseTrial(Frozen):
 
     @cached_property
     def definition(self) -> Exercise:
-        return COURSE.find(self.exercise)
+        exercise: Exercise = COURSE.find(self.exercise)
+        return exercise
 
     @property
     def has_failed(self) -> bool:
         return any(result.status is CheckStatus.FAILED for result in self.results)
 
     def names_cause(self, text: str) -> bool:
-        return has_mark(text, self.marks)
+        return bool(has_mark(text, self.marks))
 
     def point_results(self) -> list[PointResult]:
         tasks = {check.id: check.task for check in self.definition.checks}

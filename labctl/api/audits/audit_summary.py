@@ -30,6 +30,7 @@ from labctl.diagnose.checks.result import in_node
 from labctl.image.sandbox import version
 from labctl.pacemaker.cib.changes import CibChange
 from labctl.pacemaker.cibfile.fragment import FragmentAssumptions
+from labctl.pacemaker.cibfile.line_report import CORRECT_LINES
 
 
 @dataclass(frozen=True)
@@ -177,8 +178,7 @@ class AuditSummary:
             sentences = [Text("Parts of the input were left out."), *self._left_out]
             if incomplete:
                 sentences.append(incomplete.message)
-            fix = Text("Correct or remove these lines, or run this on a node: cibadmin --query > cib.xml")
-            return NotJudged(code="audit.left_out", message=Joined(" ", sentences), fix=fix)
+            return NotJudged(code="audit.left_out", message=Joined(" ", sentences), fix=CORRECT_LINES)
         if incomplete:
             return incomplete
         if not baseline.members:

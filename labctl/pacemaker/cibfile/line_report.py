@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from labctl.base.errors import BadFile
 from labctl.base.text import Joined, Text, listed, printable
 
+CORRECT_LINES = Text("Correct or remove these lines, or run this on a node: cibadmin --query > cib.xml")
 SHOWN_LINES = 10
 
 
@@ -90,7 +91,7 @@ class LineReport:
         raise BadFile(
             Text("Lines of {path} that cannot be applied: {count}.", path=self.name, count=len(self.refused)),
             details=Joined("\n", entries[: 2 * SHOWN_LINES]),
-            fix=Text("Correct or remove these lines, or run this on a node: cibadmin --query > cib.xml"),
+            fix=CORRECT_LINES,
             code=code,
         )
 

@@ -81,9 +81,7 @@ class PcsScript:
         self._files.push_remaining()
         left_out.report_misspelt_calls(text, self.report)
         self.report.raise_if_refused()
-        # A corosync.conf that the text only shows is the one that pcs has created or listed.
-        is_conf_from_pcs = self._setup or (self._listed_cib and self._listed_cib.corosync_conf)
-        if not corosync_conf and (not is_conf_from_pcs or left_out.WRITES_COROSYNC_CONF.search(text)):
+        if not corosync_conf and not self._is_corosync_conf_from_pcs(text):
             left_out.report_corosync_conf(text, self.report)
 
         known_nodes = self._known_nodes(corosync_conf)
@@ -116,6 +114,11 @@ class PcsScript:
             note = Text("Not installed, so default operations are assumed: {names}.", names=names)
             cib = replace(cib, notes=(note,))
         return self._finished(cib)
+
+    def _is_corosync_conf_from_pcs(self, text: str) -> bool:
+        """Whether pcs has created or listed a corosync.conf, which the text at most shows again."""
+        is_listed = bool(self._listed_cib and self._listed_cib.corosync_conf)
+        return (self._setup is not None or is_listed) and not left_out.WRITES_COROSYNC_CONF.search(text)
 
     def _finished(self, cib: CibFile) -> CibFile:
         """Add the notes on the text's lines and, if it has no list of nodes, the nodes that it names."""

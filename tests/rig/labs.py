@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Callable, Generator, Iterator
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -42,8 +44,16 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     """Processes take turns by file, because a file's fixtures keep labs between its tests."""
     if makes_labs(item) and item.config.stash.get(CURRENT_FILE, None) != item.path:
         tests = [test for test in item.session.items if test.path == item.path]
+        SHARE.on_long_wait = partial(_announce_wait, item)
         SHARE.begin_turn(alone=any(test.get_closest_marker("alone") for test in tests))
         item.config.stash[CURRENT_FILE] = item.path
+
+
+def _announce_wait(item: pytest.Item, what: str) -> None:
+    """Of a worker's output, xdist passes only the standard error on to the terminal."""
+    capture = item.config.pluginmanager.getplugin("capturemanager")
+    with capture.global_and_fixture_disabled():
+        print(f"\n{item.path.name} is waiting for {what}.", file=sys.stderr, flush=True)
 
 
 @pytest.hookimpl(wrapper=True)

@@ -9,10 +9,12 @@ import fcntl
 import os
 from contextlib import suppress
 
+from labctl.base.errors import TimedOut
 from labctl.base.wait import wait_until
 
 PREFIX = "t-"
 WAIT_SECONDS = 12 * 3600  # every other process may have a file of several hours that needs the host alone
+SILENT_SECONDS = 10
 
 
 def try_lock(path, mode):
@@ -31,6 +33,7 @@ class Share:
     """One process's share of the host.
 
     state: labctl's state directory. down: removes the lab with a given name.
+    on_long_wait: is told what the process waits for, once that has taken SILENT_SECONDS.
     """
 
     def __init__(self, state, down, timeout=WAIT_SECONDS):
@@ -40,9 +43,16 @@ class Share:
         self._running = self._turn = None
         self._alone = False
         self._claims = {}
+        self.on_long_wait = lambda what: None
 
     def _wait_for(self, what, path, mode):
-        return wait_until(what, lambda: try_lock(path, mode), timeout=self._timeout, every=0.2)
+        def wait(seconds):
+            return wait_until(what, lambda: try_lock(path, mode), timeout=seconds, every=0.2)
+
+        with suppress(TimedOut):
+            return wait(min(self._timeout, SILENT_SECONDS))
+        self.on_long_wait(what)
+        return wait(self._timeout)
 
     def _exists(self, name):
         return (self._state / "labs" / name).exists()

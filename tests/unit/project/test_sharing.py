@@ -85,8 +85,11 @@ def test_a_name_has_one_owner_until_its_lab_is_down(labs, shares):
 
 @pytest.mark.parametrize(("first", "second"), [(True, False), (False, True), (True, True)])
 def test_a_process_that_needs_the_host_has_it_alone(shares, first, second):
+    announced = []
+    shares[1].on_long_wait = announced.append
     shares[0].begin_turn(alone=first)
     with pytest.raises(TimedOut):
         shares[1].begin_turn(alone=second)
     shares[0].close()
     shares[1].begin_turn(alone=second)
+    assert len(announced) == 1

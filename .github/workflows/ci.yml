@@ -201,6 +201,19 @@ jobs:
       minutes: 350
       required: false
 
+  coverage:
+    if: github.event_name == 'workflow_dispatch' || github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - env:
+          LABCTL_FAMILY: debian
+        run: ./lab test storage tests/unit tests/quick --cov --cov-report=markdown:coverage.md
+      - run: cat coverage.md >> "$GITHUB_STEP_SUMMARY"
+
   lio:
     runs-on: ubuntu-24.04
     continue-on-error: ${{ matrix.family != 'debian' }}

@@ -17,6 +17,7 @@ from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF, significant_lines
 
 COROSYNC_FILES = (COROSYNC_CONF, "/etc/corosync/authkey")  # corosync does not start if one is empty
+PACEMAKER_KEY = "/etc/pacemaker/authkey"
 
 
 def empty_file(path: str) -> str:
@@ -43,7 +44,10 @@ def _copy_from_peer(facts: Facts, node: NodeSpec, peers: Sequence[NodeSpec], pat
     for peer in peers:
         answer = facts.get(peer.name)
         if isinstance(answer, NodeFacts) and answer.conf and not answer.empty_files:
-            return " && ".join(f"labctl cp {peer.name}:{path} {node.name}:{path}" for path in paths)
+            commands = [f"labctl cp {peer.name}:{path} {node.name}:{path}" for path in paths]
+            if PACEMAKER_KEY in paths:  # the copy belongs to root, but Pacemaker's daemons must read it
+                commands.append(in_node(node.name, "chown", "hacluster:haclient", PACEMAKER_KEY))
+            return " && ".join(commands)
     return in_node(node.name, "ls", "-l", *paths)
 
 

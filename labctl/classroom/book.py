@@ -78,11 +78,12 @@ class BookPage:
         return LITERAL.sub(_copyable, whole)
 
 
-def _copyable(found: re.Match[str]) -> str:
+def _copyable(match: re.Match[str]) -> str:
     """Turn inline code that LITERAL has matched into a copy button. Blocks and links stay as they are."""
-    if not found["text"]:
-        return found[0]
-    text = html.escape(" ".join(html.unescape(found["text"]).splitlines()))
+    is_inline_code = bool(match["text"])
+    if not is_inline_code:
+        return match[0]
+    text = html.escape(" ".join(html.unescape(match["text"]).splitlines()))
     return f'<code role="button" tabindex="0" data-clipboard-text="{text}">{text}</code>'
 
 
@@ -94,8 +95,11 @@ class Book:
     """
 
     def __init__(self, contents: BookContents, context: Context) -> None:
-        self._contents, self._translate = contents, context.translate
-        self._parts = SheetHtml(context, heading_tag="h3")
+        """Build all pages: the index, and for each chapter its overview and its exercises."""
+        self._contents = contents
+        self._translate = context.translate
+        self._sheet_html = SheetHtml(context, heading_tag="h3")
+        # An exercise has a sheet for each family of nodes. Any of them will do for titles and durations.
         self._sheets = {
             name: _first_sheet(sheets)
             for chapter in contents.chapters
@@ -119,6 +123,7 @@ class Book:
         return [self.index, *(page for chapter in self.chapters for page in chapter)]
 
     def _index(self) -> BookPage:
+        """Build the first page: an introduction, links to the chapters, and the beginners' path."""
         title = self._translate(Text("The course as a book"))
         paragraphs = [
             Text(
@@ -144,31 +149,41 @@ class Book:
         return BookPage(INDEX, title, "\n\n".join(blocks))
 
     def _overview(self, chapter: Chapter) -> BookPage:
+        """Build a chapter's first page from its guide, with a table of its exercises.
+
+        The guide's sections about one of these exercises are left to that exercise's page.
+        """
         title = self._translate(_chapter_title(chapter))
-        divided = self._guides.get(chapter.id, DividedGuide(f"# {title}", []))
+        title_only = DividedGuide(introduction=f"# {title}", sections=[])
+        chapter_guide = self._guides.get(chapter.id, title_only)
         blocks = [
-            self._from_guide(divided.introduction),
+            self._from_guide(chapter_guide.introduction),
             self._heading(Text("Exercises")),
             self._table(chapter.exercises, root="../"),
-            *map(self._from_guide, divided.without(chapter.exercises)),
+            *map(self._from_guide, chapter_guide.without(chapter.exercises)),
         ]
         return BookPage(f"{chapter.id}/{INDEX}", title, "\n\n".join(blocks))
 
     def _exercise(self, chapter: Chapter, sheets: Mapping[str, Sheet]) -> BookPage:
-        """Build the page of an exercise. sheets: the exercise as it reads in each family of nodes."""
-        sheet, parts = _first_sheet(sheets), self._parts
+        """Build the page of an exercise.
+
+        Its HTML parts enter the Markdown as placeholders, which the page fills in after rendering.
+        sheets: the exercise as it reads in each family of nodes, such as Debian.
+        """
+        sheet = _first_sheet(sheets)
+        render = self._sheet_html
         page = BookPage(f"{sheet.id}.md", self._translate(sheet.title))
-        start = Text("To start it: `{command}`", command=f"./lab exercise {sheet.id}")
+        how_to_start = Text("To start it: `{command}`", command=f"./lab exercise {sheet.id}")
         blocks = [
             self._heading(sheet.title, "#"),
-            page.placeholder(f'{parts.facts(sheet)}<p class="facts">{parts.text(start)}</p>'),
-            *_by_family(page, sheets, parts.aim),
+            page.placeholder(f'{render.facts(sheet)}<p class="facts">{render.text(how_to_start)}</p>'),
+            *_by_family(page, sheets, render.aim),
             *self._theory(chapter, sheet.id),
         ]
         if sheet.example:
             blocks.append(self._heading(Text("Worked example: {title}", title=sheet.example.title)))
-            blocks += _by_family(page, sheets, parts.example)
-        blocks += [self._heading(parts.title_of_tasks(sheet)), *_by_family(page, sheets, parts.tasks)]
+            blocks += _by_family(page, sheets, render.example)
+        blocks += [self._heading(render.title_of_tasks(sheet)), *_by_family(page, sheets, render.tasks)]
         blocks.append(self._heading(Text("Answer") if sheet.choices else Text("Hints and solution")))
         blocks += _by_family(page, sheets, self._answers)
         if sheet.links:
@@ -180,9 +195,10 @@ class Book:
     def _theory(self, chapter: Chapter, exercise: str) -> Iterator[str]:
         """Yield the Markdown of the section "Background": the parts of the guides that name this exercise."""
         yield self._heading(Text("Background"))
-        for divided in self._guides.values():
-            for part in divided.about(exercise):
-                demoted = f"#{part}" if part.startswith("## ") else part  # it stands below "Background"
+        for day_guide in self._guides.values():
+            for part in day_guide.about(exercise):
+                # A section's heading moves one level down, so that it stands below "Background".
+                demoted = f"#{part}" if part.startswith("## ") else part
                 yield self._from_guide(demoted, exercise)
         if chapter.has_guide:
             overview = f"[{self._translate(_chapter_title(chapter))}]({INDEX})"
@@ -194,7 +210,8 @@ class Book:
         The theme's own "next" link follows the order of the days, which differs from that of the path.
         """
         if exercise in self._beginners_path[:-1]:
-            link = self._link_to(self._beginners_path[self._beginners_path.index(exercise) + 1], root="../")
+            next_exercise = self._beginners_path[self._beginners_path.index(exercise) + 1]
+            link = self._link_to(next_exercise, root="../")
             yield "---"
             yield self._translate(Text("Next on the beginners' path: {link}", link=link))
 
@@ -202,13 +219,13 @@ class Book:
         """Return the HTML of the hints and the solution, each in a collapsed block."""
         if sheet.answers is None:
             return ""
-        parts = self._parts
+        render = self._sheet_html
         folded = [
-            _folded("tip", parts.text(Text("Hint {number}", number=number)), f"<p>{parts.text(hint)}</p>")
+            _folded("tip", render.text(Text("Hint {number}", number=number)), f"<p>{render.text(hint)}</p>")
             for number, hint in enumerate(sheet.answers.hints, start=1)
         ]
         title = Text("Answer") if sheet.choices else Text("Reference solution")
-        folded.append(_folded("success", parts.text(title), "".join(parts.solution(sheet, sheet.answers))))
+        folded.append(_folded("success", render.text(title), "".join(render.solution(sheet, sheet.answers))))
         return "\n".join(folded)
 
     def _from_guide(self, markdown: str, exercise: str = "") -> str:
@@ -249,14 +266,18 @@ def _chapter_title(chapter: Chapter) -> str:
 
 
 def _by_family(page: BookPage, sheets: Mapping[str, Sheet], render: Callable[[Sheet], str]) -> Iterator[str]:
-    """Yield the Markdown for a part of an exercise, with a tab per family unless all read the same."""
+    """Yield the Markdown for a part of an exercise, with a tab per family unless all read the same.
+
+    sheets: the exercise for each family of nodes, such as Debian.
+    render: returns the HTML of that part. The page keeps the HTML, and the Markdown gets a placeholder.
+    """
     bodies = {family: render(sheet) for family, sheet in sheets.items()}
     if len(set(bodies.values())) == 1:
         yield page.placeholder(next(iter(bodies.values())))
         return
     for position, (family, body) in enumerate(bodies.items()):
-        # The search would find every exercise twice.
-        content = f"<section data-search-exclude>{body}</section>" if position else body
+        # Only the first tab is indexed, or the site's search would find the exercise once per family.
+        content = body if position == 0 else f"<section data-search-exclude>{body}</section>"
         yield f'=== "{family}"\n\n    {page.placeholder(content)}'  # the syntax of pymdownx.tabbed
 
 

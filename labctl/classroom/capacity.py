@@ -36,12 +36,15 @@ def require_disk(count: int, per_lab: float, free: Sequence[int]) -> None:
 def _require(resource: Text, count: int, per_lab: float, reserve: float, free: Sequence[int]) -> None:
     """Raise HostLacks unless `count` more labs fit on the hosts.
 
-    per_lab: the bytes that a lab needs. reserve: the bytes that each host keeps for itself.
+    resource: the name of what is measured, for the message.
+    per_lab: the bytes that a lab needs.
+    reserve: the bytes that each host keeps for itself.
+    free: the free bytes of each host.
     """
-    # Incus gives each member the same number of instances, whatever its size, so the smallest one decides.
+    # Incus gives each host the same number of labs, whatever its size, so the smallest host sets the limit.
     labs_per_host = max(0, int((min(free, default=0) - reserve) // per_lab))
-    most = len(free) * labs_per_host
-    if count > most:
+    max_labs = len(free) * labs_per_host
+    if count > max_labs:
         raise HostLacks(
             Text(
                 "Not enough {resource}: {count} more labs need {needed:.1f} GiB, but {free:.1f} GiB is"
@@ -50,7 +53,7 @@ def _require(resource: Text, count: int, per_lab: float, reserve: float, free: S
                 count=count,
                 needed=(count * per_lab + len(free) * reserve) / GIB,
                 free=sum(free) / GIB,
-                most=most,
+                most=max_labs,
             ),
             fix=Text("divide the class among several hosts, or add --overcommit to start it anyway"),
             code="class.no_capacity",

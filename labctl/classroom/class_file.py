@@ -39,10 +39,11 @@ class ClassDescription:
     def merged_into(self, record: ClassRecord) -> ClassRecord:
         """Return the record with these settings. Keys that the file omits keep their stored values."""
         changes = dict(self.settings)
-        for name, section in self.settings.items():
+        for name, setting in self.settings.items():
             stored = getattr(record, name)
-            if isinstance(section, BaseModel) and stored is not None:
-                given = {key: getattr(section, key) for key in section.model_fields_set}
+            # A nested section, such as `gateway`, is merged key by key. Other values replace the stored ones.
+            if isinstance(setting, BaseModel) and stored is not None:
+                given = {key: getattr(setting, key) for key in setting.model_fields_set}
                 changes[name] = stored.model_copy(update=given)
         return record.model_copy(update=changes)
 
@@ -50,8 +51,10 @@ class ClassDescription:
 def read(path: Path) -> ClassDescription:
     """Read a class file (.yaml or .yml) and its roster, or else a roster alone. Raises BadFile."""
     if path.suffix.lower() not in (".yaml", ".yml"):
-        return ClassDescription(None, roster.read(path), {})
-    file, directory = load(path, ClassFile), path.absolute().parent
+        return ClassDescription(name=None, entries=roster.read(path), settings={})
+    file = load(path, ClassFile)
+    directory = path.absolute().parent  # the paths in the file are relative to it
+    # A key that the file omits is None, and stays None here.
     settings = {
         "language": file.language,
         "courses": file.courses and tuple(directory / course for course in file.courses),

@@ -87,22 +87,26 @@ class Gateway:
         await asyncio.gather(self._teacher.close(), *pages, *self._closing)
 
     async def _maintain_periodically(self) -> None:
-        def once() -> None:
+        """Run the backend's maintenance, such as copying instances, in a worker thread at fixed intervals."""
+
+        def maintain() -> None:
             with self._context.active():
                 self._place.maintain()
 
         while True:
             await asyncio.sleep(MAINTAIN_SECONDS)
             try:
-                await call(once)
+                await call(maintain)
             except LabError as error:
                 log.error("%s", error)
 
     async def _reload_periodically(self) -> None:
-        """Follow the class's file, so that a revoked link loses its connections even without a request."""
+        """Reload the class's file whenever it changes, and size the pool of worker threads for the class.
+
+        Requests reload the file, too, but a revoked link must lose its connections even without a request.
+        """
         while True:
-            # The pool of worker threads grows with the class. anyio's default size is 40.
-            threads = 40 + THREADS_PER_STUDENT * len(self._record.students)
+            threads = 40 + THREADS_PER_STUDENT * len(self._record.students)  # 40 is anyio's default
             anyio.to_thread.current_default_thread_limiter().total_tokens = threads
             await asyncio.sleep(RELOAD_SECONDS)
             self._reload_if_changed()
@@ -113,24 +117,39 @@ class Gateway:
             if self._revision != self._store.revision():
                 self._load()
         except (LabError, OSError) as error:
-            if str(error) != self._read_error:  # every request tries again
+            if str(error) != self._read_error:  # every request calls this, so log each error only once
                 log.error("cannot read the class: %s", error)
             self._read_error = str(error)
 
     def _load(self) -> None:
         """Read the class, close the pages that are out of date, and revoke connections with old tokens."""
-        revision = self._store.revision()  # first, so that a change in between is read again
+        # The revision is taken before the read and stored after it. So the file is read again later if it
+        # changes during the read, or if the read fails.
+        revision = self._store.revision()
         self._record = self._store.load()
-        self._revision, self._read_error = revision, ""  # last, so that a failed read is repeated
-        previous_students, self._students = (
-            self._students,
-            {student.id: student for student in self._record.enrolled},
-        )
-        for page in list(self._pages):
-            student = self._students.get(page)
-            if student is None or _instance_number(student) != _instance_number(previous_students[page]):
-                self._closing.add(task := asyncio.create_task(self._pages.pop(page).close()))
+        self._revision = revision
+        self._read_error = ""
+        previous_students = self._students
+        self._students = {student.id: student for student in self._record.enrolled}
+        self._close_outdated_pages(previous_students)
+        self._revoke_invalid_connections()
+
+    def _close_outdated_pages(self, previous_students: dict[str, Student]) -> None:
+        """Close the pages of students who have left the class, or whose lab is now in another instance.
+
+        previous_students: the students by id, as they were before the class's file was read again.
+        """
+        for student_id, page in list(self._pages.items()):
+            student = self._students.get(student_id)
+            previous = previous_students[student_id]
+            if student is None or _instance_number(student) != _instance_number(previous):
+                del self._pages[student_id]
+                task = asyncio.create_task(page.close())
+                self._closing.add(task)  # the gateway waits for these tasks when it shuts down
                 task.add_done_callback(self._closing.discard)
+
+    def _revoke_invalid_connections(self) -> None:
+        """End the open WebSockets whose token no longer opens their page."""
         for page, connections in self._connections.items():
             for connection in connections:
                 if connection.token not in self._valid_tokens(page):
@@ -145,10 +164,14 @@ class Gateway:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Check a request's token, and pass the request on to the teacher's page or to a student's."""
         self._reload_if_changed()
-        page = scope["path_params"]["page"]
-        given = _token_of(scope).encode()
+        page = scope["path_params"]["page"]  # a student's id, or TEACHER
+        given_token = _token_of(scope).encode()
         token = next(
-            (token for token in self._valid_tokens(page) if secrets.compare_digest(token.encode(), given)),
+            (
+                valid
+                for valid in self._valid_tokens(page)
+                if secrets.compare_digest(valid.encode(), given_token)
+            ),
             None,
         )
         if token is None:
@@ -161,11 +184,12 @@ class Gateway:
         if page == TEACHER:
             return await self._teacher.router(scope, receive, send)
         app = self._page_of(self._students[page])
-        inner = {**scope, "root_path": scope["root_path"].removesuffix("/api")}  # it has its own /api
+        # The routes of the student's application begin with /api, so that must not be part of its root path.
+        app_scope = {**scope, "root_path": scope["root_path"].removesuffix("/api")}
         if scope["type"] == "websocket":
-            connection = StudentSocket(page, token, send, scope["path"].endswith("/events"))
-            return await self._serve_socket(app, inner, receive, connection)
-        return await app(inner, receive, send)
+            connection = StudentSocket(page, token, send, is_events=scope["path"].endswith("/events"))
+            return await self._serve_socket(app, app_scope, receive, connection)
+        return await app(app_scope, receive, send)
 
     def _page_of(self, student: Student) -> Page:
         if student.id not in self._pages:
@@ -185,9 +209,12 @@ class Gateway:
                 await asyncio.wait((received, revoked), return_when=asyncio.FIRST_COMPLETED)
             finally:
                 received.cancel()
-            return {"type": "websocket.disconnect", "code": 1008} if revoked.done() else received.result()
+            if revoked.done():
+                return {"type": "websocket.disconnect", "code": 1008}  # policy violation (RFC 6455)
+            return received.result()
 
         async def send(message: Message) -> None:
+            """Forward a message to the browser. After the accept, also send the student and the visitors."""
             await connection.send(message)
             if message["type"] == "websocket.accept":
                 connection.accepted = True
@@ -203,7 +230,10 @@ class Gateway:
             await self._announce_visitors(connection)
 
     async def _introduce(self, connection: StudentSocket) -> None:
-        """Tell a tab whose lab it shows, and record that the student has opened their link."""
+        """Tell a browser tab whose lab it shows, and record it if the student has opened their own link.
+
+        Only the tab's WebSocket for events gets the message, and not those of its terminals.
+        """
         if connection.is_events and (student := self._students.get(connection.page)):
             if connection.token == student.token:
                 with contextlib.suppress(OSError):  # a full disk must not lock the student out
@@ -217,18 +247,20 @@ class Gateway:
         changed: the connection that has just opened or closed.
         """
         connections = self._connections[changed.page]
-        count = int(any(connection.token == self._record.token for connection in connections))
-        message = {"type": "visitors", "count": count}
+        is_teacher_connected = any(connection.token == self._record.token for connection in connections)
+        message = {"type": "visitors", "count": int(is_teacher_connected)}
         is_student = changed.page in self._students and changed.token == self._students[changed.page].token
-        # A student's own connection does not change the count, so their other tabs know it already.
-        for candidate in [changed] if is_student else list(connections):
-            is_open = candidate in connections and candidate.accepted
-            if is_open and candidate.is_events and candidate.token != self._record.token:
-                await _tell(candidate, message)
+        # A student's own connection does not change the count, so their other tabs need no update.
+        recipients = [changed] if is_student else list(connections)
+        for recipient in recipients:
+            is_open = recipient in connections and recipient.accepted
+            is_teacher = recipient.token == self._record.token
+            if is_open and recipient.is_events and not is_teacher:
+                await _tell(recipient, message)
 
 
 async def _tell(socket: StudentSocket, message: object) -> None:
-    with contextlib.suppress(OSError, RuntimeError):  # it is closing
+    with contextlib.suppress(OSError, RuntimeError):  # the socket is closing
         await socket.send({"type": "websocket.send", "text": json.dumps(message)})
 
 
@@ -237,7 +269,10 @@ def _instance_number(student: Student) -> int | None:
 
 
 def _token_of(scope: Scope) -> str:
-    """Return a request's token, or "". Browsers cannot set a WebSocket's headers, so it is a subprotocol."""
+    """Return a request's token, or "" if it has none.
+
+    Browsers cannot set a WebSocket's headers, so a WebSocket sends its token as the subprotocol token.TOKEN.
+    """
     if scope["type"] == "websocket":
         offered = [protocol for protocol in scope["subprotocols"] if protocol.startswith("token.")]
         return offered[0].removeprefix("token.") if offered else ""

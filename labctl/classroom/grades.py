@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from labctl.api.common.handle import operation
 from labctl.api.course import students as progress
 from labctl.api.course.results import Activity, Export, Record
-from labctl.api.course.teaching import course_timetable
+from labctl.api.course.teaching import ExerciseOutline, course_timetable
 from labctl.api.exam.results import Sitting, for_teacher
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks
@@ -42,22 +42,26 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
     labs: a recent result of survey(); by default, the labs are surveyed now.
     """
     store = Store(name)
-    record, gateway = store.load(), process.find(store)
+    record = store.load()
+    gateway = process.find(store)
+    # The gateway of an old release imports its code from the git clone, which an update has since changed.
     if gateway and not gateway.runs_from_copy:
         advice = Text("The gateway is from before the update, so its pages may fail. Restart it: {command}")
         context.warn(advice.with_values(command=f"labctl class up{class_flag(name)}"))
-    place = place_of(store, record)
-    observed, problem = labs or survey(context, store, place)
+    backend = place_of(store, record)
+    labs_by_student, problem = labs or survey(context, store, backend)
     return ClassStatus(
         name=name,
         time=time.time(),
         gateway=gateway.settings.url if gateway else None,
         students=[
-            _student_status(store, record, student, observed.get(student.id, PlacedLab("unknown")), context)
+            _student_status(
+                store, record, student, labs_by_student.get(student.id, PlacedLab("unknown")), context
+            )
             for student in record.enrolled
         ],
         problem=problem,
-        free=place.free_resources(),
+        free=backend.free_resources(),
     )
 
 
@@ -67,25 +71,13 @@ def _student_status(
     """Return one student's row of the teacher's table."""
     lab = record.lab_of(student)
     export = progress.record(context, lab)
-    exercise, exam = progress.current_exercise(export) or "", for_teacher(export.exams)
-    # The row shows either the exam or the exercise, whichever was started later.
-    if exam and exercise and epoch(export.exercises[exercise].started) > epoch(exam.started):
-        exam = None
-    elif exam:
-        exercise = ""
-    # `attempt` is the exercise's record, and `activity` has its last grading. Both are None for an exam.
+    exercise, exam = _latest_work(export)
+    # Without an exercise, `attempt` and `activity` are None.
     attempt = export.exercises.get(exercise)
     activity = export.activity.get(exercise)
     stage = _progress(attempt, activity) if attempt else None
-    failing = activity.failing if activity and stage == "failing" else {}
     outline = exercises.outline(record, exercise) if attempt else None
-    expected_by_check = outline.points if outline else {}
-    checks = [
-        FailingCheck(
-            id=key, task=failure.task, expected=expected_by_check.get(key), since=epoch(failure.since)
-        )
-        for key, failure in failing.items()
-    ]
+    failing = _failing_checks(activity, outline) if activity and stage == "failing" else []
     return StudentStatus(
         **student.model_dump(include={"id", "name", "number"}),
         lab=lab,
@@ -96,7 +88,7 @@ def _student_status(
         started=epoch(attempt.started) if attempt else None,
         passed=bool(exam.passed) if exam else stage == "passed",
         progress=stage,
-        failing=sorted(checks, key=lambda check: (check.task is None, check.task or 0)),
+        failing=failing,
         hints=attempt.shown if attempt else 0,
         solved=bool(attempt and attempt.helped),
         all_hints=progress.hints_used(export, exercise) if attempt else 0,
@@ -104,6 +96,35 @@ def _student_status(
         done=_count_passed(export),
         exam=exam,
     )
+
+
+def _latest_work(export: Export) -> tuple[str, Sitting | None]:
+    """Return the student's current exercise or their exam, whichever was started later.
+
+    The result is (exercise id, None) or ("", exam), and ("", None) if the student has neither.
+    """
+    exercise = progress.current_exercise(export) or ""
+    exam = for_teacher(export.exams)
+    if exam is None:
+        return exercise, None
+    if exercise and epoch(export.exercises[exercise].started) > epoch(exam.started):
+        return exercise, None
+    return "", exam
+
+
+def _failing_checks(activity: Activity, outline: ExerciseOutline | None) -> list[FailingCheck]:
+    """Return the checks that failed in the last grading, ordered by task. Those without a task come last.
+
+    outline: says what each check expects; None if the exercise cannot be read.
+    """
+    expected_by_id = outline.points if outline else {}
+    checks = [
+        FailingCheck(
+            id=check_id, task=failure.task, expected=expected_by_id.get(check_id), since=epoch(failure.since)
+        )
+        for check_id, failure in activity.failing.items()
+    ]
+    return sorted(checks, key=lambda check: (check.task is None, check.task or 0))
 
 
 def _progress(attempt: Record, activity: Activity | None) -> Progress:
@@ -114,7 +135,8 @@ def _progress(attempt: Record, activity: Activity | None) -> Progress:
         return "unopened"
     if activity.failing:
         return "failing"
-    # A record has the time of the first pass only, so a repeated attempt is judged by its last grading.
+    # `attempt.passed` is the time of the first pass, so it may be from an earlier attempt. A repeated attempt
+    # counts as passed if it has had activity since its start, and no check fails.
     if attempt.passed and activity.updated > attempt.started:
         return "passed"
     return "ready" if activity.ready else "unopened"
@@ -155,6 +177,7 @@ def as_csv(grades: ClassGrades, context: Context) -> bytes:
     """Return the grades as CSV in the context's language: a row per student, a column per exercise."""
 
     def cell(record: Record | None) -> str:
+        """Describe a student's result in one exercise. record: None if they have not started it."""
         if record is None:
             return ""
         if not record.passed:
@@ -170,19 +193,18 @@ def as_csv(grades: ClassGrades, context: Context) -> bytes:
         Text("solutions used"),
     )
     rows: list[list[str | int]] = [[*map(context.translate, headings), *grades.exercises]]
-    for graded in grades.students:
-        cells = [cell(graded.exercises.get(name)) for name in grades.exercises]
-        rows.append(
-            [graded.id, graded.name, graded.number, graded.done, graded.hints, len(graded.solved), *cells]
-        )
-    exams = _exam_columns([student.exam for student in grades.students], context)
-    return to_csv([[*row, *more] for row, more in zip(rows, exams, strict=True)])
+    for student in grades.students:
+        totals = [student.done, student.hints, len(student.solved)]
+        cells = [cell(student.exercises.get(name)) for name in grades.exercises]
+        rows.append([student.id, student.name, student.number, *totals, *cells])
+    exam_rows = _exam_columns([student.exam for student in grades.students], context)
+    return to_csv([[*row, *exam_row] for row, exam_row in zip(rows, exam_rows, strict=True)])
 
 
 def _exam_columns(exams: Sequence[Sitting | None], context: Context) -> list[list[str | int]]:
     """Return the CSV cells for the exam: a row of headings, and then a row for each student.
 
-    The rows are empty if no student has taken an exam.
+    exams: each student's exam, or None if they have taken none. If all are None, all rows are empty.
     """
     objectives = list(dict.fromkeys(name for exam in exams if exam for name in exam.objectives))
     titles = (Text("exam"), Text("seed"), Text("result"), Text("points"), Text("total"), Text("minutes late"))

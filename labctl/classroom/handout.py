@@ -20,6 +20,7 @@ def render(handout: Handout, context: Context) -> str:
 
 
 def _article(parts: SheetHtml, sheet: Sheet, family: str) -> Iterator[str]:
+    """Yield the HTML of one exercise: its tasks, and then its answers if the sheet has them."""
     yield f"<article>{parts.facts(sheet, family)}<h1>{parts.text(sheet.title)}</h1>"
     yield parts.aim(sheet)
     yield parts.section(parts.title_of_tasks(sheet)) + parts.tasks(sheet)
@@ -60,11 +61,13 @@ class SheetHtml:
 
     def tasks(self, sheet: Sheet) -> str:
         """Render the tasks, or a lesson's question with its choices, followed by the notes."""
-        question = self._paragraphs(*sheet.tasks) if sheet.choices else ""
         notes = self.titled_list(Text("Notes"), "ul", map(self.text, sheet.notes))
-        return question + _list("ol", map(self.text, sheet.choices or sheet.tasks)) + notes
+        if sheet.choices:  # only a lesson has choices, and its task is the question
+            return self._paragraphs(*sheet.tasks) + _list("ol", map(self.text, sheet.choices)) + notes
+        return _list("ol", map(self.text, sheet.tasks)) + notes
 
     def example(self, sheet: Sheet) -> str:
+        """Render the exercise's worked example, or return "" if it has none."""
         if not (example := sheet.example):
             return ""
         remarks = [Text("The names and values differ from those of your tasks."), example.output_source]
@@ -76,14 +79,15 @@ class SheetHtml:
         )
 
     def solution(self, sheet: Sheet, answers: Answers) -> Iterator[str]:
-        if answers.choice:
+        """Yield the HTML of the answers: a lesson's outcome, the solution's steps, and the review."""
+        if answers.choice:  # in a lesson, the number of the prediction that comes true
             yield self.section(Text("What happened"), sheet.choices[answers.choice - 1])
         yield _list("ol", map(self._step, answers.solution))
         for name, steps in answers.cases.items():
             yield self.titled_list(Text("Case {name}", name=name), "ol", map(self._step, steps))
-        if lesson := answers.lesson:
-            yield self.section(Text("Key point"), lesson.remember)
-            yield self.section(Text("Question"), lesson.question, lesson.answer)
+        if review := answers.lesson:
+            yield self.section(Text("Key point"), review.remember)
+            yield self.section(Text("Question"), review.question, review.answer)
 
     def section(self, heading: str, *paragraphs: str) -> str:
         title = f"<{self._heading_tag}>{self.text(heading)}</{self._heading_tag}>"

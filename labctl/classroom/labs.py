@@ -50,27 +50,30 @@ def act(
 ) -> Outcomes:
     """Carry out one of the teacher's actions in these students' labs.
 
-    students: ids, numbers or names; by default all.
+    name: the name of the class.
+    students: ids, numbers or names; if it is empty, all enrolled students.
+    on_outcome: called with each student's outcome as soon as it is known.
     Raises UsageError for an unknown exercise.
     """
     store = Store(name)
     record = store.load()
-    chosen, place = record.select(students), place_of(store, record)
+    chosen = record.select(students)
+    backend = place_of(store, record)
     if isinstance(action, StartExerciseTask):
         require_known(action.name, record.courses)
     if dry_run:
-        done = [outcome(record, student, action.task) for student in chosen]
+        outcomes = [outcome(record, student, action.task) for student in chosen]
     elif isinstance(action, SubmitExamTask):
-        done = _collect_exams(place, record, chosen, on_outcome)
+        outcomes = _collect_exams(backend, record, chosen, on_outcome)
     else:
-        done = place.for_each(
-            record, chosen, action.task, lambda student: place.run(record, student, action), on_outcome
+        outcomes = backend.for_each(
+            record, chosen, action.task, lambda student: backend.run(record, student, action), on_outcome
         )
-    return Outcomes(name=name, dry_run=dry_run, students=done)
+    return Outcomes(name=name, dry_run=dry_run, students=outcomes)
 
 
 def _collect_exams(
-    place: ClassBackend,
+    backend: ClassBackend,
     record: ClassRecord,
     students: Sequence[Student],
     on_outcome: Callable[[StudentOutcome], object],
@@ -81,18 +84,18 @@ def _collect_exams(
     """
     hand_in = HandInExamTask(at=time.time())
     current().stage(Text("collecting the exams"))
-    collected = place.for_each(
-        record, students, "submit", lambda student: place.run(record, student, hand_in), at_once=True
+    collected = backend.for_each(
+        record, students, "submit", lambda student: backend.run(record, student, hand_in), at_once=True
     )
     failed_to_hand_in = {result.id for result in collected if result.error}
 
     def grade(student: Student) -> None:
-        if student.id in failed_to_hand_in:
-            place.run(record, student, hand_in)
-        place.run(record, student, SubmitExamTask())
+        if student.id in failed_to_hand_in:  # try again, with the same time of submission
+            backend.run(record, student, hand_in)
+        backend.run(record, student, SubmitExamTask())
 
     current().stage(Text("grading the exams"))
-    return place.for_each(record, students, "submit", grade, on_outcome)
+    return backend.for_each(record, students, "submit", grade, on_outcome)
 
 
 @operation
@@ -110,34 +113,43 @@ def start_exam(
 ) -> Outcomes:
     """Start an exam in these students' labs. Raises BadFile, UsageError.
 
-    seed: each student's is this plus their id; by default each gets a random one.
-    discard: as for ReplacingTask.
+    name: the name of the class.
+    file: a teacher's exam; by default the built-in one.
+    seed: selects the papers. A student's seed is this number plus their id, or random if this is None.
+    minutes: replaces the exam's duration.
+    again: also start it for students who have already had this exam.
+    discard: do not save the students' current work before the exam replaces it.
     """
     store = Store(name)
     record = store.load()
-    chosen, place = record.select(students), place_of(store, record)
+    chosen = record.select(students)
+    backend = place_of(store, record)
     require_valid(seed, minutes)
     exam = read_exam(file, record.courses).without_solution()
 
     def start(student: Student) -> JsonValue:
-        paper = random_seed() if seed is None else (seed + int(student.id)) % (MAX_SEED + 1)
-        task = StartExamTask(exam=exam, seed=paper, minutes=minutes, again=again, discard=discard)
-        return place.run(record, student, task)
+        student_seed = random_seed() if seed is None else (seed + int(student.id)) % (MAX_SEED + 1)
+        task = StartExamTask(exam=exam, seed=student_seed, minutes=minutes, again=again, discard=discard)
+        return backend.run(record, student, task)
 
     if dry_run:
-        done = [outcome(record, student, "exam") for student in chosen]
+        outcomes = [outcome(record, student, "exam") for student in chosen]
     else:
-        done = place.for_each(record, chosen, "exam", start)
-    return Outcomes(name=name, dry_run=dry_run, students=done)
+        outcomes = backend.for_each(record, chosen, "exam", start)
+    return Outcomes(name=name, dry_run=dry_run, students=outcomes)
 
 
 @operation
 def copy(_context: Context, name: str, students: Sequence[str] = (), *, dry_run: bool = False) -> Outcomes:
-    """Refresh the copies of these students' instances. Raises UsageError unless the class runs on Incus."""
+    """Refresh the standby copies that these students' instances have on other Incus hosts.
+
+    name: the name of the class. Raises UsageError unless the class runs on Incus.
+    """
     store = Store(name)
     record = store.load()
-    chosen, place = record.select(students), place_of(store, record)
-    if not isinstance(place, OnIncus):
+    chosen = record.select(students)
+    backend = place_of(store, record)
+    if not isinstance(backend, OnIncus):
         raise UsageError(
             Text("Class {name} runs on this host, so there is no other host to copy its labs to.", name=name),
             fix=Text("see docs/how-to/class-incus.md"),
@@ -147,4 +159,4 @@ def copy(_context: Context, name: str, students: Sequence[str] = (), *, dry_run:
         return Outcomes(
             name=name, dry_run=True, students=[outcome(record, student, "copy") for student in chosen]
         )
-    return Outcomes(name=name, dry_run=False, students=place.for_each(record, chosen, "copy", place.copy))
+    return Outcomes(name=name, dry_run=False, students=backend.for_each(record, chosen, "copy", backend.copy))

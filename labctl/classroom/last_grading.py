@@ -21,7 +21,7 @@ log = logging.getLogger(__name__)
 def grade_open_exercise(lab: Lab, courses: Sequence[Path], *, lock_timeout: float) -> LastGrading | None:
     """Grade the active exercise. Returns None if there is none, if it is passed, or during an exam.
 
-    A lab that is off is started only if its work was ready to check.
+    A lab that is off is started only if the exercise's quick checks passed when they last ran.
     A lab that cannot be graded raises no error, because it must still be possible to reset or remove it.
     """
     try:
@@ -32,12 +32,12 @@ def grade_open_exercise(lab: Lab, courses: Sequence[Path], *, lock_timeout: floa
     if not attempt.active or not attempt.lab or attempt.passed or in_exam(lab):
         return None
     try:
-        working = Lab(attempt.lab, lab.context)
-        if not working.running and attempt.ready:
-            up(working, lock_timeout=lock_timeout)
-        if not working.running or not _passes(lab.course(courses)):
+        exercise_lab = Lab(attempt.lab, lab.context)  # the exercise may run in a second lab
+        if not exercise_lab.running and attempt.ready:
+            up(exercise_lab, lock_timeout=lock_timeout)
+        if not exercise_lab.running or not _passes(lab.course(courses)):
             return LastGrading(exercise=attempt.active, result="unfinished")
-        # On a full disk, a grade is shown but not recorded.
+        # The pass counts only if it was recorded, which fails on a full disk.
         recorded = students.record(lab.context, lab.name).exercises.get(attempt.active)
         if recorded and recorded.passed:
             return LastGrading(exercise=attempt.active, result="passed")
@@ -51,9 +51,11 @@ def grade_open_exercise(lab: Lab, courses: Sequence[Path], *, lock_timeout: floa
 def _passes(course: Course) -> bool:
     """Grade the active exercise, and return whether it is passed.
 
-    The proofs take minutes and disturb the lab, so they run only if all quick checks pass.
+    Proofs are checks that disturb the lab, such as a reboot, and take minutes. So they run only if no quick
+    check fails.
     """
     grade = course.check(proofs=False).required()
-    if not grade.done and not grade.failed:
+    are_only_proofs_left = not grade.done and not grade.failed
+    if are_only_proofs_left:
         grade = course.check().required()
     return grade.done

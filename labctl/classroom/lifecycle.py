@@ -35,7 +35,7 @@ def up(
     file: a roster or a class file; by default the class continues with its students and settings.
     gateway: values that replace those of the class's GatewaySettings.
     remotes: the Incus remotes on which the labs are to run.
-    Running labs are left as they are.
+    overcommit: start the labs even if memory or disk space seems too short for them.
     """
     description = class_file.read(file) if file else None
     store = Store(name or (description and description.name) or DEFAULT_CLASS)
@@ -45,7 +45,7 @@ def up(
     def with_changes(record: ClassRecord) -> ClassRecord:
         """Apply the roster, the class file and the options to a record."""
         if description:
-            record = description.merged_into(record).with_roster(description.entries)[0]
+            record, _ = description.merged_into(record).with_roster(description.entries)
         incus = IncusSettings.with_remotes(record.incus, remotes)
         return record.model_copy(
             update={"gateway": record.gateway.model_copy(update=gateway), "incus": incus}
@@ -59,30 +59,33 @@ def up(
                 context.warn(_not_on_roster(before, student))
         record = with_changes(before)
         _require_valid_change(before, record)
-        fits = exercises.fits(record)
+        exercise_fits = exercises.fits(record)
         if not dry_run:
             packages.install_missing(["incus" if record.incus else "up"])
-        place = place_of(store, record)
-        pending = place.pending(record)
-        place.check(record, pending, overcommit=overcommit)
+        backend = place_of(store, record)
+        pending = backend.pending(record)
+        backend.check(record, pending, overcommit=overcommit)
         warn_of_new_links(context, before, record)
-        done: dict[str, StudentOutcome] = {}
+        outcomes_by_id: dict[str, StudentOutcome] = {}
         if not dry_run:
-            # A new class keeps the random key with which its labs were looked up above.
+            # The key is a random part of the labs' names. For a new class, store.change() would draw another
+            # key than the one with which the labs were looked up above.
             record = store.change(lambda now: with_changes(now).model_copy(update={"key": before.key}))
             process.start(store, record, context.say)
-            done = {started.id: started for started in place.start(pending)}
+            outcomes_by_id = {started.id: started for started in backend.start(pending)}
     students = [
-        _with_step(done.get(student.id) or outcome(record, student, "none"), pending.get(student.id))
+        _with_step(
+            outcomes_by_id.get(student.id) or outcome(record, student, "none"), pending.get(student.id)
+        )
         for student in record.enrolled
     ]
-    given = None if dry_run else links_of(record, record.enrolled)
+    class_links = None if dry_run else links_of(record, record.enrolled)
     return ClassStarted(
         name=record.name,
         dry_run=dry_run,
         students=students,
-        links=given,
-        exercises=fits,
+        links=class_links,
+        exercises=exercise_fits,
         on_this_host=not record.incus,
     )
 
@@ -109,34 +112,40 @@ def warn_of_new_links(context: Context, before: ClassRecord, record: ClassRecord
         )
 
 
-def _with_step(result: StudentOutcome, found: PlacedLab | None) -> StudentOutcome:
+def _with_step(result: StudentOutcome, lab_before: PlacedLab | None) -> StudentOutcome:
     """Add to a student's outcome whether `up` starts their lab or recovers it from a lost host.
 
-    found: the lab's state before `up`; None if it was running.
+    lab_before: the lab's state before `up`; None if the lab was running, so that `up` leaves it alone.
     """
-    if found and found.state == "lost":
-        return result.model_copy(update={"step": "recover", "copied": found.copied})
-    return result.model_copy(update={"step": "start"}) if found else result
+    if lab_before is None:
+        return result
+    if lab_before.state == "lost":
+        return result.model_copy(update={"step": "recover", "copied": lab_before.copied})
+    return result.model_copy(update={"step": "start"})
 
 
-def _require_valid_change(before: ClassRecord, record: ClassRecord) -> None:
+def _require_valid_change(before: ClassRecord, after: ClassRecord) -> None:
     """Raise an error if the new settings would move existing labs, or are not valid for the gateway."""
 
-    def place(of: ClassRecord) -> tuple[str, bool] | None:
-        return (of.incus.project, of.incus.trusted) if of.incus else None
+    def placement(settings: ClassRecord) -> tuple[str, bool] | None:
+        """Return the Incus project and `trusted`, which selects containers or VMs; None for this host."""
+        return (settings.incus.project, settings.incus.trusted) if settings.incus else None
 
-    has_labs = any(student.instance if before.incus else student.ready for student in before.students)
-    if has_labs and place(before) != place(record):
+    if before.incus:
+        has_labs = any(student.instance for student in before.students)
+    else:
+        has_labs = any(student.ready for student in before.students)
+    if has_labs and placement(before) != placement(after):
         raise UsageError(
             Text(
                 "The labs of class {name} cannot be moved to another place or kind of instance.",
-                name=record.name,
+                name=after.name,
             ),
             details=Text("Remove them first, which deletes the students' work in them. The grades are kept."),
-            fix=f"labctl class down{class_flag(record.name)}",
+            fix=f"labctl class down{class_flag(after.name)}",
             code="class.other_place",
         )
-    process.require_valid(record.gateway)
+    process.require_valid(after.gateway)
 
 
 @operation
@@ -157,10 +166,10 @@ def down(
         if dry_run:
             planned = [outcome(record, student, "stop" if keep else "remove") for student in chosen]
             return Outcomes(name=name, dry_run=True, students=planned)
-        if not keep:
+        if not keep:  # an empty token revokes the link
             ids = [student.id for student in chosen]
             record = store.change(lambda now: now.with_students(ids, lambda: {"token": "", "ready": False}))
-        if not students:
+        if not students:  # the whole class ends
             process.stop(store)
         return Outcomes(
             name=name, dry_run=False, students=place_of(store, record).end(record, chosen, keep=keep)
@@ -187,10 +196,13 @@ def links(
 ) -> StudentLinks:
     """Return the teacher's link and those of these students; by default of all.
 
+    name: the name of the class.
     renew: first replace these students' links. Pages that were opened with the old ones close.
+    renew_teacher: first replace the teacher's link.
     """
     store = Store(name)
     record = store.load()
+    # A student whom `class down` has removed has no token, and gets no link.
     ids = [student.id for student in record.select(students) if student.token]
     if renew and not dry_run:
         record = store.change(lambda now: now.with_students(ids, lambda: {"token": new_token()}))

@@ -41,7 +41,10 @@ class LocalPage:
         self._app = create_app(lab, self._token, hosts=hosts, courses=spec.courses)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        # The gateway has checked the link's token. The page's application knows only its own.
+        """Pass a request on to the page's application, with that application's token in place of the link's.
+
+        The gateway has already checked the link's token.
+        """
         headers = [(name, value) for name, value in scope["headers"] if name != b"authorization"]
         headers.append((b"authorization", f"Bearer {self._token}".encode()))
         await self._app({**scope, "headers": headers}, receive, send)
@@ -62,14 +65,16 @@ class ThisHost(ClassBackend):
         """Raise HostLacks unless this host has enough memory and disk space for the pending labs."""
         if overcommit:
             return
-        nodes, free = capacity.nodes(record), self.free_resources()
+        nodes_per_lab = capacity.nodes(record)
+        free = self.free_resources()
         # A lab that is starting has its memory already, and one that exists has its disk space.
-        need_memory = sum(lab.state != "starting" for lab in pending.values())
-        need_disk = sum(lab.state == "absent" for lab in pending.values())
-        capacity.require_memory(need_memory, nodes * capacity.NODE_MEMORY, [free.memory])
-        capacity.require_disk(need_disk, nodes * capacity.NODE_DISK, [free.disk])
+        labs_needing_memory = sum(lab.state != "starting" for lab in pending.values())
+        labs_needing_disk = sum(lab.state == "absent" for lab in pending.values())
+        capacity.require_memory(labs_needing_memory, nodes_per_lab * capacity.NODE_MEMORY, [free.memory])
+        capacity.require_disk(labs_needing_disk, nodes_per_lab * capacity.NODE_DISK, [free.disk])
 
     def free_resources(self) -> FreeResources:
+        """Return this host's available memory and free disk space, and which of the two are low."""
         # Before the first lab, the state directory may not exist.
         directory = next(path for path in (state_root(), *state_root().parents) if path.is_dir())
         memory, disk = psutil.virtual_memory().available, shutil.disk_usage(directory).free
@@ -81,32 +86,38 @@ class ThisHost(ClassBackend):
         return FreeResources(memory=memory, disk=disk, low=low)
 
     def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
-        """Start the pending labs. The first starts alone: it builds the image and decides the family."""
-        record, on_event = self.store.load(), current().on_event
+        """Start the pending labs, and return each student's outcome.
+
+        Labs start one at a time until the first has succeeded, because that one builds the node image and
+        decides the class's family (the nodes' distribution). The others then start in parallel.
+        """
+        record = self.store.load()
+        on_event = current().on_event
         waiting = [student for student in record.enrolled if student.id in pending]
         fatal_errors: list[HostLacks | BadFile | UsageError] = []
 
         def start(student: Student) -> None:
-            now = self.store.load()
-            spec = ClassLabSpec.of(now)
-            lab = student_lab(now.lab_of(student), spec)
-            if not now.family:  # only the first lab shows its progress
+            latest = self.store.load()  # has the family, once the first lab has started
+            spec = ClassLabSpec.of(latest)
+            lab = student_lab(latest.lab_of(student), spec)
+            is_first_lab = not latest.family
+            if is_first_lab:  # only this one shows its progress
                 lab = lab.with_context(on_event=on_event)
             try:
                 family = Start().run(lab, spec)
             except (HostLacks, BadFile, UsageError) as error:
-                fatal_errors.append(error)
+                fatal_errors.append(error)  # for_each() turns the error into an outcome, so keep it here
                 raise
             self.store.change(
                 lambda now: now.with_student(student.id, ready=True).model_copy(update={"family": family})
             )
 
-        done: list[StudentOutcome] = []
+        outcomes: list[StudentOutcome] = []
         while waiting and self.store.load().family is None:
-            done += self.for_each(record, [waiting.pop(0)], "start", start)
+            outcomes += self.for_each(record, [waiting.pop(0)], "start", start)
             if fatal_errors:  # every other lab would fail in the same way
                 raise fatal_errors[0]
-        return done + self.for_each(record, waiting, "start", start)
+        return outcomes + self.for_each(record, waiting, "start", start)
 
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
         spec = ClassLabSpec.of(record)

@@ -101,9 +101,12 @@ class ClassBackend(ABC):
         *,
         at_once: bool = False,
     ) -> list[StudentOutcome]:
-        """Do the work for several students at a time, and report each result. A failure stops no other.
+        """Call `work` for several students at a time, and return an outcome for each.
 
-        work: may return the result of a task that has graded the student's open exercise.
+        A student's error becomes part of their outcome, and does not stop the others.
+        step: the name of the work in the outcomes.
+        work: if it returns a LastGrading as JSON, the outcome includes that grading.
+        on_outcome: called with each outcome as soon as it is known.
         at_once: work for all students at the same time, regardless of workers().
         """
         context = current()
@@ -119,7 +122,8 @@ class ClassBackend(ABC):
             on_outcome(result)
             return result
 
-        with ThreadPool(len(students) if at_once or len(students) < 2 else self.workers()) as pool:
+        threads = len(students) if at_once or len(students) < 2 else self.workers()
+        with ThreadPool(threads) as pool:
             return list(pool.map(work_for, students))
 
 
@@ -141,7 +145,10 @@ def _as_grading(returned: object) -> LastGrading | None:
 
 
 def _result_or_error(work: Callable[[Student], object], student: Student) -> object:
-    """Do the work for a student, and return its result or its LabError. Only Cancelled is passed on."""
+    """Do the work for a student, and return its result, or the LabError with which it has failed.
+
+    Cancelled is raised, and so is an OSError that has no equivalent LabError.
+    """
     try:
         return work(student)
     except Cancelled:
@@ -149,6 +156,6 @@ def _result_or_error(work: Callable[[Student], object], student: Student) -> obj
     except LabError as error:
         return error
     except OSError as error:
-        if known := from_os(error):
-            return known
+        if lab_error := from_os(error):
+            return lab_error
         raise

@@ -64,7 +64,7 @@ def require_valid(settings: GatewaySettings) -> None:
             code="class.host_required",
         )
     if settings.certificate:
-        try:  # the password keeps OpenSSL from prompting for one
+        try:  # the empty password keeps OpenSSL from prompting for one
             ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(settings.certificate, settings.key, "")
         except OSError as error:
             raise BadFile(
@@ -98,7 +98,11 @@ def listen(settings: GatewaySettings) -> socket.socket:
 
 @contextlib.contextmanager
 def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
-    """Make this process the class's gateway; yields its socket. Raises Busy, HostLacks."""
+    """Make this process the class's gateway during the block, and yield its listening socket.
+
+    The gateway's lock file describes this process meanwhile, so that other commands can find it.
+    Raises Busy, HostLacks.
+    """
     with contextlib.ExitStack() as stack:
         try:
             lock_file = stack.enter_context(store.locked("gateway", 0))
@@ -119,7 +123,7 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
         )
         os.ftruncate(lock_file, 0)
         os.write(lock_file, this_gateway.model_dump_json().encode())
-        stack.callback(os.ftruncate, lock_file, 0)
+        stack.callback(os.ftruncate, lock_file, 0)  # an empty file means that no gateway runs
         yield listener
 
 
@@ -127,10 +131,10 @@ def find(store: Store) -> RunningGateway | None:
     """Return the class's gateway if it is running and accepts connections."""
     path = store.directory / "gateway.lock"
     with contextlib.suppress(FileNotFoundError, ValueError):  # the file is empty without a gateway
-        found = RunningGateway.model_validate_json(path.read_bytes())
-        # A gateway that was killed leaves its entry behind.
-        if files.is_open_in(path, found.pid):
-            return found
+        gateway = RunningGateway.model_validate_json(path.read_bytes())
+        # A gateway that was killed leaves its description behind, but no longer has the file open.
+        if files.is_open_in(path, gateway.pid):
+            return gateway
     return None
 
 
@@ -145,13 +149,14 @@ def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
     if (running := find(store)) and (running.settings, running.incus, running.version) == wanted:
         return
     stop(store)
-    listen(record.gateway).close()  # reports a busy port here instead of in the log
-    libraries(say)  # likewise for a failed download of the page's libraries
+    # Try the port and fetch the page's libraries now, so that an error is raised here and not just logged.
+    listen(record.gateway).close()
+    libraries(say)
     say(Text("starting the gateway"))
     log = store.directory / "gateway.log"
     argv = run.python_module("labctl", "class", "serve", "--class", store.name)
     child = run.spawn(argv, log_file=log)
-    threading.Thread(target=child.wait, daemon=True).start()  # reaps it if it ends before this process
+    threading.Thread(target=child.wait, daemon=True).start()  # reaps the child and sets its returncode
     try:
         wait_until(
             Text("the gateway to start"),
@@ -172,7 +177,7 @@ def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
 
 
 def stop(store: Store) -> None:
-    """Stop the gateway if it is running. It is killed if its students' actions do not end in time."""
+    """Stop the gateway if it is running. It is killed if it does not exit in time after SIGTERM."""
     if (running := find(store)) is None:
         return
     with contextlib.suppress(psutil.NoSuchProcess):

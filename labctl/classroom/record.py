@@ -180,25 +180,25 @@ class ClassRecord(Model):
     def _find(self, word: str) -> Student:
         """Return the student with this id, or else with this name or number. Raises UsageError."""
         wanted = clean(word).casefold()
-        found = [student for student in self.students if student.id == wanted.zfill(2)]
-        if wanted and not found:
-            found = [
+        matches = [student for student in self.students if student.id == wanted.zfill(2)]  # 7 means 07
+        if wanted and not matches:
+            matches = [
                 student
                 for student in self.students
                 if wanted == student.name.casefold()
                 or _comparable_number(wanted) == _comparable_number(student.number)
             ]
-        if not found:
+        if not matches:
             names = [student.name for student in self.students]
             fix = f"labctl class status{class_flag(self.name)}"
             raise unknown(Text("student"), word, (), also=names, fix=fix, code="class.student_not_found")
-        if len(found) > 1:
+        if len(matches) > 1:
             raise UsageError(
                 Text("Several students are named {name!r}.", name=word),
-                fix=Text("use one of their ids: {ids}", ids=", ".join(student.id for student in found)),
+                fix=Text("use one of their ids: {ids}", ids=", ".join(student.id for student in matches)),
                 code="class.ambiguous_student",
             )
-        return found[0]
+        return matches[0]
 
     def with_students(self, ids: Sequence[str], change: Callable[[], dict[str, object]]) -> ClassRecord:
         """Return the class with new values for these students.
@@ -214,19 +214,21 @@ class ClassRecord(Model):
         return self.with_students([student_id], lambda: values)
 
     def with_roster(self, entries: Sequence[RosterEntry]) -> tuple[ClassRecord, list[Student]]:
-        """Enrol everyone on a roster. Returns the new class, and its enrolled students who are not on it."""
+        """Enrol everyone on a roster.
+
+        Returns the updated class, and the students who were enrolled before but are missing from the roster.
+        """
         students = {student.id: student for student in self.students}
         matches = self._match_roster(entries)
-        for entry, known in zip(entries, matches, strict=True):
-            if known is None and len(students) >= MAX_STUDENTS:
+        for entry, existing in zip(entries, matches, strict=True):
+            if existing is None and len(students) >= MAX_STUDENTS:
                 raise UsageError(
                     Text("A class has at most {most} students.", most=MAX_STUDENTS), code="class.too_large"
                 )
-            student = known or Student(id=f"{len(students) + 1:02}", name=entry.name)
-            values = {"name": entry.name, "number": entry.number or student.number}
-            # A student whose link `class down` has revoked gets a new one.
+            student = existing or Student(id=f"{len(students) + 1:02}", name=entry.name)
+            token = student.token or new_token()  # the token is empty if `class down` has revoked the link
             students[student.id] = student.model_copy(
-                update={**values, "token": student.token or new_token()}
+                update={"name": entry.name, "number": entry.number or student.number, "token": token}
             )
         on_roster = {student.id for student in matches if student}
         absent = [student for student in self.enrolled if student.id not in on_roster]
@@ -252,7 +254,8 @@ class ClassRecord(Model):
             if matches[index]:
                 continue
             namesakes = unmatched_by_name.get(entry.name.casefold(), [])
-            # If both have a number, the numbers differ, so they are two people of the same name.
+            # Equal numbers were matched above. So if the entry and a namesake both have a number, the numbers
+            # differ, and they are two people.
             namesake = next((other for other in namesakes if not (other.number and entry.number)), None)
             if namesake:
                 namesakes.remove(namesake)
@@ -289,7 +292,7 @@ class Store:
     def load(self, command: str = "status") -> ClassRecord:
         """Read the class, which must exist. Raises UsageError, BadFile.
 
-        command: the `class` subcommand that the error suggests for another class.
+        command: if the class is missing but another exists, the error suggests this subcommand for that one.
         """
         if (record := self.find()) is None:
             names = sorted(path.parent.name for path in self.directory.parent.glob("*/class.json"))
@@ -322,7 +325,10 @@ class Store:
         return self.directory / "opened" / hashlib.sha256(student.token.encode()).hexdigest()[:16]
 
     def change(self, how: Callable[[ClassRecord], ClassRecord]) -> ClassRecord:
-        """Update the record, or create it, under a lock."""
+        """Apply `how` to the stored record under a lock, and store and return the result.
+
+        If the class does not exist yet, `how` gets a new record.
+        """
         with self.locked("record", WRITE_SECONDS):
             record = how(self.find() or ClassRecord(name=self.name)).model_copy(update={"format": FORMAT})
             FILE.write(self.file, record.model_dump(mode="json"))

@@ -48,12 +48,13 @@ class RosterEntry:
 @dataclass(frozen=True)
 class _Columns:
     names: tuple[int, ...]
-    between: str  # joins the parts of a name
+    separator: str  # joins the parts of a name
     number: int | None
 
 
 def read(path: Path) -> list[RosterEntry]:
     """Read a roster, and return its students in the order of their rows. Raises BadFile."""
+    # A file can be read as several tables, one per sheet or delimiter. The first with headings is used.
     found = next(filter(None, map(_find_headings, readings(path))), None)
     if found is None:
         raise BadFile(
@@ -61,7 +62,7 @@ def read(path: Path) -> list[RosterEntry]:
             fix=Text("write `name` or `이름` above the students' names"),
             code="roster.no_name_column",
         )
-    table, heading_row, columns = found
+    table, heading_index, columns = found
     if len(table) > MAX_ROWS:
         raise BadFile(
             Text("The roster {path} has more than {most} rows.", path=path, most=MAX_ROWS),
@@ -70,17 +71,19 @@ def read(path: Path) -> list[RosterEntry]:
         )
     entries: list[RosterEntry] = []
     rows_by_number: dict[str, int] = {}
-    for row_number, row in enumerate(table[heading_row + 1 :], heading_row + 2):
+    first_index = heading_index + 1
+    for row_number, row in enumerate(table[first_index:], start=first_index + 1):  # users count rows from 1
         entry = _entry(row, columns)
-        if row == table[heading_row] or entry == RosterEntry(""):  # headings repeat on each printed page
-            continue
-        if not entry.number and DECORATION.fullmatch(entry.name):
+        is_heading = row == table[heading_index]  # headings repeat on each printed page
+        is_empty = not entry.name and not entry.number
+        is_decoration = not entry.number and DECORATION.fullmatch(entry.name)  # such as a line of dashes
+        if is_heading or is_empty or is_decoration:
             continue
         if not entry.name:
             raise _bad_row(path, row_number, Text("the name is missing"))
         if len(entry.name) > MAX_NAME:
             raise _bad_row(path, row_number, Text("the name has more than {most} characters", most=MAX_NAME))
-        if not entry.name.strip("? "):
+        if not entry.name.strip("? "):  # the file was saved in an encoding that lacks the name's letters
             reason = Text("the name consists of question marks; save the original as CSV UTF-8 or .xlsx")
             raise _bad_row(path, row_number, reason)
         first_row = rows_by_number.setdefault(entry.number.casefold(), row_number)
@@ -110,43 +113,53 @@ def plain_number(number: str) -> str:
 def _find_headings(table: Table) -> tuple[Table, int, _Columns] | None:
     """Return the table, the index of its row of headings, and its columns; None if it has no such row.
 
-    A title such as "Student" may stand above the headings, so the words of PERSON are tried last.
+    The headings in NAME, such as "name", are tried before those in PERSON, such as "student", because the
+    latter may also be a title above the real headings.
     """
-    for names in (NAME, PERSON):
+    for name_headings in (NAME, PERSON):
         for index, row in enumerate(table[:MAX_TITLE_ROWS]):
-            if columns := _columns([_normalized_heading(cell) for cell in row], names):
-                if len(row) == 1:
+            if columns := _columns([_normalized_heading(cell) for cell in row], name_headings):
+                if len(row) == 1:  # in a plain list of names, a comma is part of the name
                     table = _rejoin_cells(table, index)
                 return table, index, columns
     return None
 
 
-def _rejoin_cells(table: Table, top: int) -> Table:
+def _rejoin_cells(table: Table, heading_index: int) -> Table:
     """Join the cells of each row below the headings: in a list of names, "Doe, Jane" is one name."""
-    return [*table[: top + 1], *([", ".join(filter(None, row))] for row in table[top + 1 :])]
+    joined_rows = [[", ".join(filter(None, row))] for row in table[heading_index + 1 :]]
+    return [*table[: heading_index + 1], *joined_rows]
 
 
-def _columns(headings: Sequence[str], names: Collection[str]) -> _Columns | None:
+def _columns(headings: Sequence[str], name_headings: Collection[str]) -> _Columns | None:
     """Find the columns with a student's name and number, or return None if there is none for the name.
 
-    names: the headings that count as the column of names.
+    name_headings: the headings that count as the column of names.
+    The result has the columns that make up the name, the separator that joins them, and the number's column.
     """
 
-    def find(known: Collection[str]) -> int | None:
-        return next((headings.index(word) for word in known if word in headings), None)
+    def find(candidates: Collection[str]) -> int | None:
+        return next((headings.index(word) for word in candidates if word in headings), None)
 
-    name, first, last, number = find(names), find(FIRST), find(LAST), find(NUMBER)
-    if name is None:
-        return None if first is None or last is None else _Columns((first, last), " ", number)
-    # Beside a column for the other part, "이름" or "name" is only a part of the name.
-    # A Korean name is written without a space, and with the family name (성) first.
-    if headings[name] == "이름" and "성" in headings:
-        return _Columns((headings.index("성"), name), "", number)
-    if headings[name] == "name" and last is not None:
-        return _Columns((name, last), " ", number)
-    if headings[name] == "name" and first is not None:
-        return _Columns((first, name), " ", number)
-    return _Columns((name,), "", number)
+    name_column = find(name_headings)
+    first_name_column = find(FIRST)
+    last_name_column = find(LAST)
+    number_column = find(NUMBER)
+    if name_column is None:
+        return (
+            None
+            if first_name_column is None or last_name_column is None
+            else _Columns((first_name_column, last_name_column), " ", number_column)
+        )
+    # Beside "성" (family name), "이름" (name) is the given name. Korean joins the two without a space.
+    if headings[name_column] == "이름" and "성" in headings:
+        return _Columns((headings.index("성"), name_column), "", number_column)
+    # Beside a column of last names or of first names, "name" is the other part of the name.
+    if headings[name_column] == "name" and last_name_column is not None:
+        return _Columns((name_column, last_name_column), " ", number_column)
+    if headings[name_column] == "name" and first_name_column is not None:
+        return _Columns((first_name_column, name_column), " ", number_column)
+    return _Columns((name_column,), "", number_column)
 
 
 def _normalized_heading(cell: str) -> str:
@@ -155,12 +168,14 @@ def _normalized_heading(cell: str) -> str:
 
 
 def _entry(row: Sequence[str], columns: _Columns) -> RosterEntry:
+    """Read a student's name and number from a row. A missing cell counts as empty."""
+
     def cell(index: int | None) -> str:
         return row[index] if index is not None and index < len(row) else ""
 
-    return RosterEntry(
-        columns.between.join(filter(None, map(cell, columns.names))), plain_number(cell(columns.number))
-    )
+    name_parts = [cell(index) for index in columns.names]
+    name = columns.separator.join(part for part in name_parts if part)
+    return RosterEntry(name, plain_number(cell(columns.number)))
 
 
 def _bad_row(path: Path, row: int, reason: str) -> BadFile:

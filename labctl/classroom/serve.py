@@ -25,9 +25,11 @@ def serve(
     *,
     dry_run: bool = False,
 ) -> None:
-    """Serve until SIGINT or SIGTERM, which is raised again at the end.
+    """Run the class's gateway until SIGINT or SIGTERM. After the shutdown, uvicorn raises that signal again.
 
+    name: the name of the class.
     changes: values for the class's GatewaySettings, which are stored once the socket listens.
+    on_ready: called with the class's links once the socket listens, or at once in a dry run.
     """
     require_root()
     with context.active():
@@ -40,13 +42,14 @@ def serve(
         if dry_run:
             on_ready(links_of(record, record.enrolled))
             return
-        vendor = libraries(context.say)
+        libraries_directory = libraries(context.say)
     # Each student needs about ten descriptors, and the usual soft limit is 1024.
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
     with process.claimed(store, record) as listener:
         if settings != stored.gateway:
             store.change(lambda now: now.model_copy(update={"gateway": settings}))
-        app = create_gateway(store, context, vendor)
+        app = create_gateway(store, context, libraries_directory)
         on_ready(links_of(record, record.enrolled))
         config = uvicorn_config(app, ssl_certfile=settings.certificate, ssl_keyfile=settings.key)
         uvicorn.Server(config).run([listener])

@@ -34,20 +34,22 @@ Table = list[list[str]]
 def readings(path: Path) -> Iterator[Table]:
     """Yield the tables that a file may contain: one per sheet, or one per possible delimiter.
 
-    A table of more than MAX_ROWS rows is incomplete. Raises BadFile.
+    A table with more than MAX_ROWS rows is cut off after one extra row. Raises BadFile.
     """
     data = _content(path)
     if data.startswith(OLE):
         raise unreadable(path, Text("it is an .xls file or is protected by a password"))
-    if data.startswith(ZIP):
+    if data.startswith(ZIP):  # an .xlsx file is a ZIP archive
         yield from _sheets(path, data)
         return
     text = _decode(path, data)
     declared_delimiter = re.match(r'"?sep=(.)"?[\r\n]', text)  # Excel's hint
-    has_unclosed_quote = text.count('"') % 2 and re.search(r'(^|[,;\t\r\n])"[^"]*$', text)
+    # The number of quotation marks is odd, and the last one opens a cell.
+    has_unclosed_quote = text.count('"') % 2 == 1 and re.search(r'(^|[,;\t\r\n])"[^"]*$', text)
     if has_unclosed_quote:  # that cell would swallow all later rows
         raise unreadable(path, Text("a quotation mark is not closed"))
-    for delimiter in declared_delimiter[1] if declared_delimiter else DELIMITERS:
+    delimiters = declared_delimiter[1] if declared_delimiter else DELIMITERS
+    for delimiter in delimiters:
         rows = csv.reader(io.StringIO(text, newline=""), delimiter=delimiter, skipinitialspace=True)
         try:
             table = _table(row[:MAX_COLUMNS] for row in rows)
@@ -82,12 +84,15 @@ def unreadable(path: Path, reason: str) -> BadFile:
 
 def _as_text(cell: str) -> str:
     """Put an apostrophe before anything in a cell that a spreadsheet would take for a formula."""
-    # Excel with a semicolon as list separator would start a new cell after one.
+    # If Excel's list separator is a semicolon, each part becomes a cell of its own.
     parts = cell.split(";")
-    return ";".join(f"'{p}" if FORMULA.match(unicodedata.normalize("NFKC", p)) else p for p in parts)
+    return ";".join(
+        f"'{part}" if FORMULA.match(unicodedata.normalize("NFKC", part)) else part for part in parts
+    )
 
 
 def _content(path: Path) -> bytes:
+    """Return a file's bytes. Raises BadFile if it is unreadable, too large, or not a regular file."""
     try:
         if not stat.S_ISREG(path.stat().st_mode):
             raise unreadable(path, Text("it is not a regular file"))
@@ -112,6 +117,7 @@ def _decode(path: Path, data: bytes) -> str:
     for encoding in _encodings(data):
         with contextlib.suppress(UnicodeDecodeError):
             decoded = data.decode(encoding)
+            # Western text may decode as the Korean CP949 by accident, so that result must look Korean.
             if encoding != "cp949" or _is_korean(decoded):
                 text = decoded
                 break
@@ -129,7 +135,9 @@ def _encodings(data: bytes) -> tuple[str, ...]:
     if data.startswith(codecs.BOM_UTF8):
         return ("utf-8-sig",)
     if re.search(rb"\0[\r\n]|[\r\n]\0", data):  # a line end has a zero byte in UTF-16
-        return ("utf-16-be",) if data[::2].count(0) > data[1::2].count(0) else ("utf-16-le",)
+        # In big-endian order, the zero byte of an ASCII character comes first, at an even offset.
+        is_big_endian = data[::2].count(0) > data[1::2].count(0)
+        return ("utf-16-be",) if is_big_endian else ("utf-16-le",)
     return ("utf-8", "cp949", "cp1252")
 
 
@@ -143,7 +151,7 @@ def _is_korean(text: str) -> bool:
 
 def _sheets(path: Path, data: bytes) -> Iterator[Table]:
     """Yield the visible sheets of an .xlsx file, the active one first. Raises BadFile."""
-    import openpyxl  # uses defusedxml, which refuses entities
+    import openpyxl  # safe for untrusted XML, because it parses with defusedxml
 
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as archive:
@@ -153,7 +161,7 @@ def _sheets(path: Path, data: bytes) -> Iterator[Table]:
                 )
             if "[Content_Types].xml" not in archive.namelist():
                 raise unreadable(path, Text("it is an archive or a spreadsheet in another format than .xlsx"))
-        with warnings.catch_warnings(action="ignore"):  # about styles and extensions that it skips
+        with warnings.catch_warnings(action="ignore"):  # openpyxl warns of styles that it skips
             book = openpyxl.load_workbook(io.BytesIO(data), read_only=True, data_only=True)
             sheets = [sheet for sheet in book.worksheets if sheet.sheet_state == "visible"]
             tables = []
@@ -169,10 +177,16 @@ def _sheets(path: Path, data: bytes) -> Iterator[Table]:
 
 
 def _table(rows: Iterator[Sequence[object]]) -> Table:
-    """Read up to MAX_ROWS rows. One more is added if a later row has content, to show that it is too long."""
-    first = list(itertools.islice(rows, MAX_ROWS))
-    beyond = (row for row in rows if any(str(value).strip() for value in row if value))
-    return [[_cell(value) for value in row] for row in (*first, *itertools.islice(beyond, 1))]
+    """Read up to MAX_ROWS rows as text.
+
+    If a later row has content, that one row is added, so that the caller sees that the table is too long.
+    """
+    kept_rows = list(itertools.islice(rows, MAX_ROWS))
+    for later_row in rows:
+        if any(str(value).strip() for value in later_row if value):
+            kept_rows.append(later_row)
+            break
+    return [[_cell(value) for value in row] for row in kept_rows]
 
 
 def _cell(value: object) -> str:
@@ -184,5 +198,6 @@ def _cell(value: object) -> str:
 def clean(cell: str) -> str:
     """Return the text as one line without invisible characters, with Hangul composed (macOS splits it)."""
     words = unicodedata.normalize("NFC", cell).split()
-    visible = ("".join(c for c in word if unicodedata.category(c)[0] != "C") for word in words)
+    # The Unicode categories that begin with C include the control and format characters.
+    visible = ("".join(char for char in word if unicodedata.category(char)[0] != "C") for word in words)
     return " ".join(filter(None, visible))

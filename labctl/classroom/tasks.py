@@ -23,7 +23,7 @@ from labctl.web.protocol import encoded
 LOCK_SECONDS = 120.0  # the student may be resetting the lab at that moment
 GRADING_SECONDS = 1800.0  # the student's own submission may be waiting for its turn
 INITIAL_SNAPSHOT = "fresh"
-DETAILED = frozenset({"daemon", "disk", "amount"})  # options of faults for which the page has no field
+OPTIONS_WITHOUT_FIELD = frozenset({"daemon", "disk", "amount"})  # of faults, on the teacher's page
 
 
 class ClassLabSpec(Model):
@@ -51,6 +51,7 @@ class Start(Model):
     task: Literal["start"] = "start"
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
+        """Bring the lab up with the class's settings, and return its family (the nodes' distribution)."""
         set_defaults(lab, spec.settings)  # for every `up` that creates this lab, whoever runs it
         family = up(lab, lock_timeout=LOCK_SECONDS).summary.family
         # If the student creates the lab again, it gets the same family.
@@ -80,9 +81,10 @@ class StartExerciseTask(ReplacingTask):
     resume: bool = Field(default=False, exclude_if=not_)
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
+        """Start the exercise, and return the grading of the attempt that this ends, if there is one."""
         course = lab.course(spec.courses)
         keeps_working = not self.restart and continues(course, self.name)
-        graded = None if keeps_working else _grade_last(lab, spec)
+        last_grading = None if keeps_working else _grade_before_ending(lab, spec)
         course.start(
             self.name,
             reset=self.restart,
@@ -90,7 +92,7 @@ class StartExerciseTask(ReplacingTask):
             save=not self.discard,
             lock_timeout=LOCK_SECONDS,
         )
-        return graded
+        return last_grading
 
 
 class StartExamTask(ReplacingTask):
@@ -106,8 +108,8 @@ class StartExamTask(ReplacingTask):
     again: bool = False
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
-        """Start the exam, and return the grading of the exercise that it has ended, if it has ended one."""
-        graded = _grade_last(lab, spec)
+        """Start the exam, and return the grading of the exercise that the exam replaces, if any."""
+        last_grading = _grade_before_ending(lab, spec)
         lab.exam(spec.courses).assign(
             self.exam,
             seed=self.seed,
@@ -116,7 +118,8 @@ class StartExamTask(ReplacingTask):
             save=not self.discard,
             lock_timeout=LOCK_SECONDS,
         )
-        return graded if in_exam(lab) else None
+        # assign() starts nothing for a student who has already had this exam. Their exercise then goes on.
+        return last_grading if in_exam(lab) else None
 
 
 class HandInExamTask(Model):
@@ -147,19 +150,20 @@ class Reset(ReplacingTask):
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
         """Reset the lab, and return the grading of the exercise that was open in it, if any."""
-        exercise, graded = attempt_state(lab).active, _grade_last(lab, spec)
+        active_exercise = attempt_state(lab).active
+        last_grading = _grade_before_ending(lab, spec)
         if self.recreate or not lab.exists:
             lab.down(lock_timeout=LOCK_SECONDS)
             Start().run(lab, spec)
         elif in_exam(lab):
             lab.exam().start(reset=True, save=not self.discard, lock_timeout=LOCK_SECONDS)
-        elif not exercise:
+        elif not active_exercise:
             lab.restore_snapshot(INITIAL_SNAPSHOT, save=not self.discard, lock_timeout=LOCK_SECONDS)
-        if exercise:
+        if active_exercise:  # also in a lab that was just created again
             lab.course(spec.courses).start(
-                exercise, reset=True, save=not self.discard, lock_timeout=LOCK_SECONDS
+                active_exercise, reset=True, save=not self.discard, lock_timeout=LOCK_SECONDS
             )
-        return graded
+        return last_grading
 
 
 class Inject(Model):
@@ -189,13 +193,17 @@ class ListFaults(Model):
     language: Code
 
     def run(self, lab: Lab, _: ClassLabSpec) -> JsonValue:
+        """Return the node names, and the faults that this lab supports and the teacher's page can offer."""
         kinds = [
-            kind for kind in lab.list_faults().kinds if not kind.lacks and DETAILED.isdisjoint(kind.options)
+            kind
+            for kind in lab.list_faults().kinds
+            if not kind.lacks and OPTIONS_WITHOUT_FIELD.isdisjoint(kind.options)
         ]
-        found: JsonValue = json.loads(
+        # Encoding translates the texts, and turns the models into plain JSON.
+        document: JsonValue = json.loads(
             encoded({"faults": kinds, "nodes": [node.name for node in lab.nodes]}, self.language)
         )
-        return found
+        return document
 
 
 class Remove(Model):
@@ -205,13 +213,18 @@ class Remove(Model):
     keep: bool = False
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
-        graded = None if self.keep else _grade_last(lab, spec)
+        """Remove the student's labs, or with `keep` power them off.
+
+        Before a removal, the open exercise is graded. Returns that grading, if there is one.
+        """
+        last_grading = None if self.keep else _grade_before_ending(lab, spec)
         for name in states(lab.context):
-            if name == lab.name or name.startswith(f"{lab.name}-"):
+            is_second_lab = name.startswith(f"{lab.name}-")
+            if name == lab.name or is_second_lab:
                 Lab(name, lab.context).down(keep=self.keep, lock_timeout=LOCK_SECONDS)
         if not self.keep:
             remove_defaults(lab)
-        return graded
+        return last_grading
 
 
 Task = Annotated[
@@ -229,7 +242,7 @@ Task = Annotated[
 ]
 
 
-def _grade_last(lab: Lab, spec: ClassLabSpec) -> JsonValue:
+def _grade_before_ending(lab: Lab, spec: ClassLabSpec) -> JsonValue:
     """Grade the exercise that a task is about to end. Returns the LastGrading as JSON, or None."""
     graded = grade_open_exercise(lab, spec.courses, lock_timeout=LOCK_SECONDS)
     return graded.document() if graded else None

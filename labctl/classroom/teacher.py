@@ -87,10 +87,10 @@ class Teacher:
 
     def __init__(self, store: Store, place: ClassBackend, context: Context) -> None:
         self._store, self._place, self._context = store, place, context
-        self._labs: grades.Survey = ({}, None)
-        self._survey: asyncio.Task[None] | None = None
+        self._last_survey: grades.Survey = ({}, None)
+        self._survey_task: asyncio.Task[None] | None = None
         self._job: Job | None = None
-        self._task: asyncio.Task[None] | None = None
+        self._job_task: asyncio.Task[None] | None = None
         self.router = Router(
             [
                 Route("/status", self._status),
@@ -104,23 +104,24 @@ class Teacher:
         )
 
     async def close(self) -> None:
-        await asyncio.gather(*filter(None, (self._task, self._survey)), return_exceptions=True)
+        await asyncio.gather(*filter(None, (self._job_task, self._survey_task)), return_exceptions=True)
 
     async def _status(self, request: Request) -> Response:
         """Answer with the teacher's table.
 
-        A survey of the labs that takes too long finishes in the background.
+        Each request starts a survey of the labs' states, unless one is running. If the survey takes too long,
+        it finishes in the background, and the table shows the states of the previous one.
         """
 
         async def survey() -> None:
-            self._labs = await call(grades.survey, self._context, self._store, self._place)
+            self._last_survey = await call(grades.survey, self._context, self._store, self._place)
 
-        if self._survey is None or self._survey.done():
-            self._survey = asyncio.create_task(survey())
-        await asyncio.wait([self._survey], timeout=SURVEY_SECONDS)
-        status = await call(grades.status, self._context, self._store.name, self._labs)
-        more = {"job": self._job, "on_this_host": isinstance(self._place, ThisHost)}
-        return json_response({**dict(status), **more}, language_of(request))
+        if self._survey_task is None or self._survey_task.done():
+            self._survey_task = asyncio.create_task(survey())
+        await asyncio.wait([self._survey_task], timeout=SURVEY_SECONDS)
+        status = await call(grades.status, self._context, self._store.name, self._last_survey)
+        extra_fields = {"job": self._job, "on_this_host": isinstance(self._place, ThisHost)}
+        return json_response({**dict(status), **extra_fields}, language_of(request))
 
     async def _choices(self, request: Request) -> Response:
         """Answer with what the teacher can choose from: the exercises, the faults and the nodes."""
@@ -133,6 +134,7 @@ class Teacher:
             return {
                 "days": days,
                 "needs": needs,
+                # The two empty lists remain only if no running lab answers.
                 "faults": [],
                 "nodes": [],
                 **self._faults(language_of(request)),
@@ -142,17 +144,18 @@ class Teacher:
 
     def _faults(self, language: Code) -> dict[str, JsonValue]:
         """Return the faults and the nodes of the first running lab that answers. All labs have the same."""
-        record, observed = self._store.load(), grades.survey(self._context, self._store, self._place)[0]
+        record = self._store.load()
+        labs_by_student, _ = grades.survey(self._context, self._store, self._place)
         for student in record.enrolled:
-            if student.id in observed and observed[student.id].state == "running":
+            if student.id in labs_by_student and labs_by_student[student.id].state == "running":
                 try:
                     with self._context.active():
-                        offer = self._place.run(record, student, tasks.ListFaults(language=language))
+                        listing = self._place.run(record, student, tasks.ListFaults(language=language))
                 except LabError as error:
                     log.warning("cannot list the faults of student %s: %s", student.id, error)
                     continue
-                if isinstance(offer, dict):
-                    return {key: offer.get(key, []) for key in ("faults", "nodes")}
+                if isinstance(listing, dict):
+                    return {key: listing.get(key, []) for key in ("faults", "nodes")}
         return {}
 
     async def _links(self, request: Request) -> Response:
@@ -172,14 +175,15 @@ class Teacher:
 
     async def _act(self, request: Request) -> Response:
         """Start the requested action in the background, and answer at once. /status shows its progress."""
-        action, record = parsed(ACTION, await body_of(request)), self._store.load()
+        action = parsed(ACTION, await body_of(request))
+        record = self._store.load()
         students = record.select(action.students)
-        if self._task and not self._task.done():
+        if self._job_task and not self._job_task.done():
             raise Busy(Text("The previous action is still running."), code="class.busy")
         self._job = Job(step=action.step, waiting=[student.id for student in students])
         loop = asyncio.get_running_loop()
 
-        def note(outcome: StudentOutcome) -> None:
+        def on_outcome(outcome: StudentOutcome) -> None:
             loop.call_soon_threadsafe(self._record_outcome, outcome)
 
         def work() -> None:
@@ -188,7 +192,7 @@ class Teacher:
                 record.name,
                 [student.id for student in students],
                 action.task(),
-                on_outcome=note,
+                on_outcome=on_outcome,
             )
 
         async def run() -> None:
@@ -197,7 +201,7 @@ class Teacher:
             except LabError as error:
                 self._job = Job(step=action.step, waiting=[], error=ErrorMessage.of(error))
 
-        self._task = asyncio.create_task(run())
+        self._job_task = asyncio.create_task(run())
         return json_response(self._job, language_of(request), 202)
 
     def _record_outcome(self, outcome: StudentOutcome) -> None:

@@ -32,10 +32,14 @@ class DividedGuide:
         return cls(introduction, sections)
 
     def about(self, exercise: str) -> list[str]:
-        """Return the sections that name an exercise. If only list items name it, only those are returned."""
+        """Return the parts of the guide that name an exercise.
+
+        A part is a whole section, or a single list item if the section names the exercise only in its lists.
+        """
         parts = []
         for section in self.sections:
-            if exercise in _exercise_ids(LIST_ITEM.sub("", section)):
+            text_without_lists = LIST_ITEM.sub("", section)
+            if exercise in _exercise_ids(text_without_lists):
                 parts.append(section)
             else:
                 parts += [item for item in LIST_ITEM.findall(section) if exercise in _exercise_ids(item)]
@@ -52,9 +56,10 @@ def _exercise_ids(markdown: str) -> set[str]:
 
 
 def with_links(markdown: str, exercises: Collection[str], address: Callable[[str], str]) -> str:
-    """Turn the ids of these exercises into links."""
+    """Turn the ids of these exercises into links, except within code. address: returns the URL for an id."""
 
-    def link(found: re.Match[str]) -> str:
-        return f"[{found[0]}]({address(found[0])})" if found["id"] in exercises else found[0]
+    def link(match: re.Match[str]) -> str:
+        exercise = match["id"]  # None if the match is code
+        return f"[{exercise}]({address(exercise)})" if exercise in exercises else match[0]
 
     return CODE_OR_ID.sub(link, markdown)

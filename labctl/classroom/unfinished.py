@@ -17,7 +17,7 @@ from labctl.classroom.record import Store
 def unfinished_work(context: Context, name: str, students: Sequence[str] = ()) -> list[str]:
     """Return sentences that name the students who have an ungraded exam or an unfinished exercise.
 
-    Raises UsageError.
+    name: the name of the class. students: ids, numbers or names; by default all. Raises UsageError.
     """
     chosen = {student.id for student in Store(name).load().select(students)}
     in_exam: list[str] = []
@@ -40,8 +40,8 @@ def unfinished_work(context: Context, name: str, students: Sequence[str] = ()) -
 
 
 def _is_unfinished(context: Context, lab: str, exercise: str) -> bool:
-    """Whether the student's current attempt at an exercise has no pass yet.
+    """Return whether the student's current attempt at an exercise has no pass yet.
 
-    As for `down`, an earlier attempt's pass does not count, although the teacher's table may show it.
+    An earlier attempt's pass does not count, although the teacher's table may show it.
     """
     return records.record(context, lab).exercises[exercise].is_unfinished

@@ -34,11 +34,14 @@ class InstanceAgent:
     def __init__(self, channel: Multiplexer) -> None:
         self._channel, self._context = channel, Context()
         self._running: set[asyncio.Task[None]] = set()
-        self._revision = ""
+        self._sent_revision = ""
 
     async def handle(self, kind: FrameKind, number: int, payload: bytes) -> None:
-        """Handle the gateway's setup, or a stream's first frame. A stream is served in the background."""
-        serve = {
+        """Handle the gateway's setup, or a stream's first frame. A stream is served in the background.
+
+        number: the number of the stream to which the frame belongs.
+        """
+        serve_stream = {
             FrameKind.REQUEST: self._serve_request,
             FrameKind.SOCKET: self._serve_socket,
             FrameKind.TASK: self._serve_task,
@@ -46,23 +49,24 @@ class InstanceAgent:
         if kind is FrameKind.SETUP:
             try:
                 self._set_up(Setup.model_validate_json(payload))
-            except Exception as error:  # on a full disk, the traceback does not reach the log
+            except Exception as error:
+                # Tell the gateway the reason, because on a full disk the traceback does not reach the log.
                 self._channel.write(
                     FrameKind.SETUP, 0, f"{type(error).__name__}: {error}".encode(errors="replace")
                 )
                 raise
-        elif serve:
+        elif serve_stream:
             stream = self._channel.accept(number)
 
             async def serve_and_close() -> None:
                 with stream:
-                    await serve(stream, payload)
+                    await serve_stream(stream, payload)
 
             self._in_background(serve_and_close())
 
     async def close(self) -> None:
         self._context.cancel.cancel()
-        if "_page" in vars(self):  # the cached property has created it
+        if "_page" in vars(self):  # `_page` is a cached property, which must not be created just to close it
             await self._page.close()
         await asyncio.gather(*self._running, return_exceptions=True)
 
@@ -72,10 +76,11 @@ class InstanceAgent:
 
     def _set_up(self, setup: Setup) -> None:
         """Install the teacher's material and the student's record, and start sending the record's changes."""
-        self._name = setup.lab
+        self._name = setup.lab  # of both the lab and the student's record
         self._spec = material.unpack(setup.spec, setup.material, state_root() / "class")
         students.merge(self._context, self._name, setup.record, is_source=False)
-        # The gateway stores a record before it reads on, so a grade is safe before the student sees it.
+        # A changed record is sent before every text frame, and the gateway stores it before it reads the next
+        # frame. So a grade is stored before the student sees it.
         self._channel.before_text = self._send_record
         self._send_record()
         self._in_background(self._send_record_periodically())
@@ -84,8 +89,8 @@ class InstanceAgent:
         """Send the student's record of grades to the gateway, if it has changed."""
         if self._context.cancel.cancelled:
             return
-        if (revision := students.revision(self._context, self._name)) != self._revision:
-            self._revision = revision
+        if (revision := students.revision(self._context, self._name)) != self._sent_revision:
+            self._sent_revision = revision
             # Stream 0 stands for the channel itself.
             self._channel.write(FrameKind.RECORD, 0, students.dump(self._context, self._name))
 
@@ -106,6 +111,7 @@ class InstanceAgent:
             return stream.send(FrameKind.TEXT, content.model_dump_json().encode())
 
         def on_event(event: events.Event) -> None:
+            """Send a progress event to the gateway. This is called in the task's worker thread."""
             if not isinstance(event, events.StageStarted):
                 asyncio.run_coroutine_threadsafe(
                     report(TaskReport(progress=Translated.of(event.message))), loop
@@ -123,7 +129,8 @@ class InstanceAgent:
 
     async def _serve_request(self, stream: Stream, payload: bytes) -> None:
         """Pass an HTTP request to the student's page, and send its response over the stream."""
-        request, sent = PageRequest.model_validate_json(payload), list[Message]()
+        request = PageRequest.model_validate_json(payload)
+        sent: list[Message] = []
 
         async def receive() -> Message:
             return {"type": "http.request", "body": request.body}
@@ -140,11 +147,13 @@ class InstanceAgent:
 
     async def _serve_socket(self, stream: Stream, payload: bytes) -> None:
         """Connect a stream to a WebSocket of the student's page."""
-        handshake = [{"type": "websocket.connect"}]
+        is_connected = False
 
         async def receive() -> Message:
-            if handshake:
-                return handshake.pop()
+            nonlocal is_connected
+            if not is_connected:  # in ASGI, the first message of a WebSocket is the connect event
+                is_connected = True
+                return {"type": "websocket.connect"}
             kind, content = await stream.receive()
             if kind is FrameKind.CLOSE:
                 return {"type": "websocket.disconnect", "code": NORMAL}
@@ -160,6 +169,7 @@ class InstanceAgent:
 
 
 def _scope(kind: str, request: PageRequest) -> Scope:
+    """Return the ASGI scope for a request to the student's page. kind: "http" or "websocket"."""
     return {
         "type": kind,
         "method": request.method,
@@ -172,11 +182,13 @@ def _scope(kind: str, request: PageRequest) -> Scope:
 
 async def main() -> None:
     """Serve the gateway over standard input and output, until it closes them."""
-    loop, reader = asyncio.get_running_loop(), asyncio.StreamReader()
-    source, sink = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    loop = asyncio.get_running_loop()
+    reader = asyncio.StreamReader()
+    from_gateway = os.fdopen(os.dup(0), "rb")
+    to_gateway = os.fdopen(os.dup(1), "wb")
     os.dup2(2, 1)  # from now on, stray output goes to standard error, and cannot corrupt the channel
-    await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), source)
-    transport, _ = await loop.connect_write_pipe(asyncio.Protocol, sink)
+    await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), from_gateway)
+    transport, _ = await loop.connect_write_pipe(asyncio.Protocol, to_gateway)
     channel = Multiplexer(reader, transport)
     agent = InstanceAgent(channel)
     try:

@@ -46,6 +46,11 @@ class FrameKind(IntEnum):
 Handler = Callable[[FrameKind, int, bytes], Awaitable[None]]
 
 
+def _is_for_open_stream(kind: FrameKind) -> bool:
+    """Return False for the channel's own frames, and for those that open a stream."""
+    return kind > FrameKind.TASK
+
+
 class Stream:
     """One request, WebSocket or task on the channel. As a context manager, it is closed after the block."""
 
@@ -66,7 +71,10 @@ class Stream:
         self._channel.forget(self._number)
 
     async def send(self, kind: FrameKind, payload: bytes) -> None:
-        """Send a message, once the other end has consumed enough. Does nothing if the stream is closed."""
+        """Send a message. Does nothing if the stream is closed.
+
+        It first waits while the other end has more than WINDOW bytes that it has not acknowledged.
+        """
         while self._unacknowledged > WINDOW and self.close_code is None:
             self._may_send.clear()
             await self._may_send.wait()
@@ -83,11 +91,12 @@ class Stream:
             return FrameKind.CLOSE, b""
         kind, payload = await self._queue.get()
         if kind is not FrameKind.CLOSE:
+            # The message no longer counts as queued, for this stream or for the whole channel.
             cost = len(payload) + FRAME_COST
             self.queued -= cost
             self._channel.queued -= cost
             self._consumed += cost
-            # The acknowledgement lets the other end send more.
+            # Acknowledge the consumed bytes in batches, so that the other end may send more.
             if self._consumed > WINDOW // 4:
                 self._channel.write(FrameKind.ACKNOWLEDGE, self._number, NUMBER.pack(self._consumed))
                 self._consumed = 0
@@ -103,10 +112,12 @@ class Stream:
         if self.close_code is not None:
             return
         if kind is FrameKind.ACKNOWLEDGE:
-            self._unacknowledged = max(0, self._unacknowledged - NUMBER.unpack(payload)[0])
+            [acknowledged_bytes] = NUMBER.unpack(payload)
+            self._unacknowledged = max(0, self._unacknowledged - acknowledged_bytes)
             self._may_send.set()
         elif kind is FrameKind.CLOSE:
             [self.close_code] = NUMBER.unpack(payload)
+            # Wake a waiting sender and a waiting receiver, so that both notice the close.
             self._may_send.set()
             self._queue.put_nowait((kind, b""))
         else:
@@ -130,7 +141,9 @@ class Multiplexer:
         self.queued = 0
 
     def open(self, kind: FrameKind, payload: bytes) -> Stream:
-        stream = self.accept(number := next(self._numbers))
+        """Open a new stream by sending its first frame."""
+        number = next(self._numbers)
+        stream = self.accept(number)
         self.write(kind, number, payload)
         return stream
 
@@ -148,7 +161,7 @@ class Multiplexer:
     def write(self, kind: FrameKind, stream: int, payload: bytes) -> None:
         """Write a frame. If the other end has left too much unread, the channel is closed instead."""
         if kind is FrameKind.TEXT:
-            self.before_text()
+            self.before_text()  # a hook with which the agent sends new grades first
         if self._transport.get_write_buffer_size() > MAX_QUEUED:
             self.close()
         if not self.closed and not self._transport.is_closing():
@@ -161,19 +174,23 @@ class Multiplexer:
         returned. Its exceptions are passed on.
         first_seconds: how long the other end may take to send its first frame.
         """
-        pinging, seconds = asyncio.create_task(self._ping()), first_seconds
+        pinging = asyncio.create_task(self._ping())
+        timeout = first_seconds
         try:
-            while not self.closed and (frame := await self._receive(seconds)):
+            while not self.closed and (frame := await self._receive(timeout)):
                 kind, stream, payload = frame
-                if kind <= FrameKind.TASK:  # _receive() has delivered the others to their open streams
+                if not _is_for_open_stream(kind):  # _receive() has already delivered such a frame
                     await handle(kind, stream, payload)
-                seconds = SILENCE_SECONDS
+                timeout = SILENCE_SECONDS
         finally:
             pinging.cancel()
             self.close()
 
     async def _receive(self, seconds: float) -> tuple[FrameKind, int, bytes] | None:
-        """Read a frame, and deliver it if its stream is open. None if the channel must close."""
+        """Read a frame within `seconds`, and return its kind, its stream's number and its payload.
+
+        A frame for an open stream is also delivered to that stream. Returns None if the channel must close.
+        """
         try:
             if self.queued > MAX_QUEUED:
                 raise ValueError("the other end ignores the window")
@@ -182,7 +199,7 @@ class Multiplexer:
                 if length > MAX_FRAME:
                     raise ValueError(f"a frame has {length} bytes")
                 kind, payload = FrameKind(kind_number), await self._reader.readexactly(length)
-            if kind > FrameKind.TASK and stream in self._streams:
+            if _is_for_open_stream(kind) and stream in self._streams:
                 self._streams[stream].deliver(kind, payload)
         except (EOFError, ConnectionError):
             return None

@@ -65,7 +65,10 @@ class Incus:
         self._remote: str | None = None
 
     def connect(self) -> dict[str, Any]:
-        """Select a remote that answers, preferably the last one. Returns the server's description."""
+        """Select a remote that answers and trusts this client, and return its server's description.
+
+        The remote that was selected before is tried first. Raises HostLacks if none can be used.
+        """
         if not shutil.which(PROGRAM):
             raise HostLacks(
                 Text("The program {program} is not installed.", program=PROGRAM),
@@ -106,8 +109,8 @@ class Incus:
     def change(self, method: str, path: str, **data: object) -> None:
         """Send a request that changes something, and wait for its operation to end.
 
-        The client's other commands wait for an event instead, which is lost if the member has only just
-        returned.
+        This uses `incus query --wait`. Commands such as `incus start` wait for an event instead, which is
+        lost if the cluster member has only just come back online.
         """
         self._query(
             ["--wait", "--request", method, "--data", json.dumps(data), self._url(path)], CHANGE_SECONDS
@@ -121,24 +124,28 @@ class Incus:
         return _output([PROGRAM, "query", *words], self._environment(), timeout)
 
     def members(self) -> dict[str, str]:
-        """Each member's status: Online, Offline, Evacuated or Blocked. It also selects a remote."""
+        """Select a remote, and return each cluster member's status: Online, Offline, Evacuated or Blocked."""
         server = self.connect()["environment"]
         if not server["server_clustered"]:
             return {STANDALONE: "Online"}
 
-        def plausible() -> dict[str, str] | None:
-            """Return the members' states, or None while even the member that answers is listed as offline.
+        def plausible_statuses() -> dict[str, str] | None:
+            """Return the statuses, or None while even the member that answers is listed as offline.
 
-            The leader records the heartbeats, so after its death every member seems to be offline.
+            The leader records the heartbeats, so after the leader's death every member seems to be offline.
             """
-            found = {
+            statuses = {
                 member["server_name"]: member["status"] for member in self.get("cluster/members", recursion=1)
             }
-            return found if found[server["server_name"]] != "Offline" else None
+            return statuses if statuses[server["server_name"]] != "Offline" else None
 
         what = Text("the Incus cluster to elect a leader")
         return wait_until(
-            what, plausible, timeout=Deadline.fixed(QUERY_SECONDS), every=2, fix="sudo incus cluster list"
+            what,
+            plausible_statuses,
+            timeout=Deadline.fixed(QUERY_SECONDS),
+            every=2,
+            fix="sudo incus cluster list",
         )
 
     def offline_seconds(self) -> float:
@@ -151,8 +158,11 @@ class Incus:
     def instances(self, prefix: str) -> dict[str, ListedInstance]:
         """Return the instances whose names begin with the prefix, by name."""
         names = [name for name in map(_last_part, self.get("instances")) if name.startswith(prefix)]
-        if len(names) <= FEW:  # a full list for each student would take quadratic time
-            with contextlib.suppress(ActionFailed):  # only the list includes those on a silent member
+        # A few instances are queried one by one: listing all of them for each student takes quadratic time.
+        if len(names) <= FEW:
+            # The query fails if the instance's cluster member does not answer. The full list below works
+            # even then.
+            with contextlib.suppress(ActionFailed):
                 return {
                     name: _listed_instance(self.get(f"instances/{name}", QUICK_SECONDS)) for name in names
                 }
@@ -167,7 +177,10 @@ class Incus:
         return [_last_part(url) for url in self.get(f"instances/{instance}/snapshots")]
 
     def wait_until_idle(self, prefix: str) -> None:
-        """Wait for operations on these instances. Incus continues one whose client has been killed."""
+        """Wait until Incus runs no operation on an instance whose name begins with the prefix.
+
+        Such an operation may be left from an earlier command: Incus continues it after its client is killed.
+        """
 
         def is_idle() -> bool:
             return not any(
@@ -189,7 +202,9 @@ class Incus:
 
 def _listed_instance(listed: dict[str, Any]) -> ListedInstance:
     """Convert an instance from Incus's JSON. It has no `config` if its member does not answer."""
-    name, member, config = listed["name"], listed["location"] or STANDALONE, listed["config"]
+    name = listed["name"]
+    member = listed["location"] or STANDALONE
+    config = listed["config"]
     if config is None:
         return ListedInstance(name, member, "silent", owner=None)
     state: State = "running" if listed["status"] == "Running" else "stopped"
@@ -205,8 +220,8 @@ def _output(
 ) -> str:
     """Run Incus's client, and return its output. Raises HostLacks, ActionFailed, TimedOut.
 
-    The command is repeated while the cluster cannot yet forward it to a member that has just returned, unless
-    the timeout asks for a quick answer.
+    For a short time after a member has come back online, the cluster cannot forward commands to it. Such a
+    command is repeated, unless the timeout is so short that the caller wants a quick answer.
     """
     deadline = Deadline.fixed(RECONNECT_SECONDS if timeout > QUICK_SECONDS else 0)
     while True:
@@ -216,7 +231,9 @@ def _output(
         cancellation().sleep(2)
     if result.ok:
         return result.stdout
-    reason = next(reversed(result.stderr.strip().splitlines()), "").removeprefix("Error: ")[:500]
+    error_lines = result.stderr.strip().splitlines()
+    last_line = error_lines[-1] if error_lines else ""
+    reason = last_line.removeprefix("Error: ")[:500]
     if FULL.search(result.stderr):
         raise HostLacks(
             Text("Incus is full: {reason}", reason=reason),

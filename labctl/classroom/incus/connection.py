@@ -56,25 +56,25 @@ class AgentConnection:
     def __init__(self, target: AgentEndpoint, context: Context) -> None:
         self._target = target
         self._context = replace(context, cancel=Cancellation())  # a grade is stored also after Ctrl-C
-        self._has_answered = asyncio.Event()
+        self._answered_or_ended = asyncio.Event()
         self._serving: asyncio.Task[None] | None = None
-        self._reason: LabError | None = None
+        self._close_reason: LabError | None = None
 
     @property
     def is_open(self) -> bool:
-        return self._has_answered.is_set() and not self.channel.closed
+        return self._answered_or_ended.is_set() and not self.channel.closed
 
     async def open(self) -> None:
         """Start the agent, and wait until both ends have the student's record. Raises LabError."""
         setup = await call(self._setup_payload)
-        ours, theirs = socket.socketpair()
-        with theirs:
-            process = converse(self._target.argv, theirs.fileno(), env=self._target.env)
-        reader, self._writer = await asyncio.open_unix_connection(sock=ours)
+        gateway_end, agent_end = socket.socketpair()
+        with agent_end:  # it becomes the standard input and output of the agent's process
+            process = converse(self._target.argv, agent_end.fileno(), env=self._target.env)
+        reader, self._writer = await asyncio.open_unix_connection(sock=gateway_end)
         self.channel = Multiplexer(reader, self._writer.transport)
         self.channel.write(FrameKind.SETUP, 0, setup)
         self._serving = asyncio.create_task(self._serve(process))
-        await self._has_answered.wait()
+        await self._answered_or_ended.wait()
         if self.channel.closed:
             raise await self.lost()
 
@@ -86,15 +86,17 @@ class AgentConnection:
     async def lost(self) -> LabError:
         """Close the connection, and return the error for a stream that ended without a valid answer."""
         await self.close()
-        return self._reason or self._unreachable("")
+        return self._close_reason or self._unreachable("")
 
     async def run(self, task: Task, say: ProgressCallback) -> JsonValue:
         """Run a task in the instance, and return its result. say: gets its progress messages.
 
-        The task's error is raised as an ActionFailed with the same code.
+        The task's error is raised as an ActionFailed with the same code. If the stream ends without a result,
+        or a report is invalid, the connection is closed and the reason is raised.
         """
         with self.channel.open(FrameKind.TASK, task.model_dump_json().encode()) as stream:
-            with contextlib.suppress(ValidationError):  # also for the empty payload of CLOSE
+            # A stream that has ended gives an empty payload, which fails the validation like a bad report.
+            with contextlib.suppress(ValidationError):
                 while True:
                     _, payload = await stream.receive()
                     report = TaskReport.model_validate_json(payload)
@@ -118,11 +120,11 @@ class AgentConnection:
         try:
             await self.channel.serve(self._handle, BOOT_SECONDS)
         except LabError as error:
-            self._reason = error
+            self._close_reason = error
         finally:
             output = await asyncio.to_thread(finish, process, EXIT_SECONDS)
-            self._reason = self._reason or self._unreachable(output)
-            self._has_answered.set()
+            self._close_reason = self._close_reason or self._unreachable(output)
+            self._answered_or_ended.set()  # open() may still be waiting for the agent's first answer
 
     async def _handle(self, kind: FrameKind, _: int, payload: bytes) -> None:
         """Store the student's record when the agent sends it. A SETUP frame says why the agent has failed."""
@@ -131,9 +133,9 @@ class AgentConnection:
         if kind is FrameKind.RECORD:
             try:
                 await call(lambda: students.merge(self._context, self._target.lab, payload, is_source=True))
-            except BadFile as error:
+            except BadFile as error:  # raise it again with advice for the teacher
                 raise BadFile(error.message, fix=self._target.fix, code=error.code) from None
-            self._has_answered.set()
+            self._answered_or_ended.set()
 
     def _unreachable(self, output: str) -> LabError:
         return ActionFailed(
@@ -145,10 +147,14 @@ class AgentConnection:
 
 
 def run_task(target: AgentEndpoint, task: Task, say: ProgressCallback = lambda _: None) -> JsonValue:
-    """Run a task over a connection of its own. The agent cancels it if this process ends."""
+    """Connect to an instance's agent, run one task there, and return its result.
+
+    say: gets the task's progress messages. The agent cancels the task if this process ends.
+    """
 
     async def work() -> JsonValue:
-        connection, loop = AgentConnection(target, current()), asyncio.get_running_loop()
+        connection = AgentConnection(target, current())
+        loop = asyncio.get_running_loop()
         try:
             async with asyncio.timeout(TASK_SECONDS) as deadline:
                 # A cancellation comes from another thread, and ends the task by making its timeout expire.
@@ -156,11 +162,11 @@ def run_task(target: AgentEndpoint, task: Task, say: ProgressCallback = lambda _
                     await connection.open()
                     return await connection.run(task, say)
         except TimeoutError:
-            cancellation().check()
-            late = Text(
+            cancellation().check()  # raises Cancelled if that is why the timeout has expired
+            message = Text(
                 "{tool} did not finish within {seconds:.0f} s.", tool=target.instance, seconds=TASK_SECONDS
             )
-            raise TimedOut(late, fix=target.fix) from None
+            raise TimedOut(message, fix=target.fix) from None
         finally:
             await connection.close()
 

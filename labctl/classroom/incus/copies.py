@@ -38,16 +38,20 @@ def refresh(
     members: the status of each member of the cluster.
     Raises HostLacks if no other member is online.
     """
-    incus, source, previous = instances.incus, found[instance.number], usable(instance, found)
+    incus = instances.incus
+    source = found[instance.number]
+    previous_copy = usable(instance, found)
     other_members = sorted(
         name for name, status in members.items() if status == "Online" and name != source.member
     )
-    if previous and found[previous.number].member in other_members:
-        number, member = previous.number, found[previous.number].member
+    if previous_copy and found[previous_copy.number].member in other_members:
+        copy_number = previous_copy.number
+        target_member = found[previous_copy.number].member
         options = ["--refresh"]
     elif other_members:
         # Incus has no anti-affinity, so the student's id spreads one member's copies over the others.
-        number, member = instances.next_number(student), other_members[int(student.id) % len(other_members)]
+        target_member = other_members[int(student.id) % len(other_members)]
+        copy_number = instances.next_number(student)
         options = []
     else:
         raise HostLacks(
@@ -55,23 +59,35 @@ def refresh(
             fix="sudo incus cluster list",
             code="class.no_other_host",
         )
-    _keep_only(instances, source.name, instance.latest_copy.snapshot if instance.latest_copy else None)
+    # The snapshot of the last complete copy stays as a fallback, in case this transfer is interrupted.
+    _delete_snapshots_except(
+        instances, source.name, instance.latest_copy.snapshot if instance.latest_copy else None
+    )
     now = time.time()
     snapshot = f"{SNAPSHOT}{now * 1000:.0f}"
     incus("snapshot", "create", "--no-expiry", source.name, snapshot)
-    target = instances.name(student, number)
-    incus("copy", source.name, target, "--target", member, "--stateless", "--allow-inconsistent", *options)
-    return InstanceCopy(number=number, snapshot=snapshot, time=now)
+    target = instances.name(student, copy_number)
+    incus(
+        "copy",
+        source.name,
+        target,
+        "--target",
+        target_member,
+        "--stateless",
+        "--allow-inconsistent",
+        *options,
+    )
+    return InstanceCopy(number=copy_number, snapshot=snapshot, time=now)
 
 
 def restore(instances: Instances, student: Student, copy: InstanceCopy) -> None:
-    """Return a copy to its snapshot, which is the last state that has arrived completely."""
+    """Reset a copy to its snapshot, which is the last state that was transferred completely."""
     name = instances.name(student, copy.number)
-    _keep_only(instances, name, copy.snapshot)  # ZFS restores only the newest snapshot
+    _delete_snapshots_except(instances, name, copy.snapshot)  # ZFS restores only the newest snapshot
     instances.incus("snapshot", "restore", name, copy.snapshot)
 
 
-def _keep_only(instances: Instances, name: str, kept: str | None) -> None:
+def _delete_snapshots_except(instances: Instances, name: str, kept: str | None) -> None:
     """Delete labctl's snapshots of an instance, except `kept`. Those that the teacher has made stay."""
     for snapshot in instances.incus.snapshots(name):
         if snapshot.startswith(SNAPSHOT) and snapshot != kept:

@@ -39,6 +39,7 @@ class Image:
 
 
 def find(instances: Instances) -> list[Image]:
+    """Return the Incus images that belong to this class."""
     return [
         Image(image["fingerprint"], properties[FAMILY_KEY], properties[SOURCE_KEY])
         for image in instances.incus.get("images", recursion=1)
@@ -47,13 +48,13 @@ def find(instances: Instances) -> list[Image]:
 
 
 def provide(instances: Instances, record: ClassRecord) -> Image:
-    """The class's image, which is built if there is none."""
-    _remove_builder(instances)
-    if not (found := find(instances)):
+    """Return the class's image, and build it first if there is none."""
+    _remove_builder(instances)  # a failed build leaves its instance behind
+    if not (class_images := find(instances)):
         _build(instances, record)
         _remove_builder(instances)
-        found = find(instances)
-    return found[0]
+        class_images = find(instances)
+    return class_images[0]
 
 
 def remove(instances: Instances) -> None:
@@ -78,36 +79,43 @@ def _build(instances: Instances, record: ClassRecord) -> None:
 
     After a failure the instance stays for inspection, until the next `class up` or `class down`.
     """
-    incus, name, context, spec = instances.incus, _builder_name(instances), current(), ClassLabSpec.of(record)
+    incus = instances.incus
+    builder = _builder_name(instances)
+    context = current()
+    spec = ClassLabSpec.of(record)
     context.stage(Text("building the class's image"))
     context.say(Text("starting an instance of {image}", image=instances.settings.base))
-    instances.create(record, name, instances.settings.base)
-    instances.start(name)
+    instances.create(record, builder, instances.settings.base)
+    instances.start(builder)
     with tempfile.TemporaryDirectory(dir="/var/tmp") as scratch:  # /tmp may be in memory
-        source.write(archive := Path(scratch, "archive"))
-        incus("exec", name, "--", "sh", "-c", UNPACK, stdin=archive)
-        _install(instances, name)
-        _copy_node_image(instances, name, spec.settings.family or "auto", archive)
-    trial = instances.endpoint(name, f"{instances.owner}-trial", spec)
+        archive = Path(scratch, "archive")  # holds labctl's source first, and then the node image
+        source.write(archive)
+        incus("exec", builder, "--", "sh", "-c", UNPACK, stdin=archive)
+        _install(instances, builder)
+        _copy_node_image(instances, builder, spec.settings.family or "auto", archive)
+    trial = instances.endpoint(builder, f"{instances.owner}-trial", spec)
     try:
         family = run_task(trial, Start(), context.say)
         run_task(trial, Remove())
     finally:
-        students.delete(context, trial.lab)
-    incus("exec", name, "--", "sh", "-c", CLEAN)
-    if not instances.settings.trusted:
-        incus("exec", name, "--", "sh", "-c", TRIM)
-    instances.stop(name)
+        students.delete(context, trial.lab)  # the connection may have stored a student's record for the trial
+    incus("exec", builder, "--", "sh", "-c", CLEAN)
+    if not instances.settings.trusted:  # the instance is a VM, whose image would include deleted blocks
+        incus("exec", builder, "--", "sh", "-c", TRIM)
+    instances.stop(builder)
     context.say(Text("publishing the image"))
     properties = {OWNER_KEY: instances.owner, FAMILY_KEY: family, SOURCE_KEY: source.digest()}
     properties["description"] = f"labctl, class {record.name}"
-    incus("publish", name, "--compression", "zstd", *(f"{key}={value}" for key, value in properties.items()))
+    incus(
+        "publish", builder, "--compression", "zstd", *(f"{key}={value}" for key, value in properties.items())
+    )
 
 
 def _copy_node_image(instances: Instances, name: str, family: str, archive: Path) -> None:
-    """Load this host's node image into the instance, which saves it the build.
+    """Load this host's node image into the instance `name`, so that the instance need not build one.
 
     If this host has no node image, or one that the instance cannot use, the instance builds its own.
+    archive: a temporary file for the transfer.
     """
     context = current()
     try:
@@ -130,6 +138,7 @@ def _copy_node_image(instances: Instances, name: str, family: str, archive: Path
 
 
 def _install(instances: Instances, name: str) -> None:
+    """Run labctl's installation script in the instance `name`. Raises ActionFailed."""
     say = current().say
     say(Text("installing labctl in the instance"))
     argv, env = instances.incus.command("exec", name, "--", "sh", INSTALL)

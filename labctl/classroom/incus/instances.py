@@ -44,9 +44,10 @@ class Instances:
         return f"{self.prefix_of(student)}{number}"
 
     def find(self, prefix: str = "") -> dict[str, ListedInstance]:
-        """Return the class's instances, by name. prefix: selects some of them.
+        """Return the class's instances by name. prefix: only those whose names begin with it.
 
-        The owner of an instance on an offline member is unknown, so its name alone decides.
+        An instance is "silent" if its cluster member does not answer. Its owner is then unknown, so its name
+        alone decides.
         """
         found = self.incus.instances(prefix or self.prefix)
         return {
@@ -67,10 +68,13 @@ class Instances:
 
         It is above those in the class's record, and those of all existing instances, whoever owns them.
         """
-        used = [*self.of(student, self.incus.instances(self.prefix_of(student)))]
-        if instance := student.instance:
-            used += [instance.number, instance.latest_copy.number if instance.latest_copy else 0]
-        return max(used, default=0) + 1
+        existing_by_number = self.of(student, self.incus.instances(self.prefix_of(student)))
+        used_numbers = list(existing_by_number)
+        if recorded := student.instance:
+            used_numbers.append(recorded.number)
+            if recorded.latest_copy:
+                used_numbers.append(recorded.latest_copy.number)
+        return max(used_numbers, default=0) + 1
 
     def memory_gib(self, record: ClassRecord) -> int:
         """Return an instance's memory limit.
@@ -96,14 +100,14 @@ class Instances:
         )
 
     def _root_disk(self) -> list[str]:
-        """The options for a VM's root disk.
+        """Return the options of `incus create` for a VM's root disk.
 
-        On btrfs, rewritten blocks count twice against the quota, which is size plus size.state (Incus,
-        doc/reference/storage_btrfs.md, "Quotas").
+        On btrfs, rewritten blocks count twice against the quota. The quota is size plus size.state, so the
+        latter is raised to make room (Incus, doc/reference/storage_btrfs.md, "Quotas").
         """
         size = self.settings.disk_gib
         options = ["--device", f"root,size={size}GiB"]
-        with contextlib.suppress(ActionFailed):  # a restricted certificate may not ask
+        with contextlib.suppress(ActionFailed):  # a restricted certificate cannot query the pool
             if self.incus.get(f"storage-pools/{self.pool()}")["driver"] == "btrfs":
                 options += ["--device", f"root,size.state={2 * size}GiB"]
         return options
@@ -118,33 +122,31 @@ class Instances:
             **(CONTAINER if self.settings.trusted else {}),
         }
         devices = {"loop-control": LOOP_CONTROL} if self.settings.trusted else {}
-        machine = [] if self.settings.trusted else ["--vm", *self._root_disk()]
-        profiles = [word for profile in self.settings.profiles for word in ("--profile", profile)]
+        vm_options = [] if self.settings.trusted else ["--vm", *self._root_disk()]
+        profile_options = [word for profile in self.settings.profiles for word in ("--profile", profile)]
         self.incus(
             "create",
             image,
             name,
-            *profiles,
-            *machine,
+            *profile_options,
+            *vm_options,
             stdin=json.dumps({"config": config, "devices": devices}),
         )
 
     def start(self, name: str) -> None:
-        """Start an instance unless it runs, and wait until `incus exec` works.
-
-        A VM needs its agent for it.
-        """
+        """Start an instance unless it is running, and wait until `incus exec` works in it."""
         path = f"instances/{name}/state"
         if self.incus.get(path)["status"] != "Running":
             self.incus.change("PUT", path, action="start")
-        if not self.settings.trusted:
+        is_vm = not self.settings.trusted
+        if is_vm:  # a container runs commands at once, but a VM only once Incus's agent has started in it
             what = Text("the instance {instance} to start", instance=name)
             wait_until(what, lambda: self._runs_commands(name), timeout=Deadline.fixed(BOOT_SECONDS), every=1)
 
     def _runs_commands(self, name: str) -> bool:
-        """Whether `incus exec` works in the instance.
+        """Return whether `incus exec` works in the instance, by running a command in it.
 
-        The process count in its state does not tell: that stays unknown with security.agent.metrics=false.
+        The process count that Incus reports would not do: it stays unknown with security.agent.metrics=false.
         """
         argv, env = self.incus.command("exec", name, "--", "true")
         try:
@@ -160,7 +162,8 @@ class Instances:
 
     def remove(self, found: ListedInstance) -> None:
         """Power an instance off and delete it. Raises ActionFailed if its member is offline."""
-        # find() returns an instance without this owner only if its member is offline.
+        # Incus cannot tell the owner of an instance on an offline member. That is the only case in which
+        # find() returns an instance whose owner differs from this class.
         if found.owner != self.owner:
             raise ActionFailed(
                 Text(

@@ -21,16 +21,19 @@ def pack(spec: ClassLabSpec) -> tuple[ClassLabSpec, bytes]:
 
     Returns the spec with paths relative to the archive, and the archive. Raises BadFile, OSError.
     """
+    # Both dictionaries map a path in the archive to the path on this host.
     courses = {Path(f"course{number}", path.name): path for number, path in enumerate(spec.courses)}
-    lab_file = spec.settings.file and Path("lab", spec.settings.file.name)
     sources = dict(courses)
-    if lab_file and spec.settings.file:
-        sources[lab_file] = spec.settings.file
+    archived_lab_file: Path | None = None
+    if spec.settings.file:
+        archived_lab_file = Path("lab", spec.settings.file.name)
+        sources[archived_lab_file] = spec.settings.file
     buffer = io.BytesIO()
 
     def filter_entry(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
         """Skip hidden and special files, and raise BadFile if the archive gets too large."""
-        if Path(entry.name) not in sources and Path(entry.name).name.startswith("."):
+        is_named_by_teacher = Path(entry.name) in sources
+        if Path(entry.name).name.startswith(".") and not is_named_by_teacher:
             return None
         if buffer.tell() + entry.size > MAX_BYTES:
             raise BadFile(
@@ -47,7 +50,7 @@ def pack(spec: ClassLabSpec) -> tuple[ClassLabSpec, bytes]:
             except FileNotFoundError as error:
                 message = Text("There is no file {path}.", path=error.filename)
                 raise BadFile(message, code="class.material_missing") from None
-    settings = spec.settings.model_copy(update={"file": lab_file})
+    settings = spec.settings.model_copy(update={"file": archived_lab_file})
     return spec.model_copy(update={"courses": tuple(courses), "settings": settings}), buffer.getvalue()
 
 
@@ -58,19 +61,22 @@ def unpack(spec: ClassLabSpec, archive: bytes, directory: Path) -> ClassLabSpec:
     changes.
     """
     directory.mkdir(parents=True, exist_ok=True)
-    version, link = directory / hashlib.sha256(archive).hexdigest()[:16], directory / "current"
+    version_directory = directory / hashlib.sha256(archive).hexdigest()[:16]
+    link = directory / "current"
     with tempfile.TemporaryDirectory(dir=directory) as scratch:
-        if not version.exists():
-            with tarfile.open(fileobj=io.BytesIO(archive)) as opened:
-                # Filters are new in Python 3.11.4. The sender is the gateway, which controls the instance.
-                opened.extraction_filter = getattr(tarfile, "data_filter", None)
-                opened.extractall(files := Path(scratch, "files"))  # noqa: S202
-            files.mkdir(exist_ok=True)
-            shutil.move(files, version)
+        if not version_directory.exists():
+            files = Path(scratch, "files")
+            with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
+                # Python before 3.11.4 has no filter. That is safe: the archive is from the trusted gateway.
+                tar.extraction_filter = getattr(tarfile, "data_filter", None)
+                tar.extractall(files)  # noqa: S202
+            files.mkdir(exist_ok=True)  # an empty archive has not created it
+            shutil.move(files, version_directory)
         # Renaming replaces the link atomically.
-        Path(scratch, "link").symlink_to(version.name)
+        Path(scratch, "link").symlink_to(version_directory.name)
         Path(scratch, "link").replace(link)
-    settings = spec.settings.model_copy(update={"file": spec.settings.file and link / spec.settings.file})
+    lab_file = link / spec.settings.file if spec.settings.file else None
+    settings = spec.settings.model_copy(update={"file": lab_file})
     return spec.model_copy(
         update={"courses": tuple(link / course for course in spec.courses), "settings": settings}
     )

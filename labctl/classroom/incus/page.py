@@ -50,7 +50,7 @@ class InstancePage:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Relay an HTTP request or a WebSocket to the agent.
 
-        Answers 503 if that is unreachable or too busy.
+        Answers 503 if the agent is unreachable, or if this page already has too many open streams.
         """
         is_socket = scope["type"] == "websocket"
         request = PageRequest(
@@ -66,7 +66,9 @@ class InstancePage:
         try:
             kind = FrameKind.SOCKET if is_socket else FrameKind.REQUEST
             with connection.channel.open(kind, request.model_dump_json().encode()) as stream:
-                return await (_relay if is_socket else _answer)(stream, scope, receive, send)
+                if is_socket:
+                    return await _relay(stream, scope, receive, send)
+                return await _answer(stream, scope, receive, send)
         finally:
             self._streams -= 1
 
@@ -78,7 +80,11 @@ class InstancePage:
             await self._connection.close()
 
     async def _connected(self) -> AgentConnection | None:
-        """Return the open connection, after connecting if a new attempt is due; None if there is none."""
+        """Return the open connection to the agent, or None if there is none.
+
+        Without one, it first waits for an attempt to connect, which concurrent requests share. After a failed
+        attempt, a new one starts only once the retry delay has passed.
+        """
         if not self._is_connected() and not self._closed:
             if self._connecting is None or (self._connecting.done() and self._retry_at.expired):
                 self._connecting = asyncio.create_task(self._connect())
@@ -103,8 +109,9 @@ class InstancePage:
 
 async def _answer(stream: Stream, scope: Scope, receive: Receive, send: Send) -> None:
     """Send the agent's response to the browser as JSON, or 503 if it is not a valid one."""
+    _, payload = await stream.receive()
     try:
-        answer = Response.model_validate_json((await stream.receive())[1])
+        answer = Response.model_validate_json(payload)
     except ValidationError:
         return await refuse(scope, receive, send, _unavailable(), 503)
     response = responses.Response(
@@ -121,8 +128,12 @@ async def _relay(stream: Stream, scope: Scope, receive: Receive, send: Send) -> 
             await forward(stream, message)
 
     async def to_browser() -> None:
-        while (frame := await stream.receive())[0] is not FrameKind.CLOSE:
-            await send({"type": "websocket.send", **socket_content(*frame)})
+        while True:
+            kind, payload = await stream.receive()
+            if kind is FrameKind.CLOSE:
+                break
+            await send({"type": "websocket.send", **socket_content(kind, payload)})
+        # The student may control the agent, so only known close codes are passed on.
         code = stream.close_code if stream.close_code in (NORMAL, CLOSE_REFUSED, CLOSE_ENDED) else LOST
         await send({"type": "websocket.close", "code": code})
 

@@ -43,44 +43,54 @@ class OnIncus(ClassBackend):
         self._failed_copies: dict[str, float] = {}
 
     def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
-        members, found = self._incus.members(), self._instances.find()
+        members = self._incus.members()
+        class_instances = self._instances.find()
         return {
-            student.id: _observation(student, self._instances.of(student, found), members)
+            student.id: _observation(student, self._instances.of(student, class_instances), members)
             for student in record.enrolled
         }
 
     def pending(self, record: ClassRecord) -> dict[str, PlacedLab]:
         """Return the labs that have to be started, once their states are stable.
 
-        Replacing a lab loses work, so one counts as lost only if it stays so for a whole round of heartbeats.
+        Replacing a lost lab discards work. So if a lab seems lost, or its state is unknown, this waits until
+        no state has changed for a whole round of the Incus cluster's heartbeats.
         """
-        last = super().pending(record)
-        if not any(lab.state in ("lost", "unknown") for lab in last.values()):
-            return last
-        seconds = self._incus.offline_seconds()
-        heartbeats = Deadline.fixed(seconds)
+        pending_labs = super().pending(record)
+        if not any(lab.state in ("lost", "unknown") for lab in pending_labs.values()):
+            return pending_labs
+        round_seconds = self._incus.offline_seconds()
+        round_end = Deadline.fixed(round_seconds)
         current().say(Text("checking whether a host is lost"))
 
         def is_settled() -> bool:
             """Observe again, and return whether nothing has changed for a round of heartbeats."""
-            nonlocal last, heartbeats
+            nonlocal pending_labs, round_end
             observed = ClassBackend.pending(self, record)
-            if observed != last or any(lab.state == "unknown" for lab in observed.values()):
-                last, heartbeats = observed, Deadline.fixed(seconds)
-            return heartbeats.expired
+            if observed != pending_labs or any(lab.state == "unknown" for lab in observed.values()):
+                pending_labs = observed
+                round_end = Deadline.fixed(round_seconds)  # the round begins again
+            return round_end.expired
 
         what = Text("Incus to decide whether a silent member is offline")
         wait_until(
-            what, is_settled, timeout=Deadline.fixed(6 * seconds), every=2, fix="sudo incus cluster list"
+            what,
+            is_settled,
+            timeout=Deadline.fixed(6 * round_seconds),
+            every=2,
+            fix="sudo incus cluster list",
         )
-        return last
+        return pending_labs
 
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
-        """Raise an error if the class cannot start here, and warn if its image has another labctl."""
+        """Raise an error if the class cannot start, and warn if its image has another labctl version.
+
+        overcommit: do not check the free memory and disk space.
+        """
         resources.require_machines(self._instances)
         # This is done only for its errors: the teacher's files may be missing or too large.
         material.pack(ClassLabSpec.of(record))
-        if any(stored.source != source.digest() for stored in image.find(self._instances)):
+        if any(class_image.source != source.digest() for class_image in image.find(self._instances)):
             current().warn(
                 Text(
                     "The instances run another version of labctl. To replace them, run `class down` first,"
@@ -88,53 +98,71 @@ class OnIncus(ClassBackend):
                 )
             )
         if pending and not overcommit:
-            starting = sum(lab.state != "starting" for lab in pending.values())
-            new = sum(map(_needs_image, pending.values()))
-            resources.require_capacity(self._instances, record, self._online(), starting=starting, new=new)
+            # An instance in the state "starting" is already running, and so has its memory.
+            to_start = sum(lab.state != "starting" for lab in pending.values())
+            to_create = sum(map(_needs_image, pending.values()))
+            resources.require_capacity(
+                self._instances, record, self._online(), starting=to_start, new=to_create
+            )
 
     def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
         """Give each pending student an instance, and then start their labs.
 
-        All instances are created before any copy: Incus places them by counting, and would count the copies.
+        No standby copies are made here. Incus places a new instance on the member with the fewest instances,
+        so copies would distort the placement.
         """
         record = self.store.load()
         if any(map(_needs_image, pending.values())):
-            family = self._image.family
+            family = self._class_image.family  # the first access builds the image if there is none
             record = self.store.change(lambda now: now.model_copy(update={"family": family}))
         students = [student for student in record.enrolled if student.id in pending]
         current().stage(Text("preparing the instances"))
-        prepared = self.for_each(
+        preparation_outcomes = self.for_each(
             record, students, "start", lambda student: self._provide_instance(student, pending[student.id])
         )
-        failed = [outcome for outcome in prepared if outcome.error]
+        failed = [outcome for outcome in preparation_outcomes if outcome.error]
         current().stage(Text("starting the labs"))
-        provided = [student for student, result in zip(students, prepared, strict=True) if not result.error]
-        done = self.for_each(record, provided, "start", self._start_lab)
-        self._tidy(copy=False)
-        return [*failed, *done]
+        with_instance = [
+            student
+            for student, result in zip(students, preparation_outcomes, strict=True)
+            if not result.error
+        ]
+        started = self.for_each(record, with_instance, "start", self._start_lab)
+        self._clean_up(copy=False)
+        return [*failed, *started]
 
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
         """Run a task in a student's instance. A reset with `recreate` replaces the whole instance instead."""
-        if isinstance(task, Reset) and task.recreate and student.token:  # the instance itself may be broken
-            with self._locked(student) as (stored, found):
-                graded = self._grade_and_remove_lab(self._update_student(stored, ready=False), found)
-            self._provide_instance(student, PlacedLab("absent"))
-            self._start_lab(student)
-            return graded
+        is_enrolled = bool(student.token)
+        if isinstance(task, Reset) and task.recreate and is_enrolled:  # the instance itself may be broken
+            return self._replace_instance(student)
         return run_task(self._endpoint(record, student), task)
 
+    def _replace_instance(self, student: Student) -> JsonValue:
+        """Give a student a new instance and lab. Returns the grading of their open exercise, if any."""
+        with self._locked_instances(student) as (stored_student, instances):
+            updated_student = self._update_student(stored_student, ready=False)
+            last_grading = self._grade_and_remove_lab(updated_student, instances)
+        self._provide_instance(student, PlacedLab("absent"))  # for an absent lab, it creates a new instance
+        self._start_lab(student)
+        return last_grading
+
     def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[StudentOutcome]:
-        """Remove or stop these students' instances. The class's image is removed with its last student."""
+        """Remove these students' instances, or with `keep` stop them.
+
+        Once no student is enrolled any more, the class's image is removed, too.
+        """
         self._incus.connect()
-        done = self.for_each(
+        outcomes = self.for_each(
             record, students, "stop" if keep else "remove", self._stop if keep else self._remove
         )
-        if not record.enrolled and not any(outcome.error for outcome in done):
+        if not record.enrolled and not any(outcome.error for outcome in outcomes):
             image.remove(self._instances)
             self.store.change(lambda now: now.model_copy(update={"family": None}))
-        return done
+        return outcomes
 
     def page(self, record: ClassRecord, student: Student, hosts: Sequence[str]) -> Page:  # noqa: ARG002
+        """Create the API of a student's page, which relays the requests to the agent in their instance."""
         from labctl.classroom.incus.page import InstancePage
 
         context = current()
@@ -150,19 +178,27 @@ class OnIncus(ClassBackend):
         return min(MAX_WORKERS, self._cpus // CPUS_PER_START)
 
     def maintain(self) -> None:
-        self._tidy(copy=self._incus.settings.copy_minutes > 0)
+        self._clean_up(copy=self._incus.settings.copy_minutes > 0)
 
     def copy(self, student: Student) -> None:
-        """Refresh the copy of the student's instance."""
-        with self._locked(student) as (stored, found):
-            if not (stored.instance and stored.ready and _is_reachable(found, stored.instance.number)):
-                raise self._not_running(stored)
-            self._remove_leftovers(stored, found)  # such as half of a first copy
-            copy = copies.refresh(self._instances, stored, stored.instance, found, self._incus.members())
-            self._update_student(stored, instance=stored.instance.model_copy(update={"latest_copy": copy}))
+        """Refresh the standby copy that the student's running instance has on another cluster member."""
+        with self._locked_instances(student) as (stored_student, instances):
+            if not (
+                stored_student.instance
+                and stored_student.ready
+                and _is_reachable(instances, stored_student.instance.number)
+            ):
+                raise self._not_running(stored_student)
+            self._remove_leftovers(stored_student, instances)  # such as half of a first copy
+            copy = copies.refresh(
+                self._instances, stored_student, stored_student.instance, instances, self._incus.members()
+            )
+            self._update_student(
+                stored_student, instance=stored_student.instance.model_copy(update={"latest_copy": copy})
+            )
 
     @functools.cached_property
-    def _image(self) -> image.Image:
+    def _class_image(self) -> image.Image:
         return image.provide(self._instances, self.store.load())
 
     @functools.cached_property
@@ -170,10 +206,10 @@ class OnIncus(ClassBackend):
         return resources.cpus(self._instances, self._online())
 
     @contextlib.contextmanager
-    def _locked(self, student: Student) -> Iterator[tuple[Student, dict[int, ListedInstance]]]:
-        """Lock a student's instances during the block.
+    def _locked_instances(self, student: Student) -> Iterator[tuple[Student, dict[int, ListedInstance]]]:
+        """Lock a student's instances during the block, and wait until Incus has no operation on them.
 
-        Yields the stored student, and the instances by number.
+        Yields the student as now stored in the class's record, and their instances by number.
         """
         with self.store.locked(f"student-{student.id}", LOCK_SECONDS):
             prefix = self._instances.prefix_of(student)
@@ -189,45 +225,55 @@ class OnIncus(ClassBackend):
 
     def _provide_instance(self, student: Student, observed: PlacedLab) -> None:
         """Give the student an instance: a new one, the copy of their lost one, or the one they have."""
-        with self._locked(student) as (stored, found):
-            instance = stored.instance
+        with self._locked_instances(student) as (stored_student, instances):
+            instance = stored_student.instance
             if instance is None or _needs_image(observed):
-                instance = StudentInstance(number=self._instances.next_number(stored))
-                name = self._instances.name(stored, instance.number)
+                instance = StudentInstance(number=self._instances.next_number(stored_student))
+                name = self._instances.name(stored_student, instance.number)
                 with self._creating:
-                    self._instances.create(self.store.load(), name, self._image.fingerprint)
+                    self._instances.create(self.store.load(), name, self._class_image.fingerprint)
             elif observed.state == "lost" and (copy := instance.latest_copy):
-                copies.restore(self._instances, stored, copy)
+                copies.restore(self._instances, stored_student, copy)
                 instance = StudentInstance(number=copy.number, as_of=copy.time)
-            self._remove_leftovers(self._update_student(stored, instance=instance, ready=False), found)
+            updated_student = self._update_student(stored_student, instance=instance, ready=False)
+            self._remove_leftovers(updated_student, instances)  # such as the instance that was just replaced
 
     def _start_lab(self, student: Student) -> None:
-        """Start a student's instance and its lab, and begin their exercise again if the instance lacks it."""
-        with self._locked(student) as (stored, _):
-            if stored.instance is None:
-                raise self._not_running(stored)
+        """Start a student's instance and its lab, and mark the student as ready.
+
+        An instance that was made from a copy or from the image lacks an exercise that the student began
+        later. That exercise is started again.
+        """
+        with self._locked_instances(student) as (stored_student, _):
+            if stored_student.instance is None:
+                raise self._not_running(stored_student)
             record = self.store.load()
-            target = self._endpoint(record, stored)
-            self._instances.start(target.instance)
-            run_task(target, Start())
-            if exercise := _missed_exercise(target.lab, stored.instance):
+            endpoint = self._endpoint(record, stored_student)
+            self._instances.start(endpoint.instance)
+            run_task(endpoint, Start())
+            if exercise := _missed_exercise(endpoint.lab, stored_student.instance):
                 try:
-                    run_task(target, StartExerciseTask(name=exercise, restart=True))
-                except ActionFailed as error:  # e.g. it needs a second lab; the student can choose another
+                    run_task(endpoint, StartExerciseTask(name=exercise, restart=True))
+                except ActionFailed as error:  # e.g. the exercise needs a second lab; this lab is usable
                     current().warn(
-                        Text("{id} {name}: {state}", id=stored.id, name=stored.name, state=error.message)
+                        Text(
+                            "{id} {name}: {state}",
+                            id=stored_student.id,
+                            name=stored_student.name,
+                            state=error.message,
+                        )
                     )
-            self._update_student(
-                stored, instance=stored.instance.model_copy(update={"as_of": None}), ready=True
-            )
+            # `as_of` is the time of an outdated instance's state. This instance is now up to date.
+            up_to_date = stored_student.instance.model_copy(update={"as_of": None})
+            self._update_student(stored_student, instance=up_to_date, ready=True)
 
     def _stop(self, student: Student) -> None:
         """Shut down the student's lab, and then their instance, if it is running."""
-        with self._locked(student) as (stored, found):
-            instance = found.get(stored.instance.number) if stored.instance else None
+        with self._locked_instances(student) as (stored_student, instances):
+            instance = instances.get(stored_student.instance.number) if stored_student.instance else None
             if instance and instance.state == "running":
                 try:
-                    run_task(self._endpoint(self.store.load(), stored), Remove(keep=True))
+                    run_task(self._endpoint(self.store.load(), stored_student), Remove(keep=True))
                 except ActionFailed as error:
                     log.warning("the lab in %s loses power without a shutdown: %s", instance.name, error)
                 self._instances.stop(instance.name)
@@ -237,46 +283,56 @@ class OnIncus(ClassBackend):
 
         Returns the grading of their open exercise, if there was one.
         """
-        with self._locked(student) as (stored, found):
-            graded = self._grade_and_remove_lab(stored, found)
-            self._remove_leftovers(self._update_student(stored, instance=None), found)
-            # An instance on an offline member cannot be removed. The attempt raises the error that says so.
-            for instance in found.values():
+        with self._locked_instances(student) as (stored_student, instances):
+            last_grading = self._grade_and_remove_lab(stored_student, instances)
+            # Once the record names no instance, all of the student's reachable instances count as leftovers.
+            updated_student = self._update_student(stored_student, instance=None)
+            self._remove_leftovers(updated_student, instances)
+            # A silent instance is on an offline member. remove() then raises an error that tells the teacher.
+            for instance in instances.values():
                 if instance.state == "silent":
                     self._instances.remove(instance)
-        return graded
+        return last_grading
 
-    def _grade_and_remove_lab(self, student: Student, found: Mapping[int, ListedInstance]) -> JsonValue:
-        """Return the grading of the student's open exercise. An instance that is off or broken gives None."""
-        active = found.get(student.instance.number) if student.instance else None
-        if active is None or active.state != "running":
+    def _grade_and_remove_lab(self, student: Student, instances: Mapping[int, ListedInstance]) -> JsonValue:
+        """Grade the student's open exercise, remove the lab inside their instance, and return the grading.
+
+        Returns None if no exercise was open, or if the instance is off or broken.
+        instances: the student's instances by number.
+        """
+        instance = instances.get(student.instance.number) if student.instance else None
+        if instance is None or instance.state != "running":
             return None
         try:
             return run_task(self._endpoint(self.store.load(), student), Remove())
         except (ActionFailed, BadFile) as error:
-            log.warning("the lab in %s is removed without a grading: %s", active.name, error)
+            log.warning("the lab in %s is removed without a grading: %s", instance.name, error)
             return None
 
-    def _remove_leftovers(self, student: Student, found: Mapping[int, ListedInstance]) -> None:
-        for leftover in _leftovers(student, found):
+    def _remove_leftovers(self, student: Student, instances: Mapping[int, ListedInstance]) -> None:
+        for leftover in _leftovers(student, instances):
             self._instances.remove(leftover)
 
-    def _tidy(self, *, copy: bool) -> None:
-        """Remove what a returning host or an interruption has left, and refresh the copies that are due."""
-        online, found = self._online(), self._instances.find()
-        period = self._incus.settings.copy_minutes * 60
+    def _clean_up(self, *, copy: bool) -> None:
+        """Remove the instances that an interruption or a host's return has left over.
 
-        def tidy_student(student: Student) -> None:
-            """Do both for one student. A failure is logged, and postpones the next copy by a period."""
-            instances = self._instances.of(student, found)
-            observed = _observation(student, instances, {})
-            last_attempt = max(observed.copied or 0, self._failed_copies.get(student.id, 0))
+        copy: also refresh the standby copies that are due.
+        """
+        online_members = self._online()
+        class_instances = self._instances.find()
+        copy_period = self._incus.settings.copy_minutes * 60
+
+        def clean_up_student(student: Student) -> None:
+            """Handle one student. A failure is logged, and postpones their next copy by a period."""
+            instances = self._instances.of(student, class_instances)
+            observed = _observation(student, instances, members={})
+            last_copy_attempt = max(observed.copied or 0, self._failed_copies.get(student.id, 0))
             try:
-                if _leftovers(student, instances):
-                    with self._locked(student) as (stored, current_instances):
-                        self._remove_leftovers(stored, current_instances)
-                is_due = observed.state == "running" and time.time() > last_attempt + period
-                if copy and len(online) > 1 and is_due:
+                if _leftovers(student, instances):  # take the lock only if there seems to be work
+                    with self._locked_instances(student) as (stored_student, current_instances):
+                        self._remove_leftovers(stored_student, current_instances)
+                is_due = observed.state == "running" and time.time() > last_copy_attempt + copy_period
+                if copy and len(online_members) > 1 and is_due:
                     self.copy(student)
             except Cancelled:
                 raise
@@ -284,8 +340,8 @@ class OnIncus(ClassBackend):
                 self._failed_copies[student.id] = time.time()
                 log.error("student %s: %s", student.id, error)
 
-        with ThreadPool(len(online)) as pool:
-            list(pool.map(tidy_student, self.store.load().students))
+        with ThreadPool(len(online_members)) as pool:
+            list(pool.map(clean_up_student, self.store.load().students))
 
     def _online(self) -> list[str]:
         return [name for name, status in self._incus.members().items() if status == "Online"]
@@ -309,34 +365,42 @@ class OnIncus(ClassBackend):
         )
 
 
-def _is_reachable(found: Mapping[int, ListedInstance], number: int) -> bool:
+def _is_reachable(instances: Mapping[int, ListedInstance], number: int) -> bool:
     """Whether the instance with this number exists, and its member answers."""
-    return number in found and found[number].state != "silent"
+    return number in instances and instances[number].state != "silent"
 
 
-def _leftovers(student: Student, found: Mapping[int, ListedInstance]) -> list[ListedInstance]:
+def _leftovers(student: Student, instances: Mapping[int, ListedInstance]) -> list[ListedInstance]:
     """Return a student's reachable instances that are neither their current one nor its copy."""
-    instance = student.instance
-    used = (instance.number, instance.latest_copy and instance.latest_copy.number) if instance else ()
+    numbers_in_use: set[int] = set()
+    if student.instance:
+        numbers_in_use.add(student.instance.number)
+        if student.instance.latest_copy:
+            numbers_in_use.add(student.instance.latest_copy.number)
     return [
-        candidate for number, candidate in found.items() if number not in used and candidate.state != "silent"
+        instance
+        for number, instance in instances.items()
+        if number not in numbers_in_use and instance.state != "silent"
     ]
 
 
 def _observation(
-    student: Student, found: Mapping[int, ListedInstance], members: Mapping[str, str]
+    student: Student, instances: Mapping[int, ListedInstance], members: Mapping[str, str]
 ) -> PlacedLab:
     """Derive the state of a student's lab from their instances (by number) and the members' states."""
     if student.instance is None:
         return PlacedLab("absent")
-    instance, copy = found.get(student.instance.number), copies.usable(student.instance, found)
+    instance = instances.get(student.instance.number)
+    copy = copies.usable(student.instance, instances)
     state: LabState
     if instance is None:
         state = "lost"
-    elif instance.state == "silent":
+    elif instance.state == "silent":  # its member does not answer
         state = "lost" if members.get(instance.member) == "Offline" else "unknown"
+    elif instance.state == "running" and not student.ready:  # the lab inside has not started completely
+        state = "starting"
     else:
-        state = "starting" if instance.state == "running" and not student.ready else instance.state
+        state = instance.state
     host = instance.member if instance and instance.member != STANDALONE else None
     return PlacedLab(state, host, copy.time if copy else None)
 
@@ -347,7 +411,11 @@ def _needs_image(observed: PlacedLab) -> bool:
 
 
 def _missed_exercise(lab: str, instance: StudentInstance) -> str | None:
-    """The student's current exercise, if they started it after the state from which the instance was made."""
+    """Return the student's current exercise if the instance's state is older than its start; else None.
+
+    instance.as_of is the time of the copy from which the instance was made, 0 for the image, and None if the
+    instance is up to date.
+    """
     export = progress.record(current(), lab)
     name = progress.current_exercise(export)
     if name is None or instance.as_of is None:

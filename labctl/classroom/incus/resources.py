@@ -18,8 +18,9 @@ SHARING_DRIVERS = frozenset({"btrfs", "zfs", "lvm", "ceph"})
 
 
 def require_machines(instances: Instances) -> None:
-    """Raises HostLacks if the class needs virtual machines, and Incus cannot run them."""
-    if not instances.settings.trusted and "qemu" not in instances.incus.connect()["environment"]["driver"]:
+    """Raise HostLacks if the class needs virtual machines, and Incus cannot run them."""
+    needs_vms = not instances.settings.trusted
+    if needs_vms and "qemu" not in instances.incus.connect()["environment"]["driver"]:
         raise HostLacks(
             Text("This Incus cannot run virtual machines, which need KVM and QEMU."),
             details=Text("In a container instead, a student can become root on the Incus host."),
@@ -36,30 +37,38 @@ def require_capacity(
     starting: how many instances are to be started.
     new: how many of them have to be created.
     """
-    incus, pool, nodes = instances.incus, instances.pool(), capacity.nodes(record)
+    incus = instances.incus
+    pool = instances.pool()
+    nodes_per_lab = capacity.nodes(record)
     try:
         memory = [incus.get("resources", target=member)["memory"] for member in members]
         disk = [incus.get(f"storage-pools/{pool}/resources", target=member)["space"] for member in members]
         shares_image_blocks = incus.get(f"storage-pools/{pool}")["driver"] in SHARING_DRIVERS
-    except ActionFailed as error:  # a restricted certificate may not ask
+    except ActionFailed as error:  # a restricted certificate cannot query the resources
         current().warn(Text("The capacity was not checked. {reason}", reason=error.message))
         return
-    # A virtual machine's page cache fills all of its memory.
-    limit = instances.memory_gib(record) * capacity.GIB
-    in_container = min(limit, nodes * capacity.NODE_MEMORY + INSTANCE_MEMORY)
-    memory_each = in_container if instances.settings.trusted else limit
+    uses_containers = instances.settings.trusted
+    # A container takes only the memory that it needs. A virtual machine's page cache fills its whole limit.
+    memory_limit = instances.memory_gib(record) * capacity.GIB
+    container_memory = min(memory_limit, nodes_per_lab * capacity.NODE_MEMORY + INSTANCE_MEMORY)
+    memory_each = container_memory if uses_containers else memory_limit
     capacity.require_memory(starting, memory_each, [usage["total"] - usage["used"] for usage in memory])
-    work, has_copy = nodes * capacity.NODE_DISK, len(members) > 1 and instances.settings.copy_minutes > 0
-    image = IMAGE_DISK if instances.settings.trusted else VM_IMAGE_DISK
-    instance_bytes = work + (0 if shares_image_blocks else image)
-    copy_bytes = work + image if has_copy else 0
+    lab_bytes = nodes_per_lab * capacity.NODE_DISK
+    image_bytes = IMAGE_DISK if uses_containers else VM_IMAGE_DISK
+    # The standby copy on another member shares no blocks with the image.
+    has_copy = len(members) > 1 and instances.settings.copy_minutes > 0
+    instance_bytes = lab_bytes + (0 if shares_image_blocks else image_bytes)
+    copy_bytes = lab_bytes + image_bytes if has_copy else 0
     capacity.require_disk(
         new, instance_bytes + copy_bytes, [usage["total"] - usage["used"] for usage in disk]
     )
 
 
 def cpus(instances: Instances, members: Sequence[str]) -> int:
-    """Return the number of CPUs of these members. If Incus does not tell, each has those of one instance."""
+    """Return the total number of CPUs of these members.
+
+    If Incus refuses the query, each member is assumed to have as many CPUs as one instance gets.
+    """
     try:
         return sum(instances.incus.get("resources", target=member)["cpu"]["total"] for member in members)
     except ActionFailed:

@@ -38,13 +38,13 @@ def digest() -> str:
 
 def _files() -> dict[str, Path]:
     """Return the files that an instance needs, by their paths relative to the package."""
-    found = {str(path.relative_to(PACKAGE)): path for path in PACKAGE.rglob("*")}
-    found = {name: path for name, path in found.items() if not LEFT_OUT.search(name)}
-    for name in packaged.NAMES:
+    paths_by_name = {str(path.relative_to(PACKAGE)): path for path in PACKAGE.rglob("*")}
+    paths_by_name = {name: path for name, path in paths_by_name.items() if not LEFT_OUT.search(name)}
+    for name in packaged.NAMES:  # data files or directories, which a git clone keeps outside the package
         top = packaged.data_file(name)
         for path in (top, *top.rglob("*")):
-            found[str(Path("data", name, path.relative_to(top)))] = path
-    return {name: path for name, path in sorted(found.items()) if path.is_file()}
+            paths_by_name[str(Path("data", name, path.relative_to(top)))] = path
+    return {name: path for name, path in sorted(paths_by_name.items()) if path.is_file()}
 
 
 def _owned_by_root(entry: tarfile.TarInfo) -> tarfile.TarInfo:
@@ -60,7 +60,9 @@ def _requirements() -> dict[str, str]:
     while pending:
         for requirement in metadata.requires(pending.pop()) or ():
             name = re.split(r"[^\w.-]", requirement)[0].lower().replace("_", "-")
-            if ";" not in requirement and name not in versions:  # pip adds those with conditions
+            # A requirement with a condition, such as an extra or a platform, is left to pip in the instance.
+            has_condition = ";" in requirement
+            if not has_condition and name not in versions:
                 versions[name] = metadata.version(name)
                 pending.append(name)
     return versions

@@ -53,13 +53,17 @@ class Contract:
         self._baselines = baselines
 
     def clauses(self, depth: Depth) -> Iterator[Clause]:
-        """Yield the steps in order. Each continues from the lab that the previous one has left."""
+        """Yield the steps of the exercise's test. Each finds the lab as the previous step has left it.
+
+        depth: "solution" tests the reference solution. "near-misses" adds typical mistakes and alternative
+        solutions. "thorough" also repeats the solution, and checks that `finish` leaves no changes behind.
+        """
         thorough = depth == "thorough"
         if thorough and self._exercise.start not in self._baselines:
             yield Clause("baseline", Text("recording the state without an exercise"), self._record_baseline)
         yield Clause("start", Text("starting the exercise"), self._restart)
         yield Clause("at-start", Text("grading the untouched lab"), self._fails_at_start)
-        if experiment := self._exercise.experiment:
+        if experiment := self._exercise.experiment:  # a lesson, which has a prediction instead of a solution
             predict = partial(self._course.predict, experiment.answer)
             yield Clause("solve", Text("running the experiment"), predict)
         else:
@@ -91,12 +95,13 @@ class Contract:
 
     def _fails_at_start(self) -> None:
         """Raise ContractBroken unless exactly the checks of `at_start` fail in the untouched lab."""
-        failed, expected = _failures(self._course.check().required()), set(self._exercise.at_start)
+        failed = _failures(self._course.check().required())
+        expected_to_fail = set(self._exercise.at_start)
         problems: list[str] = [
             Text("{check} is in at_start, but does not fail.", check=check)
-            for check in sorted(expected - {check.id for check in failed})
+            for check in sorted(expected_to_fail - {check.id for check in failed})
         ]
-        problems += [_describe(check) for check in failed if check.id not in expected]
+        problems += [_describe(check) for check in failed if check.id not in expected_to_fail]
         if problems:
             message = Text("The checks that fail at the start are not those of at_start.")
             raise ContractBroken(message, details=Joined("\n", problems))
@@ -105,27 +110,36 @@ class Contract:
         """Run the solution, and raise ContractBroken unless exactly its printed steps have run.
 
         A person who pastes the printed solution into untouched nodes must get the same result. A teacher's
-        exercise may rely on `unless`, so it gets only a warning.
+        exercise gets only a warning, because it may rely on steps that an `unless` condition skips.
         """
-        printed = self._course.solve(run=False).steps
+        printed_steps = self._course.solve(run=False).steps
         problems: list[str] = []
         for step in self._course.solve().steps:
             command = step.command.partition("\n")[0]
-            if step.model_copy(update={"outputs": []}) not in printed:
+            without_outputs = step.model_copy(update={"outputs": []})  # a printed step has none
+            if without_outputs not in printed_steps:
                 problems.append(Text("`{command}` is needed, but is not printed.", command=command))
-            elif nodes := ", ".join(output.node for output in step.outputs if output.skipped):
+            elif skipped_nodes := ", ".join(output.node for output in step.outputs if output.skipped):
                 problems.append(
-                    Text("`{command}` is printed, but was skipped on {nodes}.", command=command, nodes=nodes)
+                    Text(
+                        "`{command}` is printed, but was skipped on {nodes}.",
+                        command=command,
+                        nodes=skipped_nodes,
+                    )
                 )
         if not problems:
             return
         message = Text("The printed solution of {id} differs from the one that ran.", id=self._exercise.id)
-        if self._exercise.directory is None:
+        is_built_in = self._exercise.directory is None
+        if is_built_in:
             raise ContractBroken(message, details=Joined("\n", problems))
         self._course.context.warn(Joined(" ", [message, *problems]))
 
     def _passes(self, *, proofs: bool) -> None:
-        """Grade the lab, and raise ContractBroken if a check fails or, with `proofs`, is skipped."""
+        """Grade the lab, and raise ContractBroken if a check fails.
+
+        proofs: also run the checks that disturb the lab. A skipped check then counts as a failure, too.
+        """
         grade = self._course.check(proofs=proofs).required()
         if grade.failed or (proofs and not grade.done):
             unpassed = _failures(grade) or [check for check in grade.checks if check.status == "skipped"]
@@ -138,7 +152,10 @@ class Contract:
         self._passes(proofs=alternative.proofs)
 
     def _detects(self, miss: NearMiss) -> None:
-        """Make a typical mistake, and raise ContractBroken unless its check fails with the expected words."""
+        """Make a typical mistake, and raise ContractBroken unless the grading detects it.
+
+        The check with the id `miss.fails` must fail, and its message must contain `miss.says`.
+        """
         self._apply(miss)
         is_proof = any(check.id == miss.fails and isinstance(check, Proof) for check in self._exercise.checks)
         failed = _failures(self._course.check(proofs=is_proof).required())
@@ -149,6 +166,7 @@ class Contract:
             )
 
     def _apply(self, attempt: NearMiss | AlsoRight) -> None:
+        """Run the steps of a near miss or an alternative solution, after a restart if it asks for one."""
         if attempt.after == "start":
             self._restart()
         with connected(self._course.lab) as env:
@@ -171,18 +189,20 @@ class Contract:
             raise ContractBroken(Text("The exercise leaves changes behind."), details=Joined("\n", changes))
 
     def _fingerprint(self) -> Fingerprint:
-        """Return the lab's fingerprint once pcsd runs everywhere.
+        """Return the lab's fingerprint, once pcsd is active on every cluster member.
 
-        A node that still boots reports no units.
+        The wait is needed because a node that is still booting reports no systemd units.
         """
         with connected(self._course.lab) as env:
 
-            def booted() -> Fingerprint | None:
+            def fingerprint_if_booted() -> Fingerprint | None:
                 state = fingerprint(gather_facts(env, [node.name for node in env.lab.nodes]))
                 members = (state[node.name] for node in env.lab.nodes if node.is_member)
                 return state if all(node.get("unit pcsd") == "active, enabled" for node in members) else None
 
-            return wait_until(Text("pcsd to start"), booted, timeout=Deadline(BOOT_SECONDS, env.engine))
+            return wait_until(
+                Text("pcsd to start"), fingerprint_if_booted, timeout=Deadline(BOOT_SECONDS, env.engine)
+            )
 
 
 def _failures(grade: Grade) -> list[Check]:

@@ -34,14 +34,16 @@ def exercise_list(
     description: LabSpec | None,
     saved: Collection[str] = (),
 ) -> results.ExerciseList:
-    """List the course's exercises with the student's progress.
+    """List the course's exercises with the student's progress, by day and along the beginners' path.
 
-    record: that of the lab with the active exercise.  description: None if the lab does not exist.
+    record: the progress in the lab that holds the active exercise.
+    description: the description of the lab named `lab`; None if that lab does not exist.
     saved: the ids of the exercises with saved work.
     """
 
     def info(exercise: Exercise) -> results.ExerciseInfo:
         history = record.of(exercise.id)
+        can_be_continued = exercise.id in saved and exercise.id != record.active
         return results.ExerciseInfo(
             id=exercise.id,
             title=exercise.title.text,
@@ -50,7 +52,7 @@ def exercise_list(
             solved=history.solved,
             needs=needs.unmet(exercise, description) if description else "",
             unsupported=needs.beyond_host(exercise) or None,
-            saved=(exercise.id in saved and exercise.id != record.active) or None,
+            saved=True if can_be_continued else None,  # None leaves the key out of the JSON document
             machines=needs.needs_vms(exercise),
             path=exercise.path,
             stage=exercise.stage if exercise.path else None,
@@ -65,7 +67,7 @@ def exercise_list(
         )
         for day in course.days
     ]
-    path = [info(exercise) for exercise in course.of_day(catalog.PATH)]
+    beginners_path = [info(exercise) for exercise in course.of_day(catalog.PATH)]
     return results.ExerciseList(
         lab=lab,
         active=record.active,
@@ -74,11 +76,11 @@ def exercise_list(
         exercises=[exercise for day in days for exercise in day.exercises],
         vm_note=_vm_note(lab, description),
         days=days,
-        beginners_path=path,
+        beginners_path=beginners_path,
         stages=[
             results.Day(id=stage, title=title.text, exercises=exercises)
             for stage, title in catalog.STAGES.items()
-            if (exercises := [exercise for exercise in path if exercise.stage == stage])
+            if (exercises := [exercise for exercise in beginners_path if exercise.stage == stage])
         ],
         path_ahead=[info(exercise) for exercise in next_exercise.path_ahead(course, record)],
     )
@@ -98,34 +100,43 @@ def _vm_note(lab: str, description: LabSpec | None) -> str:
 def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) -> results.Assignment:
     """Describe an exercise with this lab's names and addresses. node: the one that the student works on."""
     workplace = env.lab.node(node or exercise.workplace)
-    modes = {"any", *(spec.mode for spec in env.lab.nodes)}
+    # A note is shown only if its mode applies to this lab, such as "vm" or "container".
+    note_modes = {"any", *(spec.mode for spec in env.lab.nodes)}
     if env.is_slow:
-        modes.add("slow")
-    # A virtual machine without a network has only its console.
-    console = exercise.enter == "exec" and workplace.runtime.engine == "libvirt"
+        note_modes.add("slow")
+    # An exercise says "exec" if its node has no network. A virtual machine then has only its console.
+    needs_console = exercise.enter == "exec" and workplace.runtime.engine == "libvirt"
+    guide_page: str | None = None
+    if exercise.day in guide.days():
+        guide_page = exercise.day
+    elif exercise.experiment:  # the lessons have no guide of their own
+        guide_page = "day1"
     return results.Assignment(
         id=exercise.id,
         lab=env.lab.name,
         title=exercise.title.text,
         aim=env.fill_text(exercise.aim.text),
         tasks=[env.fill_text(task.text) for task in exercise.tasks],
-        notes=[env.fill_text(note.text.text) for note in exercise.notes if note.mode in modes],
+        notes=[env.fill_text(note.text.text) for note in exercise.notes if note.mode in note_modes],
         nodes=list(exercise.nodes),
         minutes=exercise.minutes,
         slide=slide(exercise.slide),
         links=list(exercise.links),
         hints=len(exercise.hints),
         node=workplace.name,
-        access="console" if console else exercise.enter,
+        access="console" if needs_console else exercise.enter,
         on_host=exercise.on_the_host,
-        guide=exercise.day if exercise.day in guide.days() else "day1" if exercise.experiment else None,
+        guide=guide_page,
         example=_example_command(env, exercise),
         experiment=_experiment(env, exercise),
     )
 
 
 def _example_command(env: ExerciseEnv, exercise: Exercise) -> str | None:
-    """Return the command that prints the worked example. It runs without root, so it needs the family."""
+    """Return the command that prints the exercise's worked example, or None if it has none.
+
+    That command may run without root, and then cannot read the lab's family. So the family is passed to it.
+    """
     if not exercise.worked_example:
         return None
     words = ["labctl", "exercise", "show", exercise.id, "--example"]
@@ -153,6 +164,7 @@ def experiment_result(env: ExerciseEnv, exercise: Exercise) -> results.Experimen
     if not (exercise.experiment and notes.prediction and notes.observation):
         return None
     measured = notes.observation.measured
+    # The explanation refers to the measurements through variables such as `measured.outage`.
     values = {f"measured.{name}": str(value) for name, value in measured}
     fill_text = replace(env, variables={**env.variables, **values}).fill_text
     return results.ExperimentResult(
@@ -178,16 +190,19 @@ def slide(topic: str) -> Text:
 def unavailable(
     exercises: Iterable[Exercise], home: ResolvedLab, existing: needs.Labs, course: Sequence[Exercise]
 ) -> list[results.Unavailable]:
-    """Say for each exercise what the home lab lacks, and which second lab could run it."""
+    """Say for each exercise what the home lab lacks, and which second lab could run it.
+
+    existing: the labs of this host, which may be reused.
+    course: all exercises, because a new lab of VMs is sized for a whole day.
+    """
 
     def entry(exercise: Exercise) -> results.Unavailable:
-        other = needs.other_lab(exercise, home.lab, existing, course=course, is_auto=home.is_family_auto)
-        lacking, command = needs.unmet(exercise, home.lab), other.command(exercise)
+        second_lab = needs.other_lab(exercise, home.lab, existing, course=course, is_auto=home.is_family_auto)
         return results.Unavailable(
             id=exercise.id,
-            needs=lacking,
-            lab=other.name,
-            command=command,
+            needs=needs.unmet(exercise, home.lab),
+            lab=second_lab.name,
+            command=second_lab.command(exercise),
             unsupported=needs.beyond_host(exercise) or None,
         )
 
@@ -210,7 +225,9 @@ def hints(
 def solution_step(
     exercise: Exercise, step: ExplainedStep, variables: Mapping[str, str]
 ) -> results.SolutionStep:
+    """Describe a step of a solution for the reader, with the variables filled in."""
     nodes = exercise.targets(step.on)
+    # `step.running` names a resource, and limits the step to the nodes on which that resource is active.
     return results.SolutionStep(
         why=filled(step.why.text, variables),
         nodes=list(nodes),

@@ -36,20 +36,25 @@ def of_exercise(exercise: Exercise, variables: Mapping[str, str]) -> results.Exa
     if not exercise.worked_example:
         return None
     file = worked_example.load(exercise.worked_example, exercise.directory)
-    example, recording = file.content, file.recording()
+    example = file.content
+    recording = file.recording()
     if recording:
         outputs = [step.output for step in recording.steps]
         recorded_on = Text("The output was recorded on {family}.", family=recording.title)
     else:
-        outputs, recorded_on = [{} for _ in example.all_steps], None
-    on_its_nodes = example.for_runner(exercise)
+        outputs = [{} for _ in example.all_steps]
+        recorded_on = None
+    example_exercise = example.for_runner(exercise)  # the exercise, but with the example's nodes
 
     def demonstrated(
         steps: Sequence[ExampleStep], outputs: Sequence[Mapping[str, str]]
     ) -> list[results.DemonstratedStep]:
         pairs = zip(steps, outputs, strict=True)
-        return [_with_output(on_its_nodes, step, output, variables) for step, output in pairs if step.printed]
+        return [
+            _with_output(example_exercise, step, output, variables) for step, output in pairs if step.printed
+        ]
 
+    # `outputs` has those of the regular steps first, and then those of the typical failure.
     return results.Example(
         name=exercise.worked_example,
         title=example.title.text,
@@ -65,7 +70,9 @@ def _with_output(
 ) -> results.DemonstratedStep:
     """Return a step of an example as the reader sees it. output: as recorded, by node."""
     fields = dict(convert.solution_step(exercise, step, variables))
-    if step.running and output:  # the node of that run, which the earlier output names
+    # Such a step runs wherever a resource is active. Name the node on which it ran in the recording, so that
+    # it agrees with the output of the earlier steps.
+    if step.running and output:
         fields["nodes"] = list(output)
     look = convert.filled(step.look.text, variables) if step.look else None
     return results.DemonstratedStep(**fields, output=_joined(output), look=look, fails=step.fails)
@@ -79,17 +86,22 @@ def _joined(output: Mapping[str, str]) -> str:
 
 
 def run(lab: LabHandle, exercise: Exercise, name: str, *, record: bool) -> None:
-    """Reset the lab and run an example. record: then save its output. Raises LabError."""
+    """Reset the lab, and run the worked example of this name. Raises LabError.
+
+    record: afterwards, save the output of its steps as the example's recording.
+    """
     file = worked_example.load(name, exercise.directory)
-    example, on_its_nodes = file.content, file.content.for_runner(exercise)
+    example = file.content
+    example_exercise = example.for_runner(exercise)  # the exercise, but with the example's nodes
     with connected(lab) as env:
         env.control.go_to(example.start)
-        env.disconnect()
+        env.disconnect()  # the reset has made the connection stale; the next use opens a new one
         provide_pcs_timeouts(env)
         attempt.await_pcsd_everywhere(env)
-        run_steps(env, on_its_nodes, example.prepare)
+        run_steps(env, example_exercise, example.prepare)
         steps = tuple(
-            RecordedStep(run=step.run, output=_output(env, on_its_nodes, step)) for step in example.all_steps
+            RecordedStep(run=step.run, output=_output(env, example_exercise, step))
+            for step in example.all_steps
         )
     if record:
         family = load_family(env.lab.family)
@@ -98,13 +110,18 @@ def run(lab: LabHandle, exercise: Exercise, name: str, *, record: bool) -> None:
 
 
 def _output(env: ExerciseEnv, exercise: Exercise, step: ExampleStep) -> dict[str, str]:
-    """Run a step, and return what a terminal would show on each node. Raises LabError."""
+    """Run a step, and return what a terminal would show on each node.
+
+    Raises LabError if the step's result is unexpected, or its output lacks the pattern `step.shows`.
+    """
     if step.on == (HOST,):
         outputs = {HOST: _on_host(env, step)}
     else:
-        group = f"{{\n{step.run}\n}} 2>&1"
-        merged = step.model_copy(update={"run": f"! {group}" if step.fails else group})
-        outputs = {done.node: done.stdout for done in run_step(env, exercise, merged)}
+        script = f"{{\n{step.run}\n}} 2>&1"  # a terminal shows stderr, too
+        if step.fails:  # the step is meant to fail, so invert its exit code
+            script = f"! {script}"
+        wrapped_step = step.model_copy(update={"run": script})
+        outputs = {result.node: result.stdout for result in run_step(env, exercise, wrapped_step)}
     outputs = {node: _tidied(text) for node, text in outputs.items()}
     for node, text in outputs.items():
         if step.shows and not re.search(env.fill(step.shows, shell=False), text, re.MULTILINE):
@@ -113,16 +130,21 @@ def _output(env: ExerciseEnv, exercise: Exercise, step: ExampleStep) -> dict[str
 
 
 def _on_host(env: ExerciseEnv, step: ExampleStep) -> str:
-    """Run a step's `labctl` command as a program, and return its output. Raises ActionFailed.
+    """Run a step's `labctl` command on the host, and return its output. Raises ActionFailed.
 
-    The reader must see the command line's own words. The temporary lab's name is replaced by the default one.
+    It runs as a subprocess, so that the output is exactly what a user would see. In that output, the
+    temporary lab's name is replaced by the default one.
     """
     _, *arguments = shlex.split(env.fill(step.run))
     argv = programs.python_module("labctl", *arguments, "--lab", env.lab.name)
     timeout = scaled(step.timeout, env.engine)
-    env.disconnect()
-    settings = {"LABCTL_LANG": "en", "LABCTL_INVOKED_AS": "labctl", "LABCTL_STATE": str(state_root())}
-    result = programs.run(argv, timeout=timeout, check=False, env=settings)
+    env.disconnect()  # the command may restart the lab; the next use opens a new connection
+    environment_variables = {
+        "LABCTL_LANG": "en",
+        "LABCTL_INVOKED_AS": "labctl",
+        "LABCTL_STATE": str(state_root()),
+    }
+    result = programs.run(argv, timeout=timeout, check=False, env=environment_variables)
     text = result.stdout if result.ok else result.stderr
     has_failed = not result.ok
     if has_failed != step.fails:

@@ -46,7 +46,8 @@ STATES: Final = {
 def exclusive(lab: LabHandle) -> Iterator[None]:
     """Hold the lesson's lock during the block. Raises Busy.
 
-    Without it, a second call would take the running experiment for an interrupted one, and reset the lab.
+    Without the lock, a second `labctl exercise predict` would mistake the running experiment for an
+    interrupted one, and reset the lab.
     """
     with contextlib.ExitStack() as stack:
         try:
@@ -75,13 +76,14 @@ def run(lab: LabHandle, exercise: Exercise, experiment: Experiment, prediction: 
         try:
             observation = _observe(lab, env, exercise, experiment)
         except ActionFailed as error:
-            lab.context.cancel.check()
+            lab.context.cancel.check()  # an interruption must not be reported as the lab's misbehaviour
             raise ActionFailed(
                 Text("The lab did not behave as this lesson describes. Another try resets it first."),
                 details=Joined("\n", filter(None, [error.message, error.details])),
                 fix=f"labctl exercise predict {prediction}{lab.flag}",
                 code="lesson.unexpected_outcome",
             ) from error
+        # Create the file that the lesson's check looks for, and stop the customers. Some nodes may be off.
         command = f"touch {OBSERVED_FILE}; systemctl stop customer"
         steps = (ExerciseStep(on=(node,), run=command, timeout=10) for node in exercise.nodes)
         run_steps(env, exercise, steps, keep_going=True)
@@ -97,40 +99,48 @@ def _observe(
     That outcome must last for `experiment.hold` seconds, and the journals must show the expected events.
     Raises ActionFailed if this does not happen in time.
     """
-    seconds = experiment.timeout + experiment.hold
-    _start_customers(lab, env, exercise, seconds)
+    max_seconds = experiment.timeout + experiment.hold
+    _start_customers(lab, env, exercise, max_seconds)
     clock_offset = _clock_offset(env)
-    began = _inject_fault(lab, experiment) + clock_offset
+    fault_time = _inject_fault(lab, experiment) + clock_offset  # by the nodes' clock
 
-    deadline, state, since = Deadline(seconds, env.engine), "stays", began
+    deadline = Deadline(max_seconds, env.engine)
+    state = "stays"  # the shop still answers from its first node
+    state_since = fault_time
     while True:
         lab.context.cancel.sleep(1)
-        records = _read_and_show(lab, env, began)
+        records = _read_and_show(lab, env, fault_time)
         if records.outcome != state:
-            state, since = records.outcome, records.now
+            state = records.outcome
+            state_since = records.now
             lab.context.note(Text("Now {state}.", state=STATES[state]))
-        problem: str = STATES[state]
-        if state == experiment.outcome and records.now - since >= experiment.hold:
-            events = _events(env, exercise, experiment, began)
-            observation = observation_of(records, events, began)
-            if not (problem := _missing_evidence(experiment, events, observation)):
+        problem: str = STATES[state]  # reported if the deadline expires
+        if state == experiment.outcome and records.now - state_since >= experiment.hold:
+            events = _events(env, exercise, experiment, fault_time)
+            observation = observation_of(records, events, fault_time)
+            problem = _missing_evidence(experiment, events, observation)
+            if not problem:
                 break
         if deadline.expired:
             raise ActionFailed(problem)
-    if state == "moves":  # the page's timeline then shows the same outage as the lesson
-        gap = records.outage(began)
+    if state == "moves":
+        # Store the outage by the host's clock, so that the web page's timeline agrees with the lesson.
+        gap = records.outage(fault_time)
         outage = MeasuredOutage(shop.RESOURCE, gap.begin - clock_offset, gap.end - clock_offset)
         fault_history.append(lab.paths, outage)
     return observation
 
 
 def _start_customers(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, seconds: float) -> None:
-    """Let the customers order for an experiment of this length, and wait until each has been served."""
+    """Start the simulated customers of the lesson's web shop, and wait until each has had a reply.
+
+    seconds: the length of the experiment. The customers keep ordering for somewhat longer.
+    """
     lab.context.say(Text("customers are ordering"))
     run_steps(env, exercise, shop.customers(scaled(2 * OPENING_SECONDS + seconds, env.engine)))
     wait_until(
         Text("a reply from the service"),
-        lambda: all(_read_and_show(lab, env, None).receipts),
+        lambda: all(_read_and_show(lab, env, fault_time=None).receipts),
         timeout=Deadline(OPENING_SECONDS, env.engine),
         every=1,
     )
@@ -138,39 +148,51 @@ def _start_customers(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, secon
 
 def _inject_fault(lab: LabHandle, experiment: Experiment) -> float:
     """Inject the lesson's fault, and return when it took effect, by the host's clock."""
-    options, requested = experiment.fault.model_dump(exclude={"kind", "nodes"}), time.time()
+    options = experiment.fault.model_dump(exclude={"kind", "nodes"})
+    requested_at = time.time()
     fault = faults.inject(lab, experiment.fault.kind, *experiment.fault.nodes, **options).fault
     lab.context.note(Text("The fault is active: {fault}", fault=fault.arguments))
-    injections = (event for event in fault_history.read(lab.paths).events if event.about == fault.id)
-    return next((event.at for event in injections), requested)
+    for event in fault_history.read(lab.paths).events:
+        if event.about == fault.id:
+            return event.at
+    return requested_at  # the history lacks the exact time
 
 
 def _missing_evidence(
     experiment: Experiment, events: Sequence[ExerciseEvent], observation: LessonObservation
 ) -> str:
     """Name the first event or measurement that the lesson's explanation needs but lacks, or return ""."""
-    problems = list(event_checks.differences(events, experiment.events, (), lambda name: frozenset({name})))
+    # The expected events name their nodes directly, so each name resolves to itself.
+    problems = list(
+        event_checks.differences(
+            events, happened=experiment.events, never=(), resolve=lambda name: frozenset({name})
+        )
+    )
     unmeasured = experiment.unmeasured(observation.measured)
     problems += [Text("the explanation uses {name}, which did not occur", name=name) for name in unmeasured]
     return problems[0] if problems else ""
 
 
-def _read_and_show(lab: LabHandle, env: ExerciseEnv, began: float | None) -> ShopRecords:
-    """Read the shop's records, and pass them on to the web page. began: the time of the fault, if any."""
+def _read_and_show(lab: LabHandle, env: ExerciseEnv, fault_time: float | None) -> ShopRecords:
+    """Read the records of the lesson's shop, save a view of them for the web page, and return them.
+
+    fault_time: when the fault took effect; None before it is injected.
+    """
     records = shop.read(env)
-    off = []
-    with contextlib.suppress(LabError):  # the measurement does not depend on it
-        off = [node for node in shop.CUSTOMERS if not env.engine.is_on(node)]
-    shop.save_view(lab.paths, shop.view_of(records, began, off))
+    powered_off_nodes = []
+    with contextlib.suppress(LabError):  # the power states are only for display
+        powered_off_nodes = [node for node in shop.CUSTOMERS if not env.engine.is_on(node)]
+    shop.save_view(lab.paths, shop.view_of(records, fault_time, powered_off_nodes))
     return records
 
 
 def _clock_offset(env: ExerciseEnv) -> float:
-    """Return the seconds by which the nodes' clock is certainly ahead of the host's; 0 in containers."""
+    """Return the seconds by which the nodes' clock is ahead of the host's. It is 0 in containers."""
     before = time.time()
     on_nodes = shop.read(env).now
     after = time.time()
-    # The nodes have read their clock between these two times, so only the distance to that range is certain.
+    # The nodes have read their clock at some moment between `before` and `after`. A reading within that range
+    # shows no offset; otherwise the offset is the distance to the nearer end.
     nearest_on_host = min(max(on_nodes, before), after)
     return on_nodes - nearest_on_host
 
@@ -182,75 +204,82 @@ def _events(
     programs = {pattern.program for pattern in experiment.events if pattern.program}
 
     def lines_of(node: str) -> list[str]:
-        with contextlib.suppress(LabError):  # the fault or the cluster has switched it off
+        with contextlib.suppress(LabError):  # the fault or the fencing may have powered the node off
             return journal.lines_of(env, node, programs)
         return []
 
     journals = dict(zip(exercise.nodes, in_parallel(lines_of, exercise.nodes), strict=True))
-    names = {node.node_id or node.index: node.hostname for node in env.lab.nodes}
-    records = journal.records(journals, dict.fromkeys(journals, names), programs)
+    names_by_id = {node.node_id or node.index: node.hostname for node in env.lab.nodes}
+    members_by_node = dict.fromkeys(journals, names_by_id)  # all nodes are in the same cluster
+    records = journal.records(journals, members_by_node, programs)
     return [record for record in records if record.event.at >= began]
 
 
 def observation_of(records: ShopRecords, events: Sequence[ExerciseEvent], began: float) -> LessonObservation:
     """Summarize an experiment as measurements and a timeline. began: the time of the fault."""
 
-    def times(*kinds: str) -> list[float]:
+    def seconds_after_fault(*kinds: str) -> list[float]:
         return [round(record.event.at - began, 1) for record in events if record.event.kind in kinds]
 
-    gap = records.outage(began)
+    outage = records.outage(began)
     measured = Measurements(
         before=records.servers[0],
         after=records.servers[-1],
-        detected=min(times("left", "quorum-lost"), default=None),
-        fenced=max(times("fenced"), default=None),
-        outage=round(gap.seconds, 1),
+        detected=min(seconds_after_fault("left", "quorum-lost"), default=None),
+        fenced=max(seconds_after_fault("fenced"), default=None),
+        outage=round(outage.seconds, 1),
         confirmed=len(records.confirmed),
         lost=records.lost,
     )
-    story = [
+    timeline = [
         *_cluster_steps([record.event for record in events], records, began),
         *_first_answers(records, began),
     ]
     if measured.detected is not None:
-        story.insert(0, (measured.detected, Text("the cluster noticed the failure")))
-    story.sort(key=lambda entry: entry[0])
+        timeline.insert(0, (measured.detected, Text("the cluster noticed the failure")))
+    timeline.sort(key=lambda entry: entry[0])
     return LessonObservation(
-        measured=measured, events=tuple((seconds, StoredText.of(text)) for seconds, text in story)
+        measured=measured, events=tuple((seconds, StoredText.of(text)) for seconds, text in timeline)
     )
 
 
 def _cluster_steps(
-    events: Sequence[LogEvent], records: ShopRecords, began: float
+    events: Sequence[LogEvent], records: ShopRecords, fault_time: float
 ) -> Iterator[tuple[float, str]]:
     """Yield the cluster's part of the timeline: the loss of quorum, fencing, and the shop's actions.
 
     Each entry is the seconds since the fault, and a sentence.
     """
-    if inquorate := [event for event in events if event.kind == "quorum-lost"]:
-        nodes = ", ".join(sorted({short(event.about) for event in inquorate}))
-        yield round(inquorate[0].at - began, 1), Text("{node} lost quorum", node=nodes)
+    if quorum_losses := [event for event in events if event.kind == "quorum-lost"]:
+        nodes = ", ".join(sorted({short(event.about) for event in quorum_losses}))
+        yield round(quorum_losses[0].at - fault_time, 1), Text("{node} lost quorum", node=nodes)
     for event in events:
-        if event.kind == "started" and short(event.node) in records.servers[1:]:
-            continue  # the first answer is listed instead; Pacemaker reports up to two seconds later
-        if event.kind in ("fenced", "not-fenced") or (
-            event.kind != "logged" and event.about == shop.RESOURCE
-        ):
-            yield round(event.at - began, 1), sentence(event)
+        # For a node that has taken over the shop, the timeline has its first answer instead of the start,
+        # which Pacemaker reports up to two seconds later.
+        is_takeover = event.kind == "started" and short(event.node) in records.servers[1:]
+        if is_takeover:
+            continue
+        is_fencing = event.kind in ("fenced", "not-fenced")
+        is_shop_action = event.kind != "logged" and event.about == shop.RESOURCE
+        if is_fencing or is_shop_action:
+            yield round(event.at - fault_time, 1), sentence(event)
 
 
-def _first_answers(records: ShopRecords, began: float) -> Iterator[tuple[float, str]]:
+def _first_answers(records: ShopRecords, fault_time: float) -> Iterator[tuple[float, str]]:
     """Yield a timeline entry for each node that has taken over the shop, at the time of its first answer.
 
-    The last customer's receipts are preferred, because the outage is measured there.
+    Each entry is the seconds since the fault, and a sentence.
     """
-    for previous, node in pairwise(records.servers):
+    for previous_node, node in pairwise(records.servers):
+        # The last customer's receipts are searched before all others, because the outage is measured there.
         receipts = (*records.receipts[-1], *records.confirmed)
-        answered = next(receipt.at for receipt in receipts if receipt.node == node)
-        if any(receipt.node == previous and receipt.at > answered for receipt in receipts):
+        first_answer_at = next(receipt.at for receipt in receipts if receipt.node == node)
+        if any(receipt.node == previous_node and receipt.at > first_answer_at for receipt in receipts):
             text = Text(
-                "a second shop answered from {node}, while {other} kept answering", node=node, other=previous
+                "a second shop answered from {node}, while {other} kept answering",
+                node=node,
+                other=previous_node,
             )
         else:
             text = Text("the shop answered again, from {node}", node=node)
-        yield round(answered - began, 1), text
+        yield round(first_answer_at - fault_time, 1), text

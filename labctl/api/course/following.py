@@ -37,25 +37,27 @@ def attempt_state(home: LabHandle) -> AttemptState:
     record = selection.load_record(lab)
     history = record.of(record.active)
     started = history.started if record.active else ""
-    lasting = record.model_dump_json(exclude={"exercises": {"__all__": {"failing", "ready", "updated"}}})
+    # The revision leaves out the fields that every live grading may change.
+    stable_json = record.model_dump_json(exclude={"exercises": {"__all__": {"failing", "ready", "updated"}}})
     return AttemptState(
         active=record.active or None,
         lab=lab.name if record.active else None,
         started=epoch(started) if started else None,
         passed=bool(started) and not is_unfinished(history),
         ready=history.ready,
-        revision=hashlib.sha256(lasting.encode()).hexdigest()[:12],
+        revision=hashlib.sha256(stable_json.encode()).hexdigest()[:12],
     )
 
 
 @operation
 def running_start(home: LabHandle) -> dict[str, Any] | None:
-    """Return the exercise that any process is starting now, or None if there is none.
+    """Describe the exercise that some process is starting now, or return None if none is being started.
 
-    The result has, by language, the document of its Briefing with the `steps` of the start.
+    The result maps each language to the exercise's Briefing as JSON, with the `steps` of the start added.
     """
     logs = home.paths.logs
     notice = files.read_object(logs / start_report.NOTICE_FILE)
+    # A notice counts only while the process that wrote it has the lock file open.
     if not notice or not files.is_open_in(logs / start_report.NOTICE_LOCK, notice["pid"]):
         return None
     return dict(notice["languages"])
@@ -71,15 +73,17 @@ def shop_view(lab: LabHandle) -> shop.ShopView | None:
 def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
     """Return the names of this lab and of the second labs that continue its course.
 
-    earlier: a previous result. Such a lab stays after `finish` has unlinked it, until someone else uses it.
+    earlier: the names that a previous call has returned. `finish` removes a second lab's link to its home
+    lab, but a lab in `earlier` stays in the result until another student or home lab uses it.
     """
     student = selection.student_of(home)
-    others = [
-        other.name
-        for other, state in other_labs.states(home)
-        if state.home == home.name or (other.name in earlier and not state.home and state.belongs_to(student))
-    ]
-    return [home.name, *others]
+    names = [home.name]
+    for other, state in other_labs.states(home):
+        is_linked = state.home == home.name
+        was_linked = other.name in earlier and not state.home
+        if is_linked or (was_linked and state.belongs_to(student)):
+            names.append(other.name)
+    return names
 
 
 @operation
@@ -87,7 +91,9 @@ def continues(course: Course, name: str) -> bool:
     """Whether starting this exercise, day or path would only continue the active exercise."""
     refuse_during_exam(course.lab)
     choice = starting.choose(course.lab, course.directories, name, reset=False)
-    return choice.exercise is None or cases.is_active(choice.exercise, selection.load_record(choice.lab))
+    if choice.exercise is None:  # the lab can run nothing more of the day, so nothing would be replaced
+        return True
+    return cases.is_active(choice.exercise, selection.load_record(choice.lab))
 
 
 @operation
@@ -100,15 +106,18 @@ def lab_change(
     """
     refuse_during_exam(course.lab)
     choice = starting.choose(course.lab, course.directories, name, reset=reset)
-    second = starting.offer(choice, reset=reset, other_lab=other_lab)
-    return second or starting.restart_offer(choice, reset=reset)
+    second_lab_offer = starting.offer(choice, reset=reset, other_lab=other_lab)
+    return second_lab_offer or starting.restart_offer(choice, reset=reset)
 
 
 @operation
 def work_at_risk_of_start(
     course: Course, name: str | None, *, reset: bool, resume: bool, other_lab: str | None = None
 ) -> SavedWork | None:
-    """Return the saved work that Course.start() would delete to make room for the current work."""
+    """Return the saved work that Course.start() with these arguments would delete, if any.
+
+    A lab keeps only a few snapshots of saved work, so saving the current work may delete an older one.
+    """
     refuse_during_exam(course.lab)
     choice = starting.choose(course.lab, course.directories, name, reset=reset)
     return starting.work_at_risk(choice, other_lab, reset=reset, resume=resume)
@@ -124,7 +133,10 @@ def start_anywhere(
     resume: bool = False,
     save: bool | None = None,
 ) -> Started:
-    """Start an exercise, if necessary in the lab that lab_change() offers."""
+    """Start an exercise, and accept without asking the lab that must be created or started for it, if any.
+
+    The other arguments are passed on to Course.start().
+    """
     offer = lab_change(course, name, reset=reset)
     other_lab = offer.lab if offer else None
     return course.start(name, reset=reset, other_lab=other_lab, power_off=power_off, resume=resume, save=save)

@@ -43,7 +43,8 @@ class Room:
 def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.OtherLab) -> Room:
     """Work out which of the student's labs must be powered off before the planned lab can start.
 
-    Raises HostLacks if this host cannot run its virtual machines, or if they do not fit even then.
+    An empty Room means that none must. Raises HostLacks if this host cannot run the lab's virtual machines,
+    or if they do not fit even with the other labs off.
     """
     if reason := needs.beyond_host(exercise):
         raise HostLacks(
@@ -57,19 +58,19 @@ def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.Othe
             code="vm.unsupported",
         )
     lab = LabHandle(plan.name, home.context)
-    if lab.running or lab.paths.libvirt_uri_file.exists():  # another libvirt may be on another host
+    # A lab with its own libvirt URI may run on another host, so this host's memory says nothing about it.
+    if lab.running or lab.paths.libvirt_uri_file.exists():
         return Room()
-    if plan.options and plan.options.get("mode") != "vm":
+    is_new = bool(plan.options)  # only a lab that must be created has options for `up`
+    if is_new and plan.options.get("mode") != "vm":
         return Room()
-    estimate = (
-        partial(_estimate_new_machines, home, plan) if plan.options else partial(_estimate_existing_lab, lab)
-    )
+    estimate = partial(_estimate_new_machines, home, plan) if is_new else partial(_estimate_existing_lab, lab)
     running = _running_labs(home, student, but=lab.name)
     try:
         return _least_room(estimate, running)
     except HostLacks as error:
-        if not plan.options and not lab.description().has_vms:
-            # The memory of containers is only estimated, so they get what can be freed.
+        if not is_new and not lab.description().has_vms:
+            # The memory need of containers is only an estimate, so power off all other labs and try anyway.
             return Room(tuple(other.name for other in running))
         fix = Text("close other programs, or power off labs that `labctl ls` lists, and try again")
         details = Joined(" ", filter(None, [error.message, error.details]))
@@ -95,59 +96,66 @@ def _no_capacity(exercise: Exercise, details: str, fix: str) -> HostLacks:
 
 
 def _estimate_new_machines(home: LabHandle, plan: needs.OtherLab, freed_mib: int) -> str:
-    """Return the forecast for a new lab of VMs.
+    """Return a text that says why a new lab needs virtual machines, and which resources they will take.
 
-    Raises HostLacks if it does not fit, even with `freed_mib`.
+    Raises HostLacks if they do not fit, even after other labs have freed `freed_mib` of memory.
     """
     lab = LabOptions.checked(**plan.options).describe(plan.name)
     return Joined(" ", [all_limits(), forecast(lab, home.paths.root, freed_mib).text])
 
 
 def _estimate_existing_lab(lab: LabHandle, freed_mib: int) -> str:
-    """Raise HostLacks if an existing lab does not fit, even with `freed_mib`. It needs no forecast."""
+    """Raise HostLacks if an existing lab does not fit, even after other labs have freed `freed_mib`.
+
+    Returns "" as the forecast, because only a new lab has one.
+    """
     memory_use.require_free_memory(lab.resolved(), lab.paths.root, freed_mib)
     return ""
 
 
 def _least_room(estimate: Callable[[int], str], running: Sequence[LabHandle]) -> Room:
-    """Return how many of the running labs, taken in order, must be powered off for the new one to fit.
+    """Return the fewest of the running labs, taken in order, that must be powered off for another to fit.
 
-    estimate: gets the MiB that they would free, and returns the forecast, or raises HostLacks if that is too
-    little.
+    estimate: gets the MiB that these labs would free. It raises HostLacks if that is too little, and
+    otherwise returns the text for Room.forecast.
     """
-    names: list[str] = []
+    to_power_off: list[str] = []
     freed_mib = 0
     for lab in running:
         try:
-            return Room(tuple(names), estimate(freed_mib))
+            return Room(tuple(to_power_off), estimate(freed_mib))
         except HostLacks as error:
             if error.code != NO_MEMORY:
                 raise
-        names.append(lab.name)
+        # The memory is still too short, so this lab must be powered off, too.
+        to_power_off.append(lab.name)
         freed_mib += memory_use.held_mib(lab.paths)
-    return Room(tuple(names), estimate(freed_mib))
+    return Room(tuple(to_power_off), estimate(freed_mib))
 
 
 def _running_labs(home: LabHandle, student: str, *, but: str) -> list[LabHandle]:
     """Return the running labs of this student's course that may be powered off, the home lab last.
 
-    but: the name of the lab that is to be started.
+    A lab with an open exam is never among them.
+    but: the name of the lab that is to be started, which is left out.
     """
     # `finish` removes a second lab's link to its home, so labs of VMs are also recognized by their names.
-    offered_name = re.compile(rf"{second_lab_name(home.name, 'vm')}(-\d+)?")
-    labs = []
+    vm_lab_name = re.compile(rf"{second_lab_name(home.name, 'vm')}(-\d+)?")
+    second_labs = []
     for other, state in other_labs.states(home):
-        was_offered = state.owner and not state.home and offered_name.fullmatch(other.name)
-        if state.belongs_to(student) and (state.home == home.name or was_offered):
-            labs.append(other)
-    return [lab for lab in (*labs, home) if lab.name != but and lab.running and not lab.paths.exam.exists()]
+        is_former_second_lab = state.owner and not state.home and vm_lab_name.fullmatch(other.name)
+        if state.belongs_to(student) and (state.home == home.name or is_former_second_lab):
+            second_labs.append(other)
+    return [
+        lab for lab in (*second_labs, home) if lab.name != but and lab.running and not lab.paths.exam.exists()
+    ]
 
 
 @contextlib.contextmanager
 def made(home: LabHandle, room: Room, lock_timeout: float) -> Iterator[None]:
-    """Power off the labs in `room.power_off`, so that the block can start another.
+    """Make room for the block to start a lab, by powering off the labs in `room.power_off`.
 
-    If the block fails, they are started again.
+    If the block fails, those labs are started again, unless it was cancelled.
     """
     stopped: list[LabHandle] = []
     try:
@@ -163,13 +171,13 @@ def made(home: LabHandle, room: Room, lock_timeout: float) -> Iterator[None]:
         for lab in stopped:
             try:
                 power_on(lab, lock_timeout)
-            except LabError as error:  # the first error is the one to raise
+            except LabError as error:  # only warn, so that the original error is raised
                 home.context.warn(error.text)
         raise
 
 
 def power_on(lab: LabHandle, lock_timeout: float) -> None:
-    """Start a lab as it was. Unlike `up`, this does not reread its file."""
+    """Boot a lab that is powered off, with its stored settings. Unlike `up`, this ignores its lab file."""
     from labctl.api.up import bring_up
     from labctl.lab.progress import UpProgress
     from labctl.lab.up.options import UpOptions

@@ -25,50 +25,60 @@ from labctl.diagnose.checks.result import CheckStatus, after_internal_failure, n
 
 
 def preview(lab: LabHandle, exercise: Exercise) -> Grade:
-    """Grade once, without proofs or waiting. It records only which checks fail, or that none does."""
+    """Grade the lab as it is now, without waiting and without proofs (the checks that disturb the lab).
+
+    No pass is recorded. The student's record notes only which checks fail, or that none does.
+    """
     if refusal := _refusal_if_preparation_lost(lab, exercise):
         return refusal
     notes: list[str] = []
     with connected(lab) as env:
         checks = grade(env, exercise, proofs=False, wait=False, warn=notes.append)
-    known = load_record(lab)
-    require_active(lab, known, exercise)
-    _record_solved(lab, exercise, checks)
-    history = known.of(exercise.id)
-    if _open_work(history, checks) != {"failing": history.failing, "ready": history.ready}:
-        _change_record(lab, exercise, lambda now: _open_work(now, checks))
-    tasks = marks.of_checks(env, exercise, checks)
-    return convert.grade(lab.name, exercise.id, checks, marks=tasks, notes=notes)
+    course_progress = load_record(lab)
+    require_active(lab, course_progress, exercise)
+    _remember_solved_checks(lab, exercise, checks)
+    history = course_progress.of(exercise.id)
+    recorded_fields = {"failing": history.failing, "ready": history.ready}
+    if _remaining_work_fields(history, checks) != recorded_fields:  # write the record only if it changes
+        _change_record(lab, exercise, lambda latest: _remaining_work_fields(latest, checks))
+    task_marks = marks.of_checks(env, exercise, checks)
+    return convert.grade(lab.name, exercise.id, checks, marks=task_marks, notes=notes)
 
 
 def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     """Grade the exercise once the lab is stable, and record the grade.
 
     A grade that could not be judged has no marks, and is not recorded.
+    proofs: also run the checks that disturb the lab, such as a reboot.
     """
-    resuming.after_boot(lab, exercise)  # the command that started the lab may have been interrupted
+    # Finish what must follow a boot, in case the command that started the lab was interrupted.
+    resuming.after_boot(lab, exercise)
     if refusal := _refusal_if_preparation_lost(lab, exercise):
         return refusal
     notes: list[str] = []
     with internal_failures.watching(lab.paths) as watch, connected(lab) as env:
         checks = grade(env, exercise, proofs=proofs, say=lab.context.say, warn=notes.append)
-        failed = [point.message for point in checks if point.failed]
-        constraints = ineffective_constraints_on(env.node(exercise.workplace)) if failed else []
-    if failure := watch.failure():
-        return convert.grade(lab.name, exercise.id, after_internal_failure((), failure))
+        failure_messages = [point.message for point in checks if point.failed]
+        constraint_notes = (
+            ineffective_constraints_on(env.node(exercise.workplace)) if failure_messages else []
+        )
+    if internal_failure := watch.failure():
+        return convert.grade(lab.name, exercise.id, after_internal_failure((), internal_failure))
     if any(point.not_judged for point in checks):
         return convert.grade(lab.name, exercise.id, checks)
-    notes += [note for note in constraints if not any(note in message for message in failed)]
-    tasks = marks.of_checks(env, exercise, checks)
-    result = convert.grade(lab.name, exercise.id, checks, marks=tasks, notes=notes)
+    # Point out the constraints that have no effect, unless a failed check already does.
+    notes += [note for note in constraint_notes if not any(note in message for message in failure_messages)]
+    task_marks = marks.of_checks(env, exercise, checks)
+    result = convert.grade(lab.name, exercise.id, checks, marks=task_marks, notes=notes)
 
-    def graded(history: ExerciseRecord) -> dict[str, object]:
+    def record_changes(history: ExerciseRecord) -> dict[str, object]:
         changes = record.changes_after_grading(
             history, right=result.passed, wrong=result.failed, done=result.done
         )
-        return changes | _open_work(history.model_copy(update=changes), checks)
+        return changes | _remaining_work_fields(history.model_copy(update=changes), checks)
 
-    if not _change_record(lab, exercise, graded):
+    is_recorded = _change_record(lab, exercise, record_changes)
+    if not is_recorded:
         lab.context.warn(
             Text(
                 "The disk is full, so this grade was not recorded. Delete large files on the nodes, or"
@@ -76,7 +86,7 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
                 reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
             )
         )
-    _record_solved(lab, exercise, checks)
+    _remember_solved_checks(lab, exercise, checks)
     return result
 
 
@@ -86,13 +96,17 @@ def _refusal_if_preparation_lost(lab: LabHandle, exercise: Exercise) -> Grade | 
     return convert.grade(lab.name, exercise.id, [not_judged("preparation", None, loss)]) if loss else None
 
 
-def _record_solved(lab: LabHandle, exercise: Exercise, checks: Sequence[PointResult]) -> None:
+def _remember_solved_checks(lab: LabHandle, exercise: Exercise, checks: Sequence[PointResult]) -> None:
     with suppress_full_disk():
         preparation.record_grade(lab.paths, exercise, checks)
 
 
-def _open_work(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, object]:
-    """Return the record's fields `failing` and `ready`, which tell a teacher what is left to do."""
+def _remaining_work_fields(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, object]:
+    """Return the record's fields `failing` and `ready`, which tell a teacher what is left to do.
+
+    `failing` leaves out checks whose failure has another check as its cause. `ready` means that nothing else
+    fails, but the attempt has no pass yet.
+    """
     failed = {point.id: point.task for point in checks if point.failed and not point.cause}
     skipped = {point.id for point in checks if point.status is CheckStatus.SKIPPED}
     is_judged = not any(point.not_judged for point in checks)
@@ -105,11 +119,14 @@ def _open_work(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[s
 def _change_record(
     lab: LabHandle, exercise: Exercise, how: Callable[[ExerciseRecord], dict[str, object]]
 ) -> bool:
-    """Change the exercise's record. Returns False if the disk is full."""
+    """Change the exercise's record, and return True; or False if the disk is full.
 
-    def changed(known: CourseProgress) -> CourseProgress:
-        require_active(lab, known, exercise)
-        return known.with_record(exercise.id, **how(known.of(exercise.id)))
+    how: gets the exercise's current record, and returns the fields to change.
+    """
+
+    def changed(course_progress: CourseProgress) -> CourseProgress:
+        require_active(lab, course_progress, exercise)
+        return course_progress.with_record(exercise.id, **how(course_progress.of(exercise.id)))
 
     with suppress_full_disk():
         progress.change(lab.paths, changed)

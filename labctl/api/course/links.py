@@ -9,8 +9,8 @@ from labctl.base.paths import LabPaths, labs_root
 def other_names(lab: LabHandle, *, linked: bool = False) -> list[str]:
     """Return the names of the other labs of this host.
 
-    linked: only those whose course state mentions this lab. The file is searched and not parsed, because open
-    pages ask once a second.
+    linked: return only those whose course state mentions this lab. That file is only searched for the name,
+    and not parsed, because open web pages call this once a second.
     """
     names = []
     for directory in sorted(labs_root().glob("*/")):

@@ -16,28 +16,24 @@ PRECEDENCE: tuple[results.Status, ...] = ("failed", "skipped", "passed")
 
 
 def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult]) -> results.Marks:
-    deferred = _deferred_proofs(exercise, checks)
-    complete = all(check.status is CheckStatus.PASSED for check in checks)
+    """Group the results of an exercise's checks by task, and give each task its state and its problems."""
+    deferred_proofs = _deferred_proofs(exercise, checks)
+    all_passed = all(check.status is CheckStatus.PASSED for check in checks)
     tasks = []
     already_shown: set[str] = set()
     for number, task in enumerate(exercise.tasks, start=1):
         task_checks = [check for check in checks if check.task == number]
-        status = next(
-            (
-                candidate
-                for candidate in PRECEDENCE
-                if any(result.status.value == candidate for result in task_checks)
-            ),
-            None,
-        )
+        status = _worst_status(task_checks)
         state: results.TaskState = "done"
         if status == "failed":
-            is_wrong = any(result.failed and not result.cause for result in task_checks)
+            # A check with a `cause` fails only as a consequence of another check.
+            is_wrong = any(check.failed and not check.cause for check in task_checks)
             state = "failed" if is_wrong else "blocked"
         elif status == "skipped":
-            skipped = {result.id for result in task_checks if result.status is CheckStatus.SKIPPED}
-            state = "ready" if skipped <= deferred else "blocked"
-        elif status is None and not complete:
+            # The task is ready if all that is left of it are proofs that a full grading would run.
+            skipped = {check.id for check in task_checks if check.status is CheckStatus.SKIPPED}
+            state = "ready" if skipped <= deferred_proofs else "blocked"
+        elif status is None and not all_passed:  # a task without checks is done only with the whole exercise
             state = "unchecked"
         text = env.fill_text(task.text)
         problems = _problems(task_checks, already_shown)
@@ -54,40 +50,55 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
     )
 
 
+def _worst_status(checks: Sequence[PointResult]) -> results.Status | None:
+    """Return the worst status among these checks, or None if there are no checks."""
+    for status in PRECEDENCE:
+        if any(check.status.value == status for check in checks):
+            return status
+    return None
+
+
 def _deferred_proofs(exercise: Exercise, checks: Sequence[PointResult]) -> set[str]:
-    """Return the skipped proofs that wait for no failed check, so that a full grading would run them."""
+    """Return the ids of the skipped proofs that a full grading would run.
+
+    A proof is a check that disturbs the lab. It can run if each check that it depends on has passed, or is an
+    earlier proof that can run.
+    """
     unpassed = {check.id for check in checks if check.status is not CheckStatus.PASSED}
-    deferred: set[str] = set()
+    runnable_proofs: set[str] = set()
     for check in exercise.checks:
-        if isinstance(check, Proof) and unpassed.intersection([*check.requires, *check.checks]) <= deferred:
-            deferred.add(check.id)
-    return deferred & {check.id for check in checks if check.status is CheckStatus.SKIPPED}
+        if isinstance(check, Proof):
+            unpassed_dependencies = unpassed.intersection([*check.requires, *check.checks])
+            if unpassed_dependencies <= runnable_proofs:
+                runnable_proofs.add(check.id)
+    skipped = {check.id for check in checks if check.status is CheckStatus.SKIPPED}
+    return runnable_proofs & skipped
 
 
 def _problems(checks: Sequence[PointResult], already_shown: set[str]) -> list[results.Problem]:
-    """Return a problem for each failed check that is no consequence of another, with its nodes merged.
+    """Return a problem for each failed check that is not a consequence of another, with its nodes merged.
 
-    already_shown: the reports, leads and advice of earlier problems. They are not repeated, and the new
-    ones are added.
+    already_shown: the texts that earlier problems show: reports from the cluster, leads (possible causes) and
+    advice. These are not repeated, and this function adds the new ones to the set.
     """
-    by_id: dict[str, list[PointResult]] = {}
+    failures_by_id: dict[str, list[PointResult]] = {}
     for check in checks:
         if check.failed and not check.cause:
-            by_id.setdefault(check.id, []).append(check)
+            failures_by_id.setdefault(check.id, []).append(check)
     problems = []
-    for name, failed in by_id.items():
-        reports = [report for report in findings.reports(failed) if report not in already_shown]
-        lead = _first_new([result.lead for result in failed], already_shown)
-        advice = _first_new([result.advice for result in failed], already_shown)
+    for check_id, node_failures in failures_by_id.items():
+        reports = [report for report in findings.reports(node_failures) if report not in already_shown]
+        lead = _first_new([result.lead for result in node_failures], already_shown)
+        advice = _first_new([result.advice for result in node_failures], already_shown)
         already_shown.update(reports, filter(None, [lead, advice]))
         problem = results.Problem(
-            id=name,
-            nodes=[result.node for result in failed if result.node],
-            expected=failed[0].expected or failed[0].message,
-            found=[*findings.merged(failed), *reports],
+            id=check_id,
+            nodes=[result.node for result in node_failures if result.node],
+            expected=node_failures[0].expected or node_failures[0].message,
+            found=[*findings.merged(node_failures), *reports],
             lead=lead,
             advice=advice,
-            hint=failed[0].hint,
+            hint=node_failures[0].hint,
         )
         problems.append(problem)
     return problems

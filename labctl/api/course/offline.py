@@ -50,13 +50,14 @@ def lint(paths: Iterable[Path | str] = (), *, context: Context | None = None) ->
     from labctl.course.lint import lint as check
 
     with (context or current()).active():
-        found = check([*map(Path, paths)] or [catalog.OWN], variables=variable_names())
+        targets = [*map(Path, paths)] or [catalog.OWN]  # OWN is the directory of the built-in course
+        report = check(targets, variables=variable_names())
     return results.LintReport(
-        exercises=[exercise.id for exercise in found.exercises],
-        mistakes=_findings(found.mistakes),
-        warnings=_findings(found.warnings),
-        shellcheck=found.shellcheck,
-        titles={exercise.id: exercise.title.text for exercise in found.exercises},
+        exercises=[exercise.id for exercise in report.exercises],
+        mistakes=_findings(report.mistakes),
+        warnings=_findings(report.warnings),
+        shellcheck=report.shellcheck,
+        titles={exercise.id: exercise.title.text for exercise in report.exercises},
     )
 
 
@@ -84,10 +85,12 @@ def class_report(
     courses: Iterable[Path | str] = (),
     context: Context | None = None,
 ) -> results.ClassReport:
-    """Merge the exports in a directory and its subdirectories. Raises UsageError.
+    """Merge the students' exported progress into one report. Raises UsageError.
 
-    directory: by default, report on the students' records on this host, which requires root.
-    student: report only this one.  courses: directories with additional exercises.
+    directory: holds the exports, also in subdirectories. By default, the students' records on this host are
+    used instead, which requires root.
+    student: report only on this student.
+    courses: directories with additional exercises.
     """
     from labctl.api.course.selection import load_catalog
     from labctl.course import class_report as exports
@@ -115,7 +118,7 @@ def class_report(
             )
         )
     records = dict(merged.records())
-    # Exercises from a directory that was not given count as soon as one student has started them.
+    # The report covers the course, and any other exercise that a student has started, such as a teacher's.
     started = [
         name
         for record in records.values()
@@ -138,21 +141,24 @@ def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> 
     def score(names: Sequence[str]) -> results.Score:
         return results.Score(done=sum(bool(record.of(name).passed) for name in names), total=len(names))
 
-    days: dict[str, list[str]] = {}
+    exercises_by_day: dict[str, list[str]] = {}
     for name in exercises:
-        days.setdefault(name.partition("/")[0], []).append(name)
-    days.pop(LESSONS, None)  # they count in the total; another column would not fit a terminal
-    unfinished = {
+        day = name.partition("/")[0]  # an id is DAY/NAME
+        exercises_by_day.setdefault(day, []).append(name)
+    # The lessons count in the overall score, but get no column: it would not fit a terminal.
+    exercises_by_day.pop(LESSONS, None)
+    unpassed_start_times = {
         name: entry.started for name, entry in record.exercises.items() if entry.started and not entry.passed
     }
-    latest = max(unfinished, key=unfinished.__getitem__, default=None)
-    failing = record.of(latest).failing if latest else {}
+    current_exercise = max(unpassed_start_times, key=lambda name: unpassed_start_times[name], default=None)
+    failing = record.of(current_exercise).failing if current_exercise else {}
     return results.StudentSummary(
         student=student,
         overall=score(exercises),
-        days={day: score(names) for day, names in days.items()},
+        days={day: score(names) for day, names in exercises_by_day.items()},
         hints=sum(entry.hints for entry in record.exercises.values()),
-        current=latest,
+        current=current_exercise,
+        # Each of these three fields shows that some attempt has used the reference solution.
         solved=[
             name for name, entry in record.exercises.items() if entry.solves or entry.solved or entry.helped
         ],

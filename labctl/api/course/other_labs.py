@@ -25,7 +25,11 @@ from labctl.labfile.model import LabSpec
 
 
 def states(lab: LabHandle, *, linked: bool = False) -> Iterator[tuple[LabHandle, CourseProgress]]:
-    """Yield each other lab with its course state, if that can be read. linked: see other_names()."""
+    """Yield each other lab of this host with its course state. A lab whose state is unreadable is skipped.
+
+    linked: yield only the labs whose state mentions this lab. In these, work that a killed command was
+    replacing is put back first.
+    """
     for name in other_names(lab, linked=linked):
         other = LabHandle(name, lab.context)
         try:
@@ -51,13 +55,13 @@ def home_of(lab: LabHandle, state: CourseProgress) -> LabHandle:
 
 
 def release(home: LabHandle, *, keep: str) -> None:
-    """Stop passing this lab's course commands on to any second lab but `keep`.
+    """Unlink the second labs from their home lab, except the lab named `keep`.
 
-    Those labs' exercises stay active.
+    The home lab's course commands are then no longer passed on to them. Their exercises stay active.
     """
     for other, state in states(home):
         if state.home == home.name and other.name != keep:
-            with contextlib.suppress(UsageError):  # it has just been removed
+            with contextlib.suppress(UsageError):  # the other lab has just been removed
                 progress.update(other.paths, home="")
 
 
@@ -73,10 +77,12 @@ def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
         state = progress.of_lab(paths)
         if paths.exam.exists():
             return None
-        if not state.belongs_to(student) or (state.active and state.home not in ("", home.name)):
+        serves_other_home = state.active and state.home not in ("", home.name)
+        if not state.belongs_to(student) or serves_other_home:
             return None
-        found = resolved.load(paths, paths.root)  # with a directory, it does not migrate an older format
-        return found.lab if found else None
+        # With `folder`, load() only reads, and does not rewrite a file of an older format.
+        stored = resolved.load(paths, folder=paths.root)
+        return stored.lab if stored else None
 
     labs: dict[str, LabSpec | None] = dict.fromkeys(directory.name for directory in labs_root().glob("*/"))
     for name in labs:
@@ -88,7 +94,10 @@ def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
 def require_usable(
     home: LabHandle, exercise: Exercise, student: str, name: str, suggested: needs.OtherLab
 ) -> None:
-    """Raise UsageError if a lab of this name exists, and the student cannot do the exercise there."""
+    """Raise UsageError if a lab of this name exists, and the student cannot do the exercise there.
+
+    suggested: the lab that the error offers instead, if the named one lacks what the exercise needs.
+    """
     existing = candidates(home, student)
     if name not in existing:
         return
@@ -102,7 +111,10 @@ def require_usable(
 
 
 def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeout: float) -> bool:
-    """Create the second lab in the exercise's start state. Returns False if another labctl was faster."""
+    """Create the second lab in the exercise's start state.
+
+    Returns True, or False if another labctl process has created the lab in the meantime.
+    """
     from labctl.api.up import up
     from labctl.lab.snapshots.starts import STARTS
 
@@ -112,20 +124,22 @@ def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeo
     try:
         result = up(other, **options, keep_on_error=False, lock_timeout=lock_timeout)
     except ActionFailed as error:
-        first = home.description()
-        if options["family"] == first.family and (proven := needs.proven_lab(exercise, first)):
+        # If the new lab has the home lab's family and the course is untested on that, offer a tested family.
+        home_spec = home.description()
+        if options["family"] == home_spec.family and (proven := needs.proven_lab(exercise, home_spec)):
             _add_offer(error, exercise, proven)
         raise
-    if options["family"] == AUTO:  # they say which family was chosen, and why
+    if options["family"] == AUTO:  # the notes say which family was chosen, and why
         for note in result.notes:
             home.context.note(note)
     return result.summary.created
 
 
 def _add_offer(error: ActionFailed, exercise: Exercise, proven: needs.OtherLab) -> None:
-    """Add the offer of a lab with a tested family to the error of a lab that did not start.
+    """Extend the error of a lab that did not start with the offer of `proven`, a lab with a tested family.
 
-    The family is not replaced automatically, because it was named.
+    The error's previous fix moves into its details. labctl only offers the other family, and does not switch
+    to it, because the failed one was requested by name.
     """
     offer = Text(
         "The command below runs the exercise with {proven} instead, on which the course has been tested.",

@@ -56,7 +56,11 @@ def read(
 ) -> Handout:
     """Return the text of an exercise, a day or "path", by default of all. Nothing is changed or recorded.
 
-    family: by default that of the lab, if it exists and the user may read it. Raises UsageError, BadFile.
+    family: the nodes' distribution; by default that of the lab, if it exists and the user may read it.
+    answers: include the hints and solutions.
+    examples: include the worked examples.
+    courses: directories with a teacher's exercises.
+    Raises UsageError, BadFile.
     """
     course = load_catalog(lab.context, [*map(Path, courses)], only=[name or ""])
     if not name:
@@ -77,12 +81,12 @@ def _family_of(lab: LabHandle) -> str:
 def briefing(env: ExerciseEnv, exercise: Exercise) -> results.Briefing:
     """Return an exercise's texts as the learner will find them after its start, without asking a node."""
     assignment = convert.assignment(env, exercise)
-    if assignment.experiment:  # the lab still holds the result of the previous lesson
+    if assignment.experiment:  # drop the result, which can only be left from the previous lesson
         question = assignment.experiment.model_copy(update={"result": None})
         assignment = assignment.model_copy(update={"experiment": question})
     try:
         example = of_exercise(exercise, env.variables)
-    except BadFile:  # the exercise can be done without it, and `exercise show --example` names the error
+    except BadFile:  # the exercise works without its example; `exercise show --example` reports the error
         example = None
     return results.Briefing(exercise=assignment, example=example)
 
@@ -90,11 +94,13 @@ def briefing(env: ExerciseEnv, exercise: Exercise) -> results.Briefing:
 def expected_environment(lab: LabHandle, options: Mapping[str, str | int]) -> ExerciseEnv:
     """Return the environment of the lab that `up` will probably create with these options.
 
-    It serves only to fill in texts in advance. `auto` may yet choose another family.
+    It serves only to fill in an exercise's texts before the lab exists. If the family is `auto`, the first
+    candidate is assumed, although `up` may choose another.
     """
-    scenario, count = options.get("scenario"), options.get("nodes")
+    scenario = options.get("scenario")
+    node_count = options.get("nodes")
     spec = load_lab(
-        lab.name, scenario=str(scenario) if scenario else None, nodes=int(count) if count else None
+        lab.name, scenario=str(scenario) if scenario else None, nodes=int(node_count) if node_count else None
     )
     family = options.get("family", AUTO)
     if family == AUTO:
@@ -109,18 +115,21 @@ def expected_environment(lab: LabHandle, options: Mapping[str, str | int]) -> Ex
 def first_briefing(lab: LabHandle, name: str, directories: Sequence[Path]) -> results.Briefing | None:
     """Return the texts of the exercise that `name` will start once `up` has created the lab.
 
-    Returns None if that lab cannot run it.
+    name: an exercise, a day or "path". Returns None if there is no exercise that the new lab can run.
     """
-    env, record = expected_environment(lab, {}), load_record(lab)
+    env = expected_environment(lab, options={})
+    record = load_record(lab)
     course = load_catalog(lab.context, directories, only=[name])
     if course.is_day(name):
-        ahead = next_exercise.path_ahead(course, record) if name == catalog.PATH else course.of_day(name)
-        exercise = next_exercise.of_day(ahead, record, env.lab).exercise
+        candidates = next_exercise.path_ahead(course, record) if name == catalog.PATH else course.of_day(name)
+        exercise = next_exercise.of_day(candidates, record, env.lab).exercise
     else:
         exercise = course.find(name)
     if exercise is None or unmet(exercise, env.lab):
         return None
-    return briefing(env, cases.to_start(sizes.fitted(exercise, env.lab), record))
+    # Adapt the exercise to the lab's nodes, and choose its case, as the start will do.
+    fitted = sizes.fitted(exercise, env.lab)
+    return briefing(env, cases.to_start(fitted, record))
 
 
 def contents(context: Context) -> BookContents:
@@ -136,9 +145,9 @@ def contents(context: Context) -> BookContents:
         )
         for day, title in catalog.TITLES.items()
     ]
-    path = course.of_day(catalog.PATH)
+    beginners_path = course.of_day(catalog.PATH)
     stages: dict[str, list[str]] = {
-        title.text: [exercise.id for exercise in path if exercise.stage == stage]
+        title.text: [exercise.id for exercise in beginners_path if exercise.stage == stage]
         for stage, title in catalog.STAGES.items()
     }
     return BookContents(chapters, stages)

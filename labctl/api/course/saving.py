@@ -53,12 +53,15 @@ def locked(lab: LabHandle, command: str, lock_timeout: float) -> Iterator[None]:
 def work_at_risk(lab: LabHandle, restored: str = "") -> SavedWork | None:
     """Return the saved work that would be lost if a command saved the lab's current work. Changes nothing.
 
-    Front ends ask the student with it. restored: the snapshot that the command restores, if any.
+    A lab keeps only a few snapshots of saved work, so front ends use this to ask the student first.
+    restored: the snapshot that the command restores, if any.
     """
     if not lab.exists or len(saved_work.labels(lab.paths)) < saved_work.KEPT:
         return None
     upcoming = _label_of_current_work(lab)
-    for save in surplus_saves(lab, restored=restored, upcoming=upcoming) if upcoming else ():
+    if upcoming is None:  # the lab holds no work to save
+        return None
+    for save in surplus_saves(lab, restored=restored, upcoming=upcoming):
         if save.is_only_copy:
             label = save.label
             return SavedWork(lab=lab.name, exercise=label.exercise, snapshot=save.name, created=label.created)
@@ -68,12 +71,14 @@ def work_at_risk(lab: LabHandle, restored: str = "") -> SavedWork | None:
 def _label_of_current_work(lab: LabHandle) -> WorkLabel | None:
     """Return the label under which the lab's content would be saved, or None if it holds no work."""
     if in_exam(lab):
-        return WorkLabel(exercise="", created=record.now())
-    known = load_record(lab)
-    if not saved_attempt.is_unfinished(known) or is_untouched(lab, known):
+        return WorkLabel(exercise="", created=record.now())  # an empty id stands for the exam
+    course_progress = load_record(lab)
+    if not saved_attempt.is_unfinished(course_progress) or is_untouched(lab, course_progress):
         return None
-    case = known.cases.get(known.active, "")
-    return WorkLabel(exercise=known.active, case=case, student=known.student, created=record.now())
+    case = course_progress.cases.get(course_progress.active, "")
+    return WorkLabel(
+        exercise=course_progress.active, case=case, student=course_progress.student, created=record.now()
+    )
 
 
 class Replacement:
@@ -85,12 +90,21 @@ class Replacement:
     """
 
     def __init__(self, lab: LabHandle, save: bool | None, restored: str = "") -> None:
-        self._lab, self._was_running, self._active = lab, lab.running, load_record(lab).active
+        """Note what the lab holds now, and whether that is work to save.
+
+        save: None saves the work if there is space, True fails if there is none, and False discards the work.
+        restored: the snapshot that will replace the lab's content, if the student has chosen one.
+        """
+        self._lab = lab
+        self._was_running = lab.running
+        self._active_exercise = load_record(lab).active
         self._restored = restored
         self.label = None if save is False else _label_of_current_work(lab)
         self.saved: str | None = None
-        # Content without a label is kept only for a rollback, so a full disk is no reason to refuse.
-        self._transaction = undo.ContentTransaction(lab.paths, None if save and not self.label else save)
+        if save and self.label is None:
+            # There is no work to save. The content is kept only for a rollback, so a full disk is no error.
+            save = None
+        self._transaction = undo.ContentTransaction(lab.paths, save)
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:
@@ -104,28 +118,33 @@ class Replacement:
                 self._roll_back(error)
                 raise
             finally:
-                self._conclude()
+                self._report_and_prune_saves()
 
     def _begin(self) -> None:
         """Open the transaction that keeps the lab's files, if an exercise or exam is open."""
-        if not (self._active or in_exam(self._lab)):
+        if not (self._active_exercise or in_exam(self._lab)):
             return
         try:
             undo.begin(self._lab.paths)
         except OSError as error:
             if not is_full(error):
                 raise
+            # The disk is full: go on without a rollback, or raise HostLacks if the work must be saved.
             self._transaction.give_up(error.strerror or "")
             return
         if self.label and self._was_running:
             self._save_volatile_state()
 
     def _save_volatile_state(self) -> None:
-        """Do what an orderly power-off does first. If that fails, the work is as after a power failure."""
+        """Save the run-time state that the nodes lose without power, as an orderly power-off does.
+
+        A failure or a timeout is only logged. The saved work is then as after a power failure.
+        """
         lab = self._lab
 
         def save() -> None:
-            resuming.before_power_off(LabHandle(lab.name))  # with the context that the pool can cancel
+            # A new handle uses the worker thread's context, which pool.cancel() can interrupt.
+            resuming.before_power_off(LabHandle(lab.name))
             state = power_off.save_volatile_state(lab.paths, say=log.info, warn=log.info)
             POWER_OFF_FILE.write(lab.paths.undo / lab.paths.power_off.name, state.model_dump())
 
@@ -138,32 +157,42 @@ class Replacement:
                 pool.cancel()
 
     def commit(self) -> None:
-        """Turn the replaced work into a snapshot. After that, a failure no longer brings it back."""
+        """Turn the replaced work into a snapshot, and end the transaction, so that no rollback follows."""
         paths = self._lab.paths
         if self.label and undo.has_content(paths):
             self.saved = saved_work.commit(paths, self.label)
         undo.discard(paths)
 
     def _roll_back(self, error: BaseException) -> None:
-        """Put the previous work back. After an error the lab is also booted; Ctrl-C must end at once."""
+        """Put the previous work back after `error`, and tell the student that it is kept.
+
+        Putting the lab's files back powers the lab off. It is booted again if it was running, except after
+        Ctrl-C or a cancellation, which must end the command at once.
+        """
         lab = self._lab
-        was_open = undo.is_open(lab.paths)
-        is_replaced = undo.roll_back(lab.paths)
-        if not was_open:
+        had_transaction = undo.is_open(lab.paths)
+        were_files_put_back = undo.roll_back(lab.paths)
+        if not had_transaction:
             return
-        kept = (
-            Text("Exercise {id} is still open, with your work.", id=self._active)
-            if self._active
+        message = (
+            Text("Exercise {id} is still open, with your work.", id=self._active_exercise)
+            if self._active_exercise
             else Text("The exam is still open, with your work.")
         )
         is_failure = isinstance(error, Exception) and not isinstance(error, Cancelled)
-        if is_replaced and not (is_failure and self._was_running and self._boot()):
-            kept = Text("{done} To start it again: {command}", done=kept, command=f"labctl up{lab.flag}")
+        is_off = were_files_put_back
+        if is_off and is_failure and self._was_running:
+            has_booted = self._boot()
+            is_off = not has_booted
+        if is_off:
+            message = Text(
+                "{done} To start it again: {command}", done=message, command=f"labctl up{lab.flag}"
+            )
         if not isinstance(error, LabError):
-            lab.context.note(kept)
-        elif is_replaced:
+            lab.context.note(message)
+        elif were_files_put_back:
             advice = Text("With --no-save, its space is freed first.") if error.code in NO_SPACE else ""
-            add_details(error, kept, advice)
+            add_details(error, message, advice)
 
     def _boot(self) -> bool:
         """Start the lab again after a rollback. Returns whether that has worked."""
@@ -178,8 +207,8 @@ class Replacement:
             return False
         return True
 
-    def _conclude(self) -> None:
-        """Say how to return to the saved work, and delete older work beyond the limit."""
+    def _report_and_prune_saves(self) -> None:
+        """Tell the student what has become of their work, and delete older saved work beyond the limit."""
         lab = self._lab
         if self.label and self._transaction.is_discarded:
             lab.context.warn(Text("The disk is full, so the unfinished work was discarded."))
@@ -210,12 +239,15 @@ def _deletion_notice(save: SurplusSave) -> Text:
 def restore_in_course(
     lab: LabHandle, name: str, stages: UpProgress, *, save: bool | None, discard_first: bool
 ) -> tuple[Restored, str | None]:
-    """Restore a snapshot within locked(), and reopen its exercise if it is saved work.
+    """Restore the snapshot `name`, and reopen its exercise if the snapshot is saved work.
 
-    Also returns the name of the snapshot with the work that it has replaced.
+    The caller holds the lab's lock. Returns the restore's result, and the name of the snapshot in which the
+    replaced work was saved, if any.
+    save: None saves that work if there is space, True fails if there is none, and False discards it.
+    discard_first: delete the lab's current files first if there is no space for both them and the snapshot's.
     """
     paths = lab.paths
-    snapshot.load(paths, name)  # a mistyped name must not cost a save
+    snapshot.load(paths, name)  # raises an error for an unknown name, before anything is saved
     label = saved_work.label_of(paths, name)
     attempt = (
         saved_attempt.load(paths, saved_work.attempt_directory(paths, name))
@@ -226,6 +258,7 @@ def restore_in_course(
     replacement = Replacement(lab, save, restored=name)
 
     def commit() -> None:
+        """Reopen the saved attempt and commit, as soon as the snapshot's files are in place."""
         if attempt:
             saved_attempt.reopen(paths, attempt)
             other_labs.release(other_labs.home_of(lab, progress.of_lab(paths)), keep=lab.name)

@@ -24,7 +24,7 @@ def load_record(lab: LabHandle, student: str = "") -> CourseProgress:
     The lab need not exist. student: by default the owner of the active exercise.
     """
     recovery.recover(lab)
-    with suppress_full_disk():  # the old record is then read in place
+    with suppress_full_disk():  # on a full disk, the record is read in its old format
         migration.migrate(lab.paths)
     return progress.load(lab.paths, student).model_copy(update={"lab": lab.name})
 
@@ -37,16 +37,17 @@ def student_of(lab: LabHandle) -> str:
 def load_catalog(
     context: Context, directories: Sequence[Path], only: Iterable[str] = (), *, strict: bool = False
 ) -> catalog.Catalog:
-    """Load the built-in exercises and those in the directories. only: see catalog.load().
+    """Load the built-in exercises and those in a teacher's directories.
 
-    A teacher's invalid files are skipped with a warning; with `strict` they raise BadFile.
+    only: the names that the caller needs. If all are exercise ids, other built-in exercises are not read.
+    strict: raise BadFile for a teacher's invalid file, instead of skipping it with a warning.
     """
-    names = None
-    if directories:  # the tests check the variables of the built-in exercises
+    known_variables = None
+    if directories:  # only a teacher's exercises need a check of their variables; tests cover the others
         from labctl.api.common.exercise_env import variable_names
 
-        names = variable_names()
-    course = catalog.load(directories, variables=names, only=set(filter(None, only)))
+        known_variables = variable_names()
+    course = catalog.load(directories, variables=known_variables, only=set(filter(None, only)))
     if strict and course.broken:
         raise catalog.bad_course(course.broken)
     for mistake in course.broken:
@@ -67,7 +68,8 @@ def active_id(lab: LabHandle, record: CourseProgress) -> str:
     if record.active:
         return record.active
     lab.require_exists()
-    details, fix = Text("`labctl exercise list` shows all exercises."), f"labctl exercise path{lab.flag}"
+    details = Text("`labctl exercise list` shows all exercises.")
+    fix = f"labctl exercise path{lab.flag}"
     for other, state in other_labs.states(lab):
         if state.active and state.owner and state.belongs_to(record.student):
             details = Text("Your exercise {id} is active in lab {lab}.", id=state.active, lab=other.name)
@@ -83,7 +85,7 @@ def active_id(lab: LabHandle, record: CourseProgress) -> str:
 def find_started(
     lab: LabHandle, directories: Sequence[Path], record: CourseProgress, name: str | None = None
 ) -> Exercise:
-    """Return an exercise, by default the active one, in the case in which it was last started here."""
+    """Return an exercise, by default the active one, in the variant ("case") that was last started here."""
     name = name or active_id(lab, record)
     course = load_catalog(lab.context, directories_for(directories, record), only=[name])
     return course.find_started(name, record, lab.description())

@@ -67,8 +67,10 @@ class Course:
         """Return a value that changes with the active exercise or the student's record. It is cheap."""
         working = other_labs.working_lab(self.lab)
         state = progress.of_lab(working.paths)
-        names = filter(None, (state.owner, progress.student_of(progress.of_lab(self.lab.paths))))
-        return revision_of(self.lab.paths.course, working.paths.course, *map(path_of, names))
+        # The student who has started the exercise may differ from the one whose record the caller sees.
+        caller = progress.student_of(progress.of_lab(self.lab.paths))
+        student_names = filter(None, (state.owner, caller))
+        return revision_of(self.lab.paths.course, working.paths.course, *map(path_of, student_names))
 
     @operation
     def offer(
@@ -106,7 +108,8 @@ class Course:
         """Bring the lab to the start of an exercise, or resume it if it is active.
 
         name: an id, a name, "ID/CASE", or a day or "path" for its first unfinished exercise; by default the
-        active exercise.  reset: restart an active exercise; for a day, also clear the day's progress.
+        active exercise.
+        reset: restart an active exercise; for a day, also clear the day's progress.
         other_lab: if this lab cannot run the exercise, create or reuse the lab of this name and start it
         there. A day moves there when this lab can run nothing more of it.
         power_off: if memory is too short for the exercise's lab, power off the student's other labs.
@@ -158,22 +161,23 @@ class Course:
 
     def watch(self, interval: float = 1.0) -> Iterator[results.Grade]:
         """Yield preview() whenever it changes, until no check fails or the context is cancelled."""
-        last = self.preview()
-        yield last
+        last_grade = self.preview()
+        yield last_grade
         with self.context.active():
-            lab, exercise = self._active(last.exercise)
-        while last.failed:
+            lab, exercise = self._active(last_grade.exercise)
+        while last_grade.failed:
             with self.context.active():
                 self.context.cancel.sleep(interval)
                 try:
                     grade = grading.preview(lab, exercise)
                 except ActionFailed:
-                    if lock.holder(lab.name):  # e.g. a restore, which restarts the lab's services
+                    # Another command, such as a restore, may be restarting the lab. Then try again later.
+                    if lock.holder(lab.name):
                         continue
                     raise
-            if grade.checks != last.checks:
+            if grade.checks != last_grade.checks:
                 yield grade
-            last = grade
+            last_grade = grade
 
     @operation
     def check_all(self) -> results.Grade:
@@ -191,13 +195,14 @@ class Course:
         """Reveal one more hint, for a check that fails now, and record that."""
         lab, exercise = self._active()
         self._refuse_in_lesson(exercise)
-        before = hints.revealed(lab.paths, exercise)
-        exhausted = len(before) == len(exercise.hints)
+        shown_before = hints.revealed(lab.paths, exercise)
+        exhausted = len(shown_before) == len(exercise.hints)
         if not exhausted:
             hints.reveal(lab.paths, exercise, _open_points(lab, exercise))
         shown = hints.revealed(lab.paths, exercise)
         result = convert.hints(environment_of(lab), exercise, shown, exhausted=exhausted)
-        if exhausted or shown != before:
+        has_revealed_one = shown != shown_before
+        if exhausted or has_revealed_one:
             return result
         notice = Text(
             "None of the remaining hints is about what is open now. `{check}` says what that is.",
@@ -213,9 +218,10 @@ class Course:
 
     @operation
     def predict(self, choice: int) -> results.ExperimentResult:
-        """Answer the question of the active lesson, inject its fault, and pass it with what was measured.
+        """Answer the active lesson's question, run its experiment, and record the lesson as passed.
 
-        After that, it returns the same result. After an interrupted experiment, it resets the lab first.
+        choice: the number of the predicted outcome. Any prediction passes.
+        The experiment runs only once; later calls return its stored result.
         """
         from labctl.api.course import experiment
 
@@ -235,7 +241,7 @@ class Course:
         with experiment.exclusive(lab):
             notes = attempt_notes.load(lab.paths)
             if notes.observation is None:
-                if notes.prediction:
+                if notes.prediction:  # a prediction without an observation: the experiment was interrupted
                     self.start(exercise.id, reset=True)
                 experiment.run(lab, exercise, exercise.experiment, choice)
             result = convert.experiment_result(environment_of(lab), exercise)
@@ -262,7 +268,10 @@ class Course:
         return results.Solution(lab=lab.name, exercise=exercise.id, executed=run, steps=steps)
 
     def _run_solution(self, env: ExerciseEnv, exercise: Exercise) -> Iterator[results.SolutionStep]:
-        """Run the steps, and yield each with its output. An unprinted one appears only if it had work."""
+        """Run the steps of the reference solution, and yield each with its output.
+
+        A step that the printed solution omits is reported only afterwards, and only if it ran on some node.
+        """
         for step in exercise.solution:
             shown = convert.solution_step(exercise, step, env.variables)
             if step.printed:
@@ -287,22 +296,26 @@ class Course:
         """Review a passed exercise, by default the active one. Raises UsageError (exercise.not_passed)."""
         lab, exercise = self._active(name)
         record = selection.load_record(lab)
-        active = record.active == exercise.id
-        if not active:
+        is_active = record.active == exercise.id
+        if not is_active:  # the active exercise may be another student's, so load the caller's own record
             record = selection.load_record(lab, selection.student_of(lab))
         if not record.of(exercise.id).passed:
             raise UsageError(
                 Text("Exercise {id} has not been passed yet.", id=exercise.id),
-                fix=f"labctl check{lab.flag}" if active else f"labctl exercise {exercise.id}{self.lab.flag}",
+                fix=f"labctl check{lab.flag}"
+                if is_active
+                else f"labctl exercise {exercise.id}{self.lab.flag}",
                 code="exercise.not_passed",
             )
         with connected(lab) as env:
-            history = shell_history.read(env, attempt_notes.beginning(lab.paths)) if active else {}
+            commands_by_node = (
+                shell_history.read(env, attempt_notes.beginning(lab.paths)) if is_active else {}
+            )
         return results.Debrief(
             lab=lab.name,
             exercise=exercise.id,
             title=exercise.title.text,
-            history=history,
+            history=commands_by_node,
             solution=convert.printed_steps(exercise, exercise.solution, env.variables),
             lesson=convert.lesson(exercise, env.fill_text),
         )
@@ -316,48 +329,61 @@ class Course:
         return self._next_steps(lab, record, name or selection.active_id(lab, record))
 
     def _next_steps(self, lab: LabHandle, record: CourseProgress, name: str) -> results.NextSteps:
-        """Suggest the exercise after this one, and list those of its day that need a second lab."""
+        """Suggest what to do after the exercise `name`, which ran in `lab`.
+
+        If the home lab can run nothing more of that day, the result lists the rest, which need a second lab.
+        """
         home = other_labs.home_of(lab, record)
-        resolved = home.resolved()
+        resolved_home = home.resolved()
         course = selection.load_catalog(self.context, selection.directories_for(self.directories, record))
         exercise = course.find(name)
-        course = mirror.usable_part(course, home.paths)
-        record = record.model_copy(update={"active": ""}) if home is not lab else record
-        choice = next_exercise.of_day(course.of_day(exercise.day), record, resolved.lab)
-        complete = choice.exercise is None
-        options = home.flag + "".join(f" --course {shlex.quote(folder)}" for folder in record.folders)
-        target = next_exercise.following(course, record, resolved.lab, exercise)
-        existing = other_labs.candidates(home, record.student)
-        skipped = choice.skipped if complete else ()
+        course = mirror.usable_part(course, home.paths)  # drops exercises whose package mirror is missing
+        if home is not lab:  # the suggestion is for the home lab, in which this exercise is not active
+            record = record.model_copy(update={"active": ""})
+        next_of_day = next_exercise.of_day(course.of_day(exercise.day), record, resolved_home.lab)
+        is_day_complete = next_of_day.exercise is None
+        flags = home.flag + "".join(f" --course {shlex.quote(folder)}" for folder in record.folders)
+        next_day_or_path = next_exercise.following(course, record, resolved_home.lab, exercise)
+        existing_labs = other_labs.candidates(home, record.student)
+        skipped = next_of_day.skipped if is_day_complete else ()
         return results.NextSteps(
             day=exercise.day,
-            day_complete=complete,
-            skipped=convert.unavailable(skipped, resolved, existing, course.exercises),
-            suggestions=[results.Suggestion(target=target, command=f"labctl exercise {target}{options}")]
-            if target
+            day_complete=is_day_complete,
+            skipped=convert.unavailable(skipped, resolved_home, existing_labs, course.exercises),
+            suggestions=[
+                results.Suggestion(
+                    target=next_day_or_path, command=f"labctl exercise {next_day_or_path}{flags}"
+                )
+            ]
+            if next_day_or_path
             else [],
         )
 
     @operation
     def finish(self, *, save: bool | None = None, lock_timeout: float = 0) -> results.Finished:
-        """End the active exercise and undo its changes to the lab. Progress is kept. save: as for start()."""
+        """End the active exercise and undo its changes to the lab. Progress is kept.
+
+        save: by default, unfinished work is saved if there is space. With True, a lack of space raises
+        HostLacks. With False, the work is discarded.
+        """
         from labctl.api.course import saving  # slow to import
 
         working = other_labs.working_lab(self.lab)
         working.require_exists()
         with saving.locked(working, f"labctl finish{working.flag}", lock_timeout):
             lab, exercise = self._active()
-            following = self._next_steps(lab, selection.load_record(lab), exercise.id)
+            next_steps = self._next_steps(lab, selection.load_record(lab), exercise.id)
             replacement = saving.Replacement(lab, save)
             with replacement.running(), connected(lab) as env:
-                attempt.finish(env, lab.paths, exercise, clean_up=replacement.label is None)
-        return results.Finished(lab=lab.name, exercise=exercise.id, next=following, saved=replacement.saved)
+                is_work_saved = replacement.label is not None  # a cleanup would alter the work to be saved
+                attempt.finish(env, lab.paths, exercise, clean_up=not is_work_saved)
+        return results.Finished(lab=lab.name, exercise=exercise.id, next=next_steps, saved=replacement.saved)
 
     @operation
     def progress(self, student: str | None = None) -> results.Export:
         """Return the student's record of every exercise. The lab need not exist.
 
-        student: the name in the export; by default the record's, and for root the host's.
+        student: the name to put into the export. By default it is the student's, or the host name for root.
         """
         record = selection.load_record(self.lab, selection.student_of(self.lab))
         course = selection.load_catalog(self.context, self.directories)
@@ -373,7 +399,7 @@ class Course:
             return
         progress.update(self.lab.paths, lang=code)
         lab = other_labs.working_lab(self.lab).with_context(language=code)
-        if lab.running:
+        if lab.running:  # the advice that the nodes show must change its language, too
             with contextlib.suppress(LabError), lab.context.active(), connected(lab) as env:
                 refresh_advice(env)
 
@@ -399,21 +425,24 @@ class Course:
 
 
 def _open_points(lab: LabHandle, exercise: Exercise) -> list[hints.OpenPoint]:
-    """Return the checks that a hint should help with.
+    """Return the checks that a hint should help with, and the tasks that have no check.
 
-    These fail now, or are proofs that failed in the last full grading. If none does, they are the proofs that
-    have not run yet. If the lab cannot be graded, all checks count, those that last failed first.
+    These checks fail now, or are proofs (checks that disturb the lab) that failed in the last full grading.
+    If none fails, they are the skipped checks. Without a grading, all checks are returned, beginning with
+    those that failed last time.
     """
     marks = None
-    if lab.running and any(hint.tasks or hint.checks for hint in exercise.hints):
+    has_targeted_hints = any(hint.tasks or hint.checks for hint in exercise.hints)
+    if lab.running and has_targeted_hints:
         with contextlib.suppress(ActionFailed):  # a broken lab is no reason to withhold a hint
             marks = grading.preview(lab, exercise).marks
-    failing = progress.load(lab.paths).of(exercise.id).failing
+    failed_last_time = progress.load(lab.paths).of(exercise.id).failing
     points = hints.points_of(exercise)
     if marks is None:
-        return sorted(points, key=lambda point: point.check not in failing)
+        return sorted(points, key=lambda point: point.check not in failed_last_time)
     proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}
-    failed = {point.id for point in marks.points if point.status == "failed"} | proofs.intersection(failing)
+    failed = {point.id for point in marks.points if point.status == "failed"}
+    failed |= proofs.intersection(failed_last_time)
     skipped = {point.id for point in marks.points if point.status == "skipped"}
     open_checks = failed or skipped
     return [point for point in points if point.check in open_checks or not point.check]

@@ -69,13 +69,16 @@ class StartReport:
         self._briefing: results.Briefing | None = None
         self._planned: set[str] = set()
         self._entered: list[str] = []
-        self._failed = ""
+        self._failed_step = ""
         self._advancing = threading.Lock()  # the nodes report their progress from several threads
         self._notice = contextlib.ExitStack()
         self._owns_notice = False
 
     def announce(self, env: ExerciseEnv, exercise: Exercise, steps: Sequence[str]) -> None:
-        """Report the texts and the steps ahead. After a lab was created, another call corrects them."""
+        """Report the exercise's texts, and add `steps` to the planned steps of its start.
+
+        For a lab that is yet to be created the texts are a forecast, which a second call then corrects.
+        """
         from labctl.api.course.reading import briefing  # slow to import
 
         self._briefing = briefing(env, exercise)
@@ -84,7 +87,7 @@ class StartReport:
         self._publish(self._briefing)
 
     def follow(self, event: events.Event) -> None:
-        """Pass an event on to the caller. If its message opens another step, report that step first."""
+        """Pass an event on to the caller. If its message begins a new step, report that step first."""
         if isinstance(event, events.Progress) and self._briefing:
             step = STEP_OPENINGS.get(getattr(event.message, "template", ""))
             with self._advancing:
@@ -96,7 +99,7 @@ class StartReport:
         self._notice.close()
 
     @property
-    def _reached(self) -> str:
+    def _current_step(self) -> str:
         return self._entered[-1] if self._entered else ""
 
     def _advance_to(self, step: str) -> bool:
@@ -105,12 +108,13 @@ class StartReport:
         A step that is past or not planned is ignored, such as a boot while a lab is created.
         """
         order = list(STEP_TITLES)
-        if self._reached and order.index(step) <= order.index(self._reached):
+        if self._current_step and order.index(step) <= order.index(self._current_step):
             return False
-        if step == "undo":
-            self._failed = self._reached
+        if step == "undo":  # a rollback: the current step has failed, and the later ones will not happen
+            self._failed_step = self._current_step
             self._planned = {*self._entered, step}
-        elif step == "save" and not self._reached:  # only its message tells that there is work to save
+        elif step == "save" and not self._current_step:
+            # This step is never planned in advance: that there is work to save shows only when saving begins.
             self._planned.add(step)
         if step not in self._planned:
             return False
@@ -120,11 +124,11 @@ class StartReport:
     def _steps(self) -> list[results.ResetStep]:
         """Return the planned steps, each with its state."""
         names = [name for name in STEP_TITLES if name in self._planned]
-        current = names.index(self._reached) if self._reached else 0
+        current = names.index(self._current_step) if self._current_step else 0
         steps = []
         for index, name in enumerate(names):
             step = results.ResetStep(id=name, title=STEP_TITLES[name], state="todo")
-            if name == self._failed:
+            if name == self._failed_step:
                 step = step.model_copy(update={"state": "failed"})
             elif index <= current:
                 step = step.model_copy(update={"state": "done" if index < current else "current"})
@@ -145,6 +149,10 @@ class StartReport:
             self._write_notice(json.dumps({"pid": os.getpid(), "languages": by_language}))
 
     def _write_notice(self, content: str) -> None:
+        """Write the file from which the web pages learn of this start.
+
+        The first call takes the file's lock. close() then deletes the file and releases the lock.
+        """
         logs = self._home.paths.logs
         if not self._owns_notice:
             self._notice.enter_context(

@@ -16,9 +16,9 @@ from labctl.lab.down import labs
 @operation
 def record(_context: Context, name: str) -> results.Export:
     """Return the student's record of the started exercises. Raises UsageError, BadFile."""
-    found = student.load(student.valid_name(name))
-    known = CourseProgress(lab="", exercises=found.exercises)
-    export = gradebook.export((), known, student=found.student, exams=found.exams)
+    stored = student.load(student.valid_name(name))
+    course_progress = CourseProgress(lab="", exercises=stored.exercises)
+    export = gradebook.export((), course_progress, student=stored.student, exams=stored.exams)
     return results.Export.model_validate(export)
 
 
@@ -51,12 +51,13 @@ def dump(_context: Context, name: str) -> bytes:
 def merge(_context: Context, name: str, dumped: bytes, *, is_source: bool) -> None:
     """Merge a student's record from another host into this host's. No pass is lost. Raises BadFile.
 
-    is_source: the student works on that other host, so its entry wins if both changed in the same second.
-    Otherwise they work on this host, whose labs are then updated with the hints and solutions used.
+    dumped: the other host's record, as dump() returns it.
+    is_source: True if the student works on the other host, whose entry then wins if both changed in the same
+    second. False if they work on this host, whose labs are then updated with the hints and solutions used.
     """
-    other = student.received(dumped)
+    other_record = student.received(dumped)
     student.change(
-        student.valid_name(name), lambda current: current.synchronized(other, other_wins=is_source)
+        student.valid_name(name), lambda current: current.synchronized(other_record, other_wins=is_source)
     )
     if is_source:
         return

@@ -121,29 +121,36 @@ def handout(
     course = load_catalog(context or current(), [*map(Path, courses)])
     groups = {day.id: (*day.core, *day.optional) for day in timetable.days(course)}
     names = names or list(groups)
+    # The path and the lessons can be named, but are not part of the default.
     groups |= {name: course.of_day(name) for name in (catalog.PATH, catalog.LESSONS)}
-    chosen = [
-        exercise for name in names for exercise in (groups[name] if name in groups else [course.find(name)])
-    ]
+    chosen: list[Exercise] = []
+    for name in names:
+        chosen += groups[name] if name in groups else [course.find(name)]
     return handout_of(chosen, family, answers=answers)
 
 
 def handout_of(
     exercises: Sequence[Exercise], family: str, *, answers: bool, with_examples: bool = False
 ) -> Handout:
-    """Return these exercises for printing, each filled in for the lab that labctl offers for it.
+    """Return these exercises for printing, each with the names and addresses of the lab that it needs.
 
-    Raises UsageError for an unknown family.
+    answers: include the hints and solutions. Raises UsageError for an unknown family.
     """
     family = load_family(family.lower()).name
     scenarios = {scenario_of(exercise) for exercise in exercises}
-    variables = {scenario: printed_variables(family, scenario or None) for scenario in scenarios}
-    unique = {exercise.word: sizes.smallest(exercise) for exercise in exercises}.values()
+    variables_by_scenario = {scenario: printed_variables(family, scenario or None) for scenario in scenarios}
+    # An exercise that is listed twice is printed once, in its version with the fewest nodes.
+    unique_exercises = {exercise.word: sizes.smallest(exercise) for exercise in exercises}.values()
     return Handout(
         family=family,
         sheets=[
-            _sheet(exercise, variables[scenario_of(exercise)], answers=answers, with_examples=with_examples)
-            for exercise in unique
+            _sheet(
+                exercise,
+                variables_by_scenario[scenario_of(exercise)],
+                answers=answers,
+                with_examples=with_examples,
+            )
+            for exercise in unique_exercises
         ],
     )
 
@@ -167,6 +174,7 @@ def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> Exer
     if name not in course.ids:
         return None
     exercise = course.find(name)
+    # Use the version of the exercise that fits the lab's nodes, or the smallest if the lab cannot run it.
     exercise = sizes.smallest(exercise) if unmet(exercise, lab) else sizes.fitted(exercise, lab)
     variables = _with_cases(exercise, described_variables(lab))
     points: dict[str, str] = {
@@ -211,12 +219,13 @@ def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool, w
     def steps(source: Iterable[ExplainedStep]) -> list[results.SolutionStep]:
         return convert.printed_steps(exercise, source, variables)
 
-    lesson, modes = convert.lesson(exercise, text), ("any", "vm" if needs_vms(exercise) else "container")
+    debrief = convert.lesson(exercise, text)
+    note_modes = ("any", "vm" if needs_vms(exercise) else "container")
     answer_key = Answers(
         hints=[text(hint.text) for hint in exercise.hints],
         solution=steps(exercise.solution),
         cases={name: steps(case.solution) for name, case in exercise.cases.items() if case.solution},
-        lesson=lesson,
+        lesson=debrief,
         choice=exercise.experiment.answer if exercise.experiment else None,
     )
     return Sheet(
@@ -226,9 +235,9 @@ def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool, w
         nodes=list(exercise.nodes),
         aim=text(exercise.aim.text),
         tasks=[text(task.text) for task in exercise.tasks],
-        notes=[text(note.text.text) for note in exercise.notes if note.mode in modes],
+        notes=[text(note.text.text) for note in exercise.notes if note.mode in note_modes],
         choices=[text(choice.text) for choice in exercise.experiment.choices] if exercise.experiment else [],
-        question=lesson.question if lesson else None,
+        question=debrief.question if debrief else None,
         needs=_needs(exercise),
         links=list(exercise.links),
         has_example=bool(exercise.worked_example),

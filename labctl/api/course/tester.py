@@ -49,14 +49,18 @@ class LabChoice(LabOptions):
         needed = needs.options_for(exercise, self._default_lab)
         if self.mode == "vm":
             given |= needs.MACHINES
-            # All exercises share one lab, of the lab file's size.
+            # Drop the exercise's own memory size, and its node count unless it needs more than the default,
+            # so that the exercises can share one lab of VMs.
             needed.pop("vm_memory", None)
             if int(needed.get("nodes", 0)) <= len(self._default_lab.nodes):
                 needed.pop("nodes", None)
         return given | needed
 
     def obstacle(self, exercise: Exercise, family: str | None = None) -> str:
-        """Return why the exercise cannot run with these options, or "". family: the one that `auto` chose."""
+        """Return why the exercise cannot run with these options, or "" if it can.
+
+        family: the family of the lab, if it is known by now; it replaces the option, which may be `auto`.
+        """
         if self.mode == "container" and needs.needs_vms(exercise):
             return Text("It needs virtual machines.")
         if self.storage == "none" and "block" in exercise.needs:
@@ -92,7 +96,7 @@ class ExerciseTester:
         self._lab = lab.with_context(student=STUDENT, students_dir=lab.paths.logs / "students")
         self._temporary = TemporaryLab(self._lab)
         self._baselines: dict[str, Fingerprint] = {}
-        self._examples: set[str] = set()
+        self._examples_run: set[str] = set()
 
     def __enter__(self) -> Self:
         return self
@@ -106,10 +110,11 @@ class ExerciseTester:
         options = self._choice.options_for(exercise)
         try:
             if options.get("mode") == "vm" and self._choice.mode != "vm":
-                vm_needs.require()  # `up` would install QEMU, which the user has not asked for
+                # Only the exercise asks for VMs. Fail if QEMU is missing, instead of letting `up` install it.
+                vm_needs.require()
             is_new = self._temporary.provide(options, until=STARTS[exercise.start].value)
         except LabError as error:
-            if self._lab.name in error.fix:  # the lab will be gone when the user reads it
+            if self._lab.name in error.fix:  # the temporary lab will be gone when the user reads the fix
                 error.fix = ""
             raise
         if is_new:
@@ -135,37 +140,43 @@ class ExerciseTester:
         return self._run(exercise, partial(self._example_clauses, record=True))
 
     def _run(self, exercise: Exercise, clauses: Callable[[Exercise], list[Clause]]) -> TestedExercise:
-        """Provide the lab, and verify the clauses of the fitted exercise until one fails."""
+        """Provide the lab, and run the steps of an exercise's test until one fails.
+
+        clauses: returns these steps. It gets the exercise as adapted to the lab's nodes.
+        """
         if reason := self._choice.obstacle(exercise):
             return TestedExercise(id=exercise.word, status="skipped", message=reason)
         steps: list[TestedStep] = []
-        starting = Clause("lab", Text("preparing the lab"), partial(self.provide_lab, exercise))
-        error = self._verify(exercise, starting, steps)
+        lab_clause = Clause("lab", Text("preparing the lab"), partial(self.provide_lab, exercise))
+        error = self._verify(exercise, lab_clause, steps)
         result = TestedExercise(id=exercise.word, status="passed", message=exercise.title.text)
         if error is None:
             family = self._lab.description().family
             result = result.model_copy(update={"lab": self._lab.name, "family": family})
-            if reason := self._choice.obstacle(exercise, family):
+            if reason := self._choice.obstacle(exercise, family):  # again, now that the family is known
                 return result.model_copy(update={"status": "skipped", "message": reason})
             if refusal := mirror_refusal(self._lab, exercise):
                 return result.model_copy(update={"status": "skipped", "message": refusal.message})
             fitted = sizes.fitted(exercise, self._lab.description())
-            errors = (self._verify(exercise, clause, steps) for clause in clauses(fitted))
-            error = next(filter(None, errors), None)
+            for clause in clauses(fitted):
+                error = self._verify(exercise, clause, steps)
+                if error is not None:
+                    break
         seconds = round(sum(step.seconds for step in steps), 1)
         journal = self._save_journals(exercise)
         result = result.model_copy(update={"steps": steps, "seconds": seconds, "journal": journal})
         return result if error is None else _failed(result, error)
 
     def _example_clauses(self, exercise: Exercise, *, record: bool) -> list[Clause]:
-        """Return the step that runs the exercise's worked example, if it has one that has not run yet.
+        """Return the step that runs the exercise's worked example, or no step if it has none.
 
-        An example that several exercises share is tested with the first of them.
+        An example that several exercises share is tested only with the first of them.
+        record: run the example in any case, and save its output.
         """
         name = exercise.worked_example
-        if name is None or (name in self._examples and not record):
+        if name is None or (name in self._examples_run and not record):
             return []
-        self._examples.add(name)
+        self._examples_run.add(name)
         run = partial(examples.run, self._lab, exercise, name, record=record)
         return [Clause("example", Text("running the worked example {name}", name=name), run)]
 
@@ -173,7 +184,8 @@ class ExerciseTester:
         """Run one step of a test, append its result to `steps`, and return its error, if any."""
         self.context.stage(exercise.word)
         self.context.say(clause.title)
-        began, failure = time.monotonic(), None
+        began = time.monotonic()
+        failure: LabError | None = None
         try:
             clause.verify()
         except Cancelled:
@@ -186,9 +198,9 @@ class ExerciseTester:
         return failure
 
     def _save_journals(self, exercise: Exercise) -> str | None:
-        """Save the nodes' journals before the next exercise resets them.
+        """Save the nodes' journals, which the reset for the next exercise would discard.
 
-        Returns the file, or None on failure.
+        Returns the file's path, or None if they could not be saved.
         """
         path = self._journals / f"{exercise.word.replace('/', '-')}.log"
         try:
@@ -207,14 +219,14 @@ class ExerciseTester:
 def _failed(result: TestedExercise, error: LabError) -> TestedExercise:
     """Return the result as failed in its last step, with this error."""
     step = result.steps[-1]
-    # The advice of a later step names the temporary lab, which will be gone.
-    own_fix = step.id == "lab"
+    # Only the fix for a lab that did not start is useful. Others name the temporary lab, which will be gone.
+    is_fix_useful = step.id == "lab"
     return result.model_copy(
         update={
             "status": "failed",
             "message": Text("{step}: {message}", step=step.title, message=error.message),
             "details": error.details,
-            "fix": error.fix if own_fix else "",
+            "fix": error.fix if is_fix_useful else "",
             "code": error.code,
         }
     )

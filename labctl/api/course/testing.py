@@ -43,21 +43,30 @@ def run_tests(
 ) -> ExerciseTestReport:
     """Test exercises in temporary labs. The context receives an ExerciseTested event for each.
 
+    names: exercises, days or cases; by default all in `directories`, or else the built-in course.
     record: run only their worked examples, and save the output beside the examples' files.
+    family, mode, storage: the options of `up` for the labs.
+    journals: the directory for the nodes' journals.
+    junit: a file for the report as JUnit XML.
     Raises UsageError, BadFile, and the errors of `up` if the first lab cannot be started.
     """
     began = time.monotonic()
     folders = [Path(directory) for directory in directories]
     names = list(names)
     output_file.require_paths(junit, inputs=[*names, *folders])
-    choice = LabChoice.checked(family=family, mode=mode, storage=storage)
+    lab_choice = LabChoice.checked(family=family, mode=mode, storage=storage)
     chosen = select(names, folders)
-    exercises = _by_lab(_to_record(chosen, only_added=bool(folders)) if record else chosen, choice)
-    target = _given_directory(Path(journals)) if journals else _default_directory()
+    if record:
+        chosen = _one_per_example(chosen, only_added=bool(folders))
+    exercises = _sorted_by_lab(chosen, lab_choice)
+    journal_directory = _given_directory(Path(journals)) if journals else _default_directory()
     results = []
-    with ExerciseTester(context, choice, target, folders) as tester:
-        if first := next((exercise for exercise in exercises if not choice.obstacle(exercise)), None):
-            tester.provide_lab(first)  # a host that cannot run a lab is not the exercises' fault
+    with ExerciseTester(context, lab_choice, journal_directory, folders) as tester:
+        if first_runnable := next(
+            (exercise for exercise in exercises if not lab_choice.obstacle(exercise)), None
+        ):
+            # Start the first lab outside the tests: if the host cannot run labs, that is no failed exercise.
+            tester.provide_lab(first_runnable)
         for exercise in exercises:
             result = tester.record_example(exercise) if record else tester.test(exercise, depth)
             results.append(result)
@@ -68,7 +77,7 @@ def run_tests(
         failed=counts["failed"],
         skipped=counts["skipped"],
         seconds=round(time.monotonic() - began, 1),
-        journals=str(target) if any(result.journal for result in results) else None,
+        journals=str(journal_directory) if any(result.journal for result in results) else None,
         exercises=results,
     )
     if junit:
@@ -79,7 +88,7 @@ def run_tests(
 def select(names: Sequence[str], directories: Sequence[Path] = ()) -> list[Exercise]:
     """Return the named exercises, days and cases, once in each variant. Raises UsageError, BadFile.
 
-    Without names, these are the exercises in the directories, or without those the built-in course.
+    Without names, it returns all exercises in the directories, or the built-in course if none are given.
     """
     course = load_catalog(current(), directories, strict=True)  # a skipped file would seem to have passed
     chosen: list[Exercise] = []
@@ -93,17 +102,23 @@ def select(names: Sequence[str], directories: Sequence[Path] = ()) -> list[Exerc
             fix=Text("Correct --course or LABCTL_COURSE."),
             code="course.empty",
         )
-    return list({variant.word: variant for exercise in chosen for variant in exercise.variants()}.values())
+    # A variant's `word` is its id with its case, so the dictionary drops repetitions.
+    variants = {variant.word: variant for exercise in chosen for variant in exercise.variants()}
+    return list(variants.values())
 
 
-def _to_record(exercises: Sequence[Exercise], *, only_added: bool) -> list[Exercise]:
-    """Select one exercise for each worked example. only_added: leave out the built-in examples."""
+def _one_per_example(exercises: Sequence[Exercise], *, only_added: bool) -> list[Exercise]:
+    """Select one exercise for each worked example, so that each example is recorded once.
+
+    only_added: consider only the examples that a teacher's directory adds, and not the built-in ones.
+    """
     by_example: dict[str, Exercise] = {}
     for exercise in exercises:
-        name, directory = exercise.worked_example, exercise.directory
-        is_added = directory is not None and name in worked_example.paths_by_name(directory)
-        if name and (is_added or not only_added):
-            by_example.setdefault(name, exercise)
+        example = exercise.worked_example
+        directory = exercise.directory  # None for a built-in exercise
+        is_teachers_example = directory is not None and example in worked_example.paths_by_name(directory)
+        if example and (is_teachers_example or not only_added):
+            by_example.setdefault(example, exercise)
     if not by_example:
         raise UsageError(
             Text("None of these exercises has a worked example to record."),
@@ -113,14 +128,18 @@ def _to_record(exercises: Sequence[Exercise], *, only_added: bool) -> list[Exerc
     return list(by_example.values())
 
 
-def _by_lab(exercises: Sequence[Exercise], choice: LabChoice) -> list[Exercise]:
+def _sorted_by_lab(exercises: Sequence[Exercise], choice: LabChoice) -> list[Exercise]:
     """Sort exercises so that those which can share a lab follow each other. The slow VMs come last."""
-    labs = {exercise.word: choice.options_for(exercise) for exercise in exercises}
-    order = list(labs.values())
-    return sorted(
-        exercises,
-        key=lambda exercise: (labs[exercise.word].get("mode") == "vm", order.index(labs[exercise.word])),
-    )
+    options_by_exercise = {exercise.word: choice.options_for(exercise) for exercise in exercises}
+    all_options = list(options_by_exercise.values())
+
+    def sort_key(exercise: Exercise) -> tuple[bool, int]:
+        options = options_by_exercise[exercise.word]
+        needs_vms = options.get("mode") == "vm"
+        first_use = all_options.index(options)  # the same for all exercises whose labs have equal options
+        return needs_vms, first_use
+
+    return sorted(exercises, key=sort_key)
 
 
 def _given_directory(path: Path) -> Path:

@@ -40,7 +40,7 @@ def _unfinished_exercises(lab: LabHandle) -> list[str]:
     """Return the ids of the unfinished exercises, the active one first. Raises UsageError, BadFile."""
     record = selection.load_record(lab)
     active = [record.active] if is_unfinished(record) else []
-    saved = [label.exercise for label in _unpassed(lab).values()]
+    saved = [label.exercise for label in _unpassed_saves(lab).values()]
     return list(dict.fromkeys([*active, *saved]))
 
 
@@ -49,7 +49,8 @@ def to_continue(lab: LabHandle, exercise: Exercise, student: str) -> results.Sav
     record = selection.load_record(lab, student)
     if record.active == exercise.id and record.belongs_to(student):
         return None
-    for name, label in reversed(_unpassed(lab).items()):
+    for name, label in reversed(_unpassed_saves(lab).items()):
+        # If no particular case of the exercise is asked for, the work on any case will do.
         is_wanted = label.exercise == exercise.id and exercise.case in ("", label.case)
         if is_wanted and _belongs_to(label, student):
             return results.SavedWork(lab=lab.name, exercise=exercise.id, snapshot=name, created=label.created)
@@ -59,26 +60,30 @@ def to_continue(lab: LabHandle, exercise: Exercise, student: str) -> results.Sav
 def saved_exercises(home: LabHandle, exercises: Iterable[Exercise], description: LabSpec | None) -> set[str]:
     """Return the ids of the exercises that the student can continue from saved work.
 
-    description: of the home lab, if it exists. An exercise that this lab cannot run is saved in a second lab.
+    Work in another lab counts only for the exercises that the home lab cannot run.
+    description: the home lab's description; None if that lab does not exist.
     """
     student = selection.student_of(home)
 
     def saved_in(lab: LabHandle) -> set[str]:
-        return {label.exercise for label in _unpassed(lab).values() if _belongs_to(label, student)}
+        return {label.exercise for label in _unpassed_saves(lab).values() if _belongs_to(label, student)}
 
     saved = saved_in(home)
-    elsewhere = {exercise.id for exercise in exercises if description and needs.unmet(exercise, description)}
+    need_second_lab = {
+        exercise.id for exercise in exercises if description and needs.unmet(exercise, description)
+    }
     for other, state in other_labs.states(home):
         if state.belongs_to(student):
-            saved |= saved_in(other) & elsewhere
+            saved |= saved_in(other) & need_second_lab
     return saved
 
 
 def surplus_saves(lab: LabHandle, *, restored: str, upcoming: WorkLabel | None = None) -> list[SurplusSave]:
-    """Return the saved work that exceeds the lab's limit.
+    """Return the snapshots of saved work that must be deleted to stay within the lab's limit.
 
+    The first to go are those of exercises that were passed since, and the one named `restored`.
     restored: the snapshot to which the lab returns, or "". The lab itself then holds that work.
-    upcoming: the label of work that is about to be saved, and so needs a place as well.
+    upcoming: the label of work that is about to be saved, and so counts against the limit as well.
     """
     saved = saved_work.labels(lab.paths)
     obsolete = [name for name, label in saved.items() if _is_passed_since(label)]
@@ -91,7 +96,7 @@ def _belongs_to(label: WorkLabel, student: str) -> bool:
     return students.key(label.student) == students.key(student)
 
 
-def _unpassed(lab: LabHandle) -> dict[str, WorkLabel]:
+def _unpassed_saves(lab: LabHandle) -> dict[str, WorkLabel]:
     """Return the saved work on exercises that its student has not passed since, oldest first."""
     labels = saved_work.labels(lab.paths)
     return {name: label for name, label in labels.items() if label.exercise and not _is_passed_since(label)}

@@ -26,23 +26,29 @@ INSPECTION_SECONDS = 15.0  # a lab is often reset because it hangs
 
 
 def is_untouched(lab: LabHandle, record: CourseProgress) -> bool:
-    """Whether the lab is still as the start of the active exercise has left it. Never raises LabError."""
+    """Return whether the lab is unchanged since the start of the active exercise. Never raises LabError.
+
+    A lab that is off cannot be inspected, and counts as changed.
+    """
     if not lab.running:
         return False
-    # A new handle has the thread's own context, which the pool can cancel.
-    with ThreadPool(1) as pool:
+    with ThreadPool(1) as pool:  # in a thread, so that a lab that hangs can be given up after a timeout
         try:
+            # A new handle uses the worker thread's context, which pool.cancel() can interrupt.
             inspection = pool.submit(lambda: _first_change(LabHandle(lab.name), record))
             change = inspection.result(Deadline(INSPECTION_SECONDS, lab.resolved()).remaining)
         except (TimeoutError, LabError, OSError) as error:
             pool.cancel()
-            change = repr(error)
+            change = repr(error)  # in doubt, assume a change, so that no work is lost
     log.info("first change in %s: %s", record.active, change or "none")
     return not change
 
 
 def _first_change(lab: LabHandle, record: CourseProgress) -> str:
-    """Describe one change for the log, or return "" if there is none. The cheapest tests come first."""
+    """Describe one change since the exercise's start, or return "" if there is none.
+
+    The cheapest tests come first.
+    """
     if change := _change_on_host(lab):
         return change
     with connected(lab) as env:
@@ -55,12 +61,16 @@ def _first_change(lab: LabHandle, record: CourseProgress) -> str:
 
 
 def _change_on_host(lab: LabHandle) -> str:
-    """Look for work that the nodes do not show: snapshots and the content of the shared disks."""
+    """Describe work that the nodes do not show, or return "" if there is none.
+
+    That is a reopened attempt, a snapshot that the student has taken, or a write to a shared disk.
+    """
     paths = lab.paths
-    if attempt_notes.load(paths).began:
+    if attempt_notes.load(paths).began:  # only a reopened attempt has this field set
         return "the attempt was reopened from saved work"
     started = paths.prepared.stat().st_mtime  # the last step of a start writes this file
-    for name in set(snapshot.names(paths)) - set(saved_work.labels(paths)):
+    ordinary_snapshots = set(snapshot.names(paths)) - set(saved_work.labels(paths))
+    for name in ordinary_snapshots:
         if (snapshot.folder(paths, name) / snapshot.META).stat().st_mtime > started:
             return f"snapshot {name}"
     for disk in paths.disks.glob("*"):

@@ -15,7 +15,9 @@ from labctl.course.records.student import StudentRecord
 
 def of_open(lab: LabHandle, exam: OpenExam) -> ExamStatus:
     """Return the status of an exam that is open in the lab, with its tasks and the time left."""
-    paper, fill, now = exam.paper, environment_of(lab).fill_text, time.time()
+    paper = exam.paper
+    fill_variables = environment_of(lab).fill_text
+    now = time.time()
     return ExamStatus(
         lab=lab.name,
         student=exam.student,
@@ -24,14 +26,14 @@ def of_open(lab: LabHandle, exam: OpenExam) -> ExamStatus:
         seconds_left=math.ceil(exam.sitting.seconds_left(now)),
         handed_in=exam.handed_in,
         title=paper.title.text,
-        intro=fill(paper.intro.text),
+        intro=fill_variables(paper.intro.text),
         nodes=list(paper.nodes),
         tasks=[
             PaperTask(
                 number=number,
                 id=task.id,
                 objective=task.objective,
-                text=fill(task.text.text),
+                text=fill_variables(task.text.text),
                 total=task.total,
             )
             for number, task in enumerate(paper.tasks, start=1)
@@ -40,30 +42,37 @@ def of_open(lab: LabHandle, exam: OpenExam) -> ExamStatus:
 
 
 def of_record(lab: LabHandle, record: StudentRecord) -> ExamStatus:
-    """Return the status if no exam is open: of the last sitting in this lab, or else the last graded one."""
-    here = [sitting for sitting in record.exams if sitting.lab == lab.name]
-    sittings = here or [sitting for sitting in record.exams if sitting.submitted]
+    """Return the exam status of a lab in which no exam is open.
+
+    It describes the student's last sitting in this lab, or else their last graded one in any lab.
+    """
+    in_this_lab = [sitting for sitting in record.exams if sitting.lab == lab.name]
+    sittings = in_this_lab or [sitting for sitting in record.exams if sitting.submitted]
     if not sittings:
         return ExamStatus(lab=lab.name, student=record.student, state="none")
     sitting = sittings[-1]
     if sitting.submitted:
         return _graded(lab, record, sitting)
-    # The sitting has no result, and its exam is no longer in the lab, so that lab was removed.
-    left = math.ceil(sitting.seconds_left(time.time()))
+    # The sitting was never graded, yet its exam is no longer open. So the lab was removed during the exam.
+    seconds_left = math.ceil(sitting.seconds_left(time.time()))
     return ExamStatus(
         lab=lab.name,
         student=record.student,
-        state="interrupted" if left else "abandoned",
+        state="interrupted" if seconds_left else "abandoned",
         sitting=sitting,
-        seconds_left=left,
+        seconds_left=seconds_left,
         title=sitting.exam,
     )
 
 
 def _graded(lab: LabHandle, record: StudentRecord, sitting: Sitting) -> ExamStatus:
-    """Return the status of a graded sitting. Only the student's latest result lists its tasks."""
+    """Return the status of a graded sitting.
+
+    The record keeps a review, with the texts of the tasks, only for the latest result. So the status of an
+    older sitting lists no tasks.
+    """
     review = record.review if record.review and record.review.started == sitting.started else None
-    titles = {name: title.text for name, title in review.objectives.items()} if review else {}
+    objective_titles = {name: title.text for name, title in review.objectives.items()} if review else {}
     return ExamStatus(
         lab=lab.name,
         student=record.student,
@@ -84,7 +93,7 @@ def _graded(lab: LabHandle, record: StudentRecord, sitting: Sitting) -> ExamStat
             if (score := sitting.tasks.get(task.id))
         ],
         objectives=[
-            ObjectiveScore(id=name, title=titles.get(name, name), **dict(score))
+            ObjectiveScore(id=name, title=objective_titles.get(name, name), **dict(score))
             for name, score in sitting.objectives.items()
         ],
     )

@@ -41,14 +41,18 @@ QUEUE_SECONDS = 4 * 3600.0
 
 
 def hand_in(lab: LabHandle, exam: OpenExam, at: float, *, lock_timeout: float) -> None:
-    """End the work on the exam, and leave its nodes off until submit() grades it. Raises LabError."""
+    """End the work on the exam, and leave its nodes off until submit() grades it. Raises LabError.
+
+    at: the time of the submission, in seconds since the epoch.
+    """
     exam = exam.submitted_at(at)
     open_exam.save(lab.paths, exam)  # first, so that an interruption makes no student late
     _save_work(lab, exam, lock_timeout)
     if lab.running:
         with connected(lab) as env:
             # With a snapshot, the grading restores the disks anyway, so the power can simply be cut.
-            _power_off(lab, env, exam.paper, clean=exam.snapshot not in env.control.snapshots())
+            has_snapshot = exam.snapshot in env.control.snapshots()
+            _power_off(lab, env, exam.paper, clean=not has_snapshot)
 
 
 def _save_work(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
@@ -80,7 +84,8 @@ def _restore_submitted_work(lab: LabHandle, exam: OpenExam, lock_timeout: float)
         try:
             control.restore_snapshot(exam.snapshot, discard_first=True)
         except ActionFailed:
-            # Once the files are back, a cluster that does not start is for the checks to report.
+            # The error is ignored if this restore has put the files back, and only the start has failed. The
+            # checks will report a cluster that does not start.
             last_restored, seconds_ago = control.restored()
             are_files_back = last_restored == exam.snapshot and seconds_ago <= time.monotonic() - began
             if not are_files_back:
@@ -92,13 +97,16 @@ def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
 
     Raises LabError. The exam then stays open, and the next call grades the same submission.
     """
-    submitted, paper = epoch(exam.handed_in) if exam.handed_in else time.time(), exam.paper
+    submission_time = epoch(exam.handed_in) if exam.handed_in else time.time()
+    paper = exam.paper
     if exam.handed_in:
         _restore_submitted_work(lab, exam, lock_timeout)
     lab.require_running()
     if not exam.handed_in:
-        exam = exam.submitted_at(submitted)
-        _save_work(lab, exam, lock_timeout)  # first, so that Ctrl-C gains no time
+        exam = exam.submitted_at(submission_time)
+        # The work is saved before the submission is stored. Otherwise a student could press Ctrl-C in
+        # between, and keep working on an exam that counts as submitted in time.
+        _save_work(lab, exam, lock_timeout)
         lab.context.cancel.check()
         open_exam.save(lab.paths, exam)
     faults.heal(lab)
@@ -109,7 +117,7 @@ def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
     ):
         with internal_failures.watching(lab.paths) as watch:
             internal_failures.check()
-            lost = _reboot_and_grade(lab, env, exam)
+            losses = _reboot_and_grade(lab, env, exam)
         if failure := watch.failure():
             raise ActionFailed(
                 Text("The exam could not be judged, because of an error in labctl. It stays open."),
@@ -117,36 +125,40 @@ def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
                 fix=f"labctl up{lab.flag} && {command}",
                 code="exam.not_judged",
             )
-        result = scoring.graded(exam.sitting, paper, lost, submitted)
-        open_exam.close(lab.paths, exam.student, result, scoring.review(result, paper, lost, env.fill_text))
-    with contextlib.suppress(LabError):  # it only takes up space
+        result = scoring.graded(exam.sitting, paper, losses, submission_time)
+        open_exam.close(lab.paths, exam.student, result, scoring.review(result, paper, losses, env.fill_text))
+    with contextlib.suppress(LabError):  # a snapshot that is left over only takes up space
         env.control.delete_snapshot(exam.snapshot)
 
 
 def _reboot_and_grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
-    """Reboot all of the exam's nodes, and return the losses of the grading that follows."""
-    paper, context = exam.paper, lab.context
+    """Reboot all of the exam's nodes, grade them, and return the checks that have lost points."""
+    paper = exam.paper
     with contextlib.ExitStack() as slot:
-        with journal.excluded(env, paper.as_exercise()):
+        with journal.excluded(env, paper.as_exercise()):  # the reboot's events are not the student's work
             with _powered_off(lab, env, paper):
-                # The nodes wait for a slot while they are off, and keep it until they are graded.
+                # The host runs only a few gradings at once. Wait for a slot while the nodes are off, and keep
+                # it until the grading ends. The nodes boot when this block is left.
                 slot.enter_context(_grading_slot(lab))
-                context.stage(Text("booting the nodes"))
+                lab.context.stage(Text("booting the nodes"))
             in_parallel(lambda node: _await_boot(lab, env, node), paper.nodes)
         return _grade(lab, env, exam)
 
 
 def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
-    """Grade the rebooted nodes in three phases, and return the losses.
+    """Grade the rebooted nodes in three phases, and return the checks that have lost points.
 
-    The checks of `at_boot` come first. After the exam's `recover` steps follow the checks that have a repair,
-    and then all others.
+    1. The checks of `at_boot` run, which test what has survived the reboot.
+    2. The exam's `recover` steps run, and then the checks whose failure labctl repairs, so that one mistake
+       does not also fail later tasks.
+    3. All other checks run.
     """
-    paper, lost = exam.paper.with_actual(), list(exam.lost_at_boot)
+    paper = exam.paper.with_actual()  # for now, with the names that the tasks ask for
+    all_losses = list(exam.lost_at_boot)  # from an earlier grading that was interrupted
 
     def judge(exercise: Exercise) -> list[PointResult]:
         results = grade(env, exercise, say=lab.context.say)
-        # Checks take an interruption or the end of the lab for a failure, which must not become a result.
+        # Checks also fail after an interruption or if the lab has stopped, which must not cost points.
         lab.context.cancel.check()
         lab.require_running()
         for result in results:
@@ -159,8 +171,8 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
     def store_losses(results: list[PointResult]) -> None:
         """Store the losses before their faults are repaired, in case there is no snapshot to return to."""
         if losses := list(scoring.losses(paper, results)):
-            lost.extend(losses)
-            open_exam.save(lab.paths, exam.model_copy(update={"lost_at_boot": tuple(lost)}))
+            all_losses.extend(losses)
+            open_exam.save(lab.paths, exam.model_copy(update={"lost_at_boot": tuple(all_losses)}))
 
     lab.context.stage(Text("grading what has survived the reboot"))
     store_losses(judge(paper.as_exercise(at_boot=True)))
@@ -172,8 +184,8 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
     paper_as_built = as_built(env, exam.paper)
     for results in judge_and_repair(env, paper_as_built, judge):
         store_losses(results)
-    lost.extend(scoring.losses(paper, judge(paper_as_built.as_exercise(at_boot=False))))
-    return scoring.charged(paper, lost)
+    all_losses.extend(scoring.losses(paper, judge(paper_as_built.as_exercise(at_boot=False))))
+    return scoring.charged(paper, all_losses)
 
 
 def _power_off(lab: LabHandle, env: ExerciseEnv, paper: Exam, *, clean: bool = True) -> None:
@@ -197,7 +209,8 @@ def _power_off(lab: LabHandle, env: ExerciseEnv, paper: Exam, *, clean: bool = T
     for nodes in filter(None, (paper.nodes, paper.servers)):
         if clean:
             in_parallel(shut_down, nodes)
-        for node in nodes:  # after all shutdowns, during which one may have been fenced and started again
+        # Cut the power only after all shutdowns: during those, fencing may have started a node again.
+        for node in nodes:
             switch(lab.paths, "off", node)
 
 
@@ -237,6 +250,7 @@ def _grading_slot(lab: LabHandle) -> Iterator[None]:
     with contextlib.ExitStack() as stack:
 
         def take() -> bool:
+            """Try to lock the file of any slot, and return whether one was free."""
             for path in (state_root() / f".grading-{number}.lock" for number in range(count)):
                 with contextlib.suppress(TimedOut):
                     stack.enter_context(files.locked(path, what, timeout=0))

@@ -83,7 +83,8 @@ class LabExam:
         seed: selects the paper; random by default.
         minutes: replaces the exam's duration.
         reset: prepare the open exam's nodes again. Its paper and its clock stay.
-        save: as for Course.start().
+        save: by default, the unfinished work that this replaces is saved if there is space. With True, a lack
+        of space raises HostLacks. With False, the work is discarded.
         """
         require_valid(seed, minutes)
         with self._exclusive(lock_timeout):
@@ -91,12 +92,13 @@ class LabExam:
             if current is None:
                 self._begin_or_continue(file, seed, minutes, save, lock_timeout)
             else:
-                name = read_exam(file, self.directories).id if file else current.paper.id
-                if not _is_asked_for(current.sitting, name, seed, minutes):
+                exam_id = read_exam(file, self.directories).id if file else current.paper.id
+                if not _is_asked_for(current.sitting, exam_id, seed, minutes):
                     raise self._in_progress(current.sitting)
                 if reset:
                     refuse_after_submission(self.lab)
                     self._prepare(current.paper, current.student, save, lock_timeout)
+                    # The points that an interrupted grading has deducted do not apply to the fresh nodes.
                     open_exam.save(self.lab.paths, current.model_copy(update={"lost_at_boot": ()}))
         return self.status()
 
@@ -111,22 +113,29 @@ class LabExam:
         save: bool | None = None,
         lock_timeout: float = 0,
     ) -> None:
-        """Start an exam for a teacher, in place of the student's own.
+        """Start an exam that a teacher has assigned. It replaces any exam that the student has started.
 
-        A student who has had this exam keeps their work or result, unless `again` is set.
+        A student to whom this exam was assigned before keeps their work or result. If their lab was removed
+        while the clock still runs, that sitting continues.
+        again: start a new sitting even for such a student.
         """
         require_valid(seed, minutes)
         with self._exclusive(lock_timeout):
             sittings = students.load(selection.student_of(self.lab)).exams
-            earlier = [sitting for sitting in sittings if sitting.assigned and sitting.exam == exam.id]
-            if again or not earlier:
+            earlier_assignments = [
+                sitting for sitting in sittings if sitting.assigned and sitting.exam == exam.id
+            ]
+            if again or not earlier_assignments:
                 self._begin(exam, seed, minutes, assigned=True, save=save, lock_timeout=lock_timeout)
-            elif open_exam.load(self.lab.paths) is None and self._interrupted() == earlier[-1]:
-                self._continue(exam, earlier[-1], save, lock_timeout)
+            elif open_exam.load(self.lab.paths) is None and self._interrupted() == earlier_assignments[-1]:
+                self._continue(exam, earlier_assignments[-1], save, lock_timeout)
 
     @operation
     def hand_in(self, at: float, *, lock_timeout: float = 0) -> None:
-        """For a teacher: end the open exam as of this time, and leave the grading to submit()."""
+        """End the open exam for a teacher, and leave the grading to submit().
+
+        at: the time of the submission, in seconds since the epoch.
+        """
         from labctl.api.exam import grading
 
         def unsaved_exam() -> OpenExam | None:
@@ -173,8 +182,13 @@ class LabExam:
         save: bool | None,
         lock_timeout: float,
     ) -> None:
-        """Continue the interrupted sitting if it matches the options of start(), or else begin a new one."""
-        exam, interrupted = read_exam(file, self.directories), self._interrupted()
+        """Continue an interrupted sitting if it matches the file, seed and minutes; or else begin a new one.
+
+        A sitting is interrupted if its lab was removed while its clock still runs. Raises UsageError if such
+        a sitting does not match, and must not be given up.
+        """
+        exam = read_exam(file, self.directories)
+        interrupted = self._interrupted()
         if interrupted:
             if _is_asked_for(interrupted, exam.id, seed, minutes):
                 self._continue(exam, interrupted, save, lock_timeout)
@@ -184,7 +198,7 @@ class LabExam:
             if interrupted.assigned or not wants_other_paper:
                 if interrupted.exam == exam.id:
                     raise self._in_progress(interrupted)
-                raise self._file_needed(interrupted)
+                raise self._file_needed(interrupted)  # the sitting belongs to another exam file
         seed = random_seed() if seed is None else seed
         self._begin(exam, seed, minutes, assigned=False, save=save, lock_timeout=lock_timeout)
 
@@ -204,9 +218,10 @@ class LabExam:
         lock_timeout: float,
     ) -> None:
         """Draw a paper, prepare the lab for it, and start a new sitting. assigned: a teacher starts it."""
-        student, paper = selection.student_of(self.lab), self._paper(exam, seed)
+        student = selection.student_of(self.lab)
+        paper = self._paper(exam, seed)
         self._prepare(paper, student, save, lock_timeout)
-        now = time.time()  # the preparation does not count
+        now = time.time()  # the clock starts only after the preparation
         sitting = Sitting(
             exam=paper.id,
             seed=seed,
@@ -221,15 +236,16 @@ class LabExam:
 
     def _continue(self, exam: Exam, sitting: Sitting, save: bool | None, lock_timeout: float) -> None:
         """Prepare the lab for the paper of an interrupted sitting, whose clock has kept running."""
-        student, paper = selection.student_of(self.lab), self._paper(exam, sitting.seed)
+        student = selection.student_of(self.lab)
+        paper = self._paper(exam, sitting.seed)
         self._prepare(paper, student, save, lock_timeout)
         now = timestamp(time.time())
         open_exam.save(self.lab.paths, OpenExam(student=student, sitting=sitting, paper=paper, continued=now))
 
     def _paper(self, exam: Exam, seed: int) -> Exam:
-        """Draw the paper for this lab, without its solution.
+        """Draw the exam's tasks and values for this seed and lab, and return them without the solution.
 
-        Raises UsageError if the lab lacks what it needs.
+        Raises UsageError if the lab lacks something that this paper needs.
         """
         self.lab.require_cluster()
         resolved = self.lab.resolved()
@@ -246,13 +262,16 @@ class LabExam:
     def _prepare(self, paper: Exam, student: str, save: bool | None, lock_timeout: float) -> None:
         """Replace the lab's content by the paper's start state, and make the student the lab's owner.
 
-        save: whether the current work is saved first, as for Course.start().
+        save: None saves the current work if there is space, True fails if there is none, False discards it.
         """
         from labctl.api.course import saving  # slow to import
 
-        lab, exercise = self.lab, paper.as_exercise()
+        lab = self.lab
+        exercise = paper.as_exercise()
         with saving.locked(lab, f"labctl exam start{lab.flag}", lock_timeout):
-            record, replacement = selection.load_record(lab), saving.Replacement(lab, save)
+            record = selection.load_record(lab)
+            replacement = saving.Replacement(lab, save)
+            # The previous exercise is cleaned up, unless its work is to be saved (and so has a label).
             previous = None if replacement.label else selection.find_previous(lab, self.directories, record)
             with replacement.running(), connected(lab) as env:
                 try:
@@ -260,12 +279,15 @@ class LabExam:
                         env, lab.paths, exercise, previous=previous, reset=True, say=lab.context.say
                     )
                 except StepFailed as error:
-                    other = needs.proven_lab(exercise, env.lab)
-                    error.fix = _start_in(other) if other else f"labctl exam start --reset{lab.flag}"
+                    # If the course is untested on this lab's family, suggest a lab with a tested one.
+                    proven = needs.proven_lab(exercise, env.lab)
+                    error.fix = _start_in(proven) if proven else f"labctl exam start --reset{lab.flag}"
                     raise
                 refresh_advice(env)
+        # The exam's lab stands alone: it has neither second labs nor a home lab.
         other_labs.release(lab, keep=lab.name)
-        progress.update(lab.paths, owner=student, assigned=record.assigned or bool(students.named()), home="")
+        is_named_explicitly = record.assigned or bool(students.named())
+        progress.update(lab.paths, owner=student, assigned=is_named_explicitly, home="")
 
     @contextlib.contextmanager
     def _exclusive(self, lock_timeout: float) -> Iterator[None]:

@@ -39,16 +39,17 @@ def run_tests(
         require_valid(seed, None)
     exam = read_exam(file, directories)
     lab = LabHandle(random_name("exam-test"), context)
-    # The record is among the lab's logs, so it is removed with the lab.
+    # The test student's record is among the lab's logs, so it is removed with the lab.
     lab = lab.with_context(student=STUDENT, students_dir=lab.paths.logs / "students")
-    options = LabChoice(family=family).options_for(next(draw.samples(exam)).as_exercise())
+    sample_paper = next(draw.samples(exam))  # it only serves to find out which lab the exam needs
+    options = LabChoice(family=family).options_for(sample_paper.as_exercise())
     temporary = TemporaryLab(lab)
     try:
         temporary.provide(options, until=STARTS[exam.start].value)
         progress.update(lab.paths, owner=STUDENT)  # a lab with an owner gets no backup snapshot
         papers = [_test(lab, exam, seed) for seed in seeds or [random_seed()]]
     except ActionFailed as error:
-        if lab.name in error.fix:  # the lab is gone when the user reads it
+        if lab.name in error.fix:  # the temporary lab will be gone when the user reads the fix
             error.fix = ""
         raise
     finally:
@@ -67,7 +68,8 @@ def solve(lab: LabHandle, exam: Exam, seed: int) -> None:
 
 def _test(lab: LabHandle, exam: Exam, seed: int) -> TestedPaper:
     """Grade the paper of a seed twice: in the untouched lab, and after its reference solution."""
-    began, session = time.monotonic(), LabExam(lab)
+    began = time.monotonic()
+    session = LabExam(lab)
     lab.context.say(Text("seed {seed}: grading the untouched lab", seed=seed))
     session.assign(exam, seed=seed, minutes=None, again=True)
     untouched = session.submit()
@@ -75,7 +77,7 @@ def _test(lab: LabHandle, exam: Exam, seed: int) -> TestedPaper:
     session.assign(exam, seed=seed, minutes=None, again=True)
     solve(lab, exam, seed)
     solved = session.submit()
-    failed = {loss.check for task in untouched.tasks for loss in task.lost}
+    failed_when_untouched = {loss.check for task in untouched.tasks for loss in task.lost}
     paper = draw.draw(exam, seed, lab.description())
     return TestedPaper(
         seed=seed,
@@ -83,7 +85,10 @@ def _test(lab: LabHandle, exam: Exam, seed: int) -> TestedPaper:
         total=paper.total,
         untouched=sum(task.points or 0 for task in untouched.tasks),
         solved=sum(task.points or 0 for task in solved.tasks),
-        unearned=[check for task in paper.tasks for check in task.points if check not in failed],
+        # These checks gave points although nothing was done. `task.points` is keyed by the check's id.
+        unearned=[
+            check for task in paper.tasks for check in task.points if check not in failed_when_untouched
+        ],
         lost=[loss for task in solved.tasks for loss in task.lost],
         seconds=round(time.monotonic() - began, 1),
     )

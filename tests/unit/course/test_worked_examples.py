@@ -7,7 +7,7 @@ import pytest
 from labctl import Context, Lab
 from labctl.api.course import offline
 from labctl.api.course.reading import read
-from labctl.api.course.testing import _to_record, run_tests, select
+from labctl.api.course.testing import _one_per_example, run_tests, select
 from labctl.base.errors import LabError
 from labctl.course import catalog, worked_example
 from tests.rig.course import write_variant, write_worked_example
@@ -102,5 +102,5 @@ def test_a_built_in_example_is_not_recorded_for_a_teachers_file_of_its_name(tmp_
     name = catalog.load(only={"day3/apache"}).find("day3/apache").worked_example
     (tmp_path / f"{name}.example.yaml").write_text((tmp_path / "banner.example.yaml").read_text())
     with pytest.raises(LabError) as refusal:
-        _to_record(select(["day3/apache"], [tmp_path]), only_added=True)
+        _one_per_example(select(["day3/apache"], [tmp_path]), only_added=True)
     assert refusal.value.code == "exercise.no_example"

@@ -154,10 +154,15 @@ class Course:
         return grading.preview(*self._active(running=True))
 
     def marks(self) -> results.Marks:
-        """Return the state of each task at this moment, as in preview()."""
-        marks = self.preview().marks
-        assert marks is not None  # noqa: S101 - only check_all() has none
-        return marks
+        """Return the state of each task at this moment, as in preview().
+
+        Raises ActionFailed if the nodes have lost the exercise's preparation, so that no task has a state.
+        """
+        grade = self.preview()
+        if grade.marks is None and grade.not_judged:
+            raise grade.not_judged.as_error()
+        assert grade.marks is not None  # noqa: S101 - a grade without marks is not judged
+        return grade.marks
 
     def watch(self, interval: float = 1.0) -> Iterator[results.Grade]:
         """Yield preview() whenever it changes, until no check fails or the context is cancelled."""

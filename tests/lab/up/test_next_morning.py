@@ -11,6 +11,7 @@ from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.guest.scripts import volatile_state
 from tests.rig.driver import Driver, refused
+from tests.rig.errors import raises_code
 from tests.rig.small_course import BLOCK, EXERCISE, IS_BLOCKED, UNBLOCK, write_course
 
 pytestmark = pytest.mark.minutes(8)
@@ -144,6 +145,8 @@ def test_an_undeclared_volatile_step_gives_no_pass_after_a_crash(lab, tmp_path):
     crash(lab)
     lab("up")
     assert grade(lab) == "exercise.preparation_lost"
+    with raises_code("exercise.preparation_lost"):
+        Lab(lab.name).course().marks()
     start(lab, tmp_path)
     assert grade(lab) == "failed"
 

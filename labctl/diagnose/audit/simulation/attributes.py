@@ -24,17 +24,22 @@ class AgentAttributes:
     """
 
     def __init__(self, cluster: ExplainedCluster, behaviors: Mapping[str, AgentBehavior]) -> None:
+        """Index the agents' descriptions by the promotion scores and node attributes that they set.
+
+        behaviors: the description of the agent of each primitive, by the primitive's id.
+        """
         self._cluster = cluster
         self.behaviors = behaviors
         self.promotions: dict[str, AgentPromotion] = {}
         self.setters: dict[str, set[str]] = {}
         for name, behavior in behaviors.items():
             if behavior.promotion:
-                self.promotions[name] = self._with_given_scores(name, behavior.promotion)
+                self.promotions[name] = self._with_scores_from_input(name, behavior.promotion)
             for attribute in behavior.all_attributes:
                 self.setters.setdefault(attribute, set()).add(name)
         self.unknown = {name for name, promotion in self.promotions.items() if promotion.is_typical}
-        # Their attributes may belong to the container's host, and are left as they are.
+        # An agent in a bundle may set its attributes on the container's host, so the simulation does not
+        # update them.
         self._bundled = {name for name in behaviors if cluster.is_bundle(cluster.top(name))}
 
     def behavior(self, name: str) -> AgentBehavior:
@@ -42,23 +47,29 @@ class AgentAttributes:
         return self.behaviors.get(name, NO_DESCRIPTION)
 
     def with_other_scores(self) -> AgentAttributes:
-        """Return a copy in which the unknown agents have the second set of typical scores."""
-        other = copy.copy(self)
-        other.promotions = dict(self.promotions)
+        """Return a copy in which the agents without a description get different promotion scores.
+
+        Their scores are guesses. With a second guess, the audit can see whether a result depends on them.
+        """
+        variant = copy.copy(self)
+        variant.promotions = dict(self.promotions)
         for name in self.unknown:
-            _, second_set = typical_promotions(name)
-            other.promotions[name] = self._with_given_scores(name, second_set)
-        return other
+            _, second_guess = typical_promotions(name)
+            variant.promotions[name] = self._with_scores_from_input(name, second_guess)
+        return variant
 
     def has_given_score(self, name: str) -> bool:
         """Tell whether the file has a promotion score for a primitive on any node."""
-        return self._is_given(f"master-{name}")
+        return self._is_set_in_input(f"master-{name}")
 
     def preset_bundles(self, cib: SimulatedCib) -> None:
-        """Give all nodes the attributes of the agents in bundles, unless the file has values for them."""
+        """Set the attributes of the agents in bundles on all nodes, as if the agents had started there.
+
+        An attribute that the audited CIB already has on any node is left alone.
+        """
         for name in sorted(self._bundled):
             for attribute, values in self.behaviors[name].all_attributes.items():
-                if self._is_given(attribute):
+                if self._is_set_in_input(attribute):
                     continue
                 for node in self._cluster.nodes:
                     cib.set_attribute(node, attribute, values.started)
@@ -72,23 +83,25 @@ class AgentAttributes:
     def follow(
         self, cib: SimulatedCib, operation: str, resource: str, node: str, *, is_failed_primary: bool
     ) -> bool:
-        """Set the attributes that an agent sets in a successful operation.
+        """Set the node attributes and the promotion score that an agent sets in a successful operation.
 
-        is_failed_primary: the instance was promoted when the scenario made it fail.
-        Return whether a new score can change the planned promotion.
+        is_failed_primary: the instance was promoted when the simulated failure hit it.
+        Return whether the scheduler must choose the primary again because of the new score. That is so if a
+        stop changes the score, or if a failed primary restarts with a special score.
         """
         name = primitive_of(resource)
         if name not in self.behaviors or name in self._bundled:
             return False
-        promotion = self.promotions.get(name)
-        restarts_primary = operation == "start" and is_failed_primary
-        if promotion and restarts_primary and not promotion.rejoins:
-            return False  # it gets no attributes or score until an operator has repaired it
+        promotion = self.promotions.get(name)  # None unless the resource is promotable
+        restarts_failed_primary = operation == "start" and is_failed_primary
+        if promotion and restarts_failed_primary and not promotion.rejoins:
+            return False  # this agent sets nothing until an operator has repaired the instance
         self._set_attributes(cib, operation, name, node)
         if promotion is None:
             return False
-        if restarts_primary and promotion.restarted:
-            cib.set_attribute(node, promotion.attribute, promotion.restarted)
+        score_after_restart = promotion.restarted  # empty if it is the usual score of a replica
+        if restarts_failed_primary and score_after_restart:
+            cib.set_attribute(node, promotion.attribute, score_after_restart)
             return True
         if operation == "stop":
             return self._withdraw_score(cib, resource, node, promotion)
@@ -99,19 +112,20 @@ class AgentAttributes:
         return False
 
     def _set_attributes(self, cib: SimulatedCib, operation: str, name: str, node: str) -> None:
-        """Set the attributes other than the promotion score to their values after an operation."""
+        """Set the node attributes that a primitive's agent sets in an operation, except promotion scores."""
         for attribute, values in self.behaviors[name].attributes.items():
             if operation == "stop":
                 cib.set_attribute(node, attribute, values.stopped)
             elif operation == "promote":
                 cib.set_attribute(node, attribute, values.promoted)
             elif operation in ("start", "demote"):
-                # A node that had a replica gets the value back that it has in the file.
-                in_file = self._given(attribute, [node]) if node in self._replica_nodes(name) else []
-                cib.set_attribute(node, attribute, in_file[0] if in_file else values.started)
+                # If the node runs a replica in the audited CIB, its real value is better than a typical one.
+                had_replica = node in self._replica_nodes(name)
+                real_values = self._values_in_input(attribute, [node]) if had_replica else []
+                cib.set_attribute(node, attribute, real_values[0] if real_values else values.started)
 
     def _withdraw_score(self, cib: SimulatedCib, resource: str, node: str, promotion: AgentPromotion) -> bool:
-        """Set the promotion score of an instance that has stopped. Return whether it has changed."""
+        """Set the promotion score of an instance that has stopped. Return whether the score has changed."""
         if promotion.survives_stop:
             return False
         attribute = f"master-{resource}"
@@ -124,25 +138,32 @@ class AgentAttributes:
     ) -> None:
         """Give an instance that has started a promotion score, unless it still has one."""
         attribute = f"master-{resource}"
-        if cib.attribute(node, attribute) not in ("", promotion.scores.stopped):
+        still_has_score = cib.attribute(node, attribute) not in ("", promotion.scores.stopped)
+        if still_has_score:
             return
-        # The node's score in the file applies again, unless it was that of the primary and a stop resets it.
+        # Prefer the node's real score in the audited CIB to a typical one. The score of a former primary
+        # is only reused if the agent keeps it across a stop.
         was_primary = node in self._cluster.now.nodes(primitive_of(resource), promoted=True)
-        file_applies = promotion.survives_stop or not was_primary
-        in_file = self._given(attribute, [node]) if file_applies else []
-        cib.set_attribute(node, attribute, in_file[0] if in_file else promotion.scores.started)
+        may_reuse_score = promotion.survives_stop or not was_primary
+        real_scores = self._values_in_input(attribute, [node]) if may_reuse_score else []
+        cib.set_attribute(node, attribute, real_scores[0] if real_scores else promotion.scores.started)
 
     def _set_primary_score(
         self, cib: SimulatedCib, resource: str, node: str, promotion: AgentPromotion
     ) -> None:
-        """Raise the score of an instance that was promoted. A former single primary gets a replica's."""
-        attribute, scores = f"master-{resource}", promotion.scores
-        previous = cib.attribute(node, attribute)
+        """Raise the promotion score of an instance that was promoted to at least that of a primary.
+
+        If the clone allows only one primary, the former primary falls back to the score of a replica.
+        """
+        attribute = f"master-{resource}"
+        primary_score = promotion.scores.promoted
+        replica_score = promotion.scores.started
+        previous_score = cib.attribute(node, attribute)
         if self._cluster.most_promoted(primitive_of(resource)) == 1:
-            for other in self._cluster.nodes:
-                if cib.attribute(other, attribute) == scores.promoted:
-                    cib.set_attribute(other, attribute, scores.started)
-        cib.set_attribute(node, attribute, max(scores.promoted, previous, key=score))
+            for cluster_node in self._cluster.nodes:
+                if cib.attribute(cluster_node, attribute) == primary_score:
+                    cib.set_attribute(cluster_node, attribute, replica_score)
+        cib.set_attribute(node, attribute, max(primary_score, previous_score, key=score))
 
     # -- the values in the file ---------------------------------------------------------------------
 
@@ -151,8 +172,8 @@ class AgentAttributes:
         placement = self._cluster.now
         return [node for node in placement.nodes(name) if node not in placement.nodes(name, promoted=True)]
 
-    def _given(self, attribute: str, nodes: Collection[str]) -> list[str]:
-        """Return the values that the file has for an attribute on these nodes."""
+    def _values_in_input(self, attribute: str, nodes: Collection[str]) -> list[str]:
+        """Return the values of a node attribute in the audited CIB, for those of the nodes that have it."""
         cluster = self._cluster
         return [
             cluster.attributes(node)[attribute]
@@ -160,21 +181,26 @@ class AgentAttributes:
             if node in cluster.nodes and attribute in cluster.attributes(node)
         ]
 
-    def _is_given(self, attribute: str) -> bool:
+    def _is_set_in_input(self, attribute: str) -> bool:
         """Tell whether the file has a value for an attribute on any node."""
-        return any(self._given(attribute, self._cluster.nodes))
+        return any(self._values_in_input(attribute, self._cluster.nodes))
 
-    def _with_given_scores(self, name: str, promotion: AgentPromotion) -> AgentPromotion:
-        """Replace the described scores of the primary and of a replica with the best ones in the file."""
-        attribute, described = promotion.attribute, promotion.scores
+    def _with_scores_from_input(self, name: str, promotion: AgentPromotion) -> AgentPromotion:
+        """Return an agent's description of promotion, with the real scores of the audited CIB if it has any.
+
+        The primary and the replicas each get the highest score that a node has in that role.
+        """
+        described_scores = promotion.scores
         primary_nodes = self._cluster.now.nodes(name, promoted=True)
-        promoted = self._best_score(attribute, primary_nodes) or described.promoted
-        started = self._best_score(attribute, self._replica_nodes(name))
-        if not started:
-            started = min(described.started, promoted, key=score)  # a replica must not outrank the primary
-        return replace(promotion, scores=described._replace(started=started, promoted=promoted))
+        primary_score = self._best_score(promotion.attribute, primary_nodes) or described_scores.promoted
+        replica_score = self._best_score(promotion.attribute, self._replica_nodes(name))
+        if not replica_score:
+            # Use the described score, but do not let a replica outrank the primary.
+            replica_score = min(described_scores.started, primary_score, key=score)
+        scores = described_scores._replace(started=replica_score, promoted=primary_score)
+        return replace(promotion, scores=scores)
 
     def _best_score(self, attribute: str, nodes: Collection[str]) -> str:
         """Return the highest positive value of an attribute on these nodes; empty if there is none."""
-        positive = [value for value in self._given(attribute, nodes) if score(value) > 0]
+        positive = [value for value in self._values_in_input(attribute, nodes) if score(value) > 0]
         return max(positive, key=score, default="")

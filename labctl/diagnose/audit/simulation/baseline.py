@@ -46,6 +46,11 @@ class AuditedService:
     is_cloned: bool
     most_promoted: int
 
+    @property
+    def is_promoted(self) -> bool:
+        """Whether it is promotable, and an instance is promoted before the failure."""
+        return bool(self.most_promoted)
+
 
 class Baseline:
     """The state from which every scenario starts. Run prepare() before anything else.
@@ -65,8 +70,16 @@ class Baseline:
         catalog: AgentCatalog | None = None,
         lacks_node_attributes: bool = False,
     ) -> None:
+        """Build the models of quorum, fencing, constraints and agents for a cluster.
+
+        corosync_conf: the text of that file; empty if the user has supplied none.
+        has_status: the CIB has the status of a running cluster, and not only its configuration.
+        catalog: the descriptions of resource agents; by default the built-in ones.
+        lacks_node_attributes: the format of the input cannot show node attributes.
+        """
         catalog = catalog or AgentCatalog()
-        self.cluster = cluster = saved.inquiry.cluster
+        cluster = saved.inquiry.cluster
+        self.cluster = cluster
         self.input_notes = list(saved.notes)
         self.has_status = has_status
         self._lacks_node_attributes = lacks_node_attributes
@@ -79,50 +92,61 @@ class Baseline:
         self.links = DependencyGraph(cluster)
         self.agents = AgentAttributes(cluster, catalog.behaviors(cluster.configuration))
         self.protections = Protections(cluster.configuration, cluster.cib, catalog)
-        self.services: list[AuditedService] = []
+        self.services: list[AuditedService] = []  # prepare() finds them
         self.cib = _simulated_copy(cluster.cib)
         self.side = self.new_side(self.cib)
 
     def prepare(self) -> Steps[None]:
         """Let the scheduler finish its pending actions, and find the services. Raises ActionFailed."""
-        if not self.has_status:
+        if not self.has_status:  # assume the attributes and tickets that a running cluster would have
             self.agents.preset_bundles(self.cib)
             self._grant_tickets()
         yield from self._come_to_rest()
         self.cib = self._without_probes()
 
     def branch(self) -> Baseline:
-        """Copy a prepared baseline, so that fail_over_to() can change the copy."""
-        other = copy.copy(self)
-        other.cib = self.cib.copy()
-        other.side = replace(self.new_side(other.cib), dead=set(self.side.dead), is_baseline=False)
-        vars(other).pop("suspects", None)  # they include the results of rules on node attributes
-        return other
+        """Copy a prepared baseline, so that a failover can be simulated without changing the original."""
+        duplicate = copy.copy(self)
+        duplicate.cib = self.cib.copy()
+        # With is_baseline=False, stops and demotions update the agents' attributes, as in a real failover.
+        duplicate.side = replace(self.new_side(duplicate.cib), dead=set(self.side.dead), is_baseline=False)
+        # Reset the cached property `suspects`, because it depends on those attributes.
+        vars(duplicate).pop("suspects", None)
+        return duplicate
 
     def fail_over_to(self, node: str) -> Steps[None]:
-        """Put all other cluster nodes in standby, and let them return. Raises ActionFailed."""
-        previous = {other: self.cib.attribute(other, "standby") for other in sorted(self.members - {node})}
-        for other in previous:
+        """Move the services to a node, by putting all other cluster nodes in standby and back again.
+
+        Raises ActionFailed.
+        """
+        other_nodes = sorted(self.members - {node})
+        standby_before = {other: self.cib.attribute(other, "standby") for other in other_nodes}
+        for other in other_nodes:
             self.cib.set_attribute(other, "standby", "on")
         yield from settle(self.side)
-        for other, value in previous.items():
-            self.cib.set_attribute(other, "standby", value)
+        for other in other_nodes:
+            self.cib.set_attribute(other, "standby", standby_before[other])
         yield from self._come_to_rest()
         self._drop_needless_probes()
 
     def _come_to_rest(self) -> Steps[None]:
         """Carry out the scheduler's actions, and adopt the resulting state. Raises ActionFailed."""
         yield from settle(self.side)
-        if self.side.last_transition is None and self.side.members:
+        transition = self.side.last_transition
+        # Without any online node, the scheduler is not asked, so a missing transition is no failure.
+        if transition is None and self.side.members:
             raise ActionFailed(
                 Text("Pacemaker's scheduler failed on a modified copy of the CIB."), code="scheduler.failed"
             )
-        view = self.side.last_transition.view if self.side.last_transition else self.cluster.view
+        view = transition.view if transition else self.cluster.view
         self.cluster = ExplainedCluster(self.cib.element(), view)
         self.services = [service for name in self.tops if (service := self._running_service(name))]
 
     def new_side(self, cib: SimulatedCib) -> ClusterSide:
-        """Create a side that has all online cluster nodes, can fence any node, and never loses quorum."""
+        """Create the simulated state of the undivided cluster: one partition ("side") of all online nodes.
+
+        In it, fencing always succeeds, and quorum is never lost.
+        """
         nodes = self.cluster.nodes.values()
         return ClusterSide(
             self.cluster,
@@ -146,17 +170,17 @@ class Baseline:
         cluster = self.cluster
         members = [member for member in cluster.members(name) if member not in self.fencer.devices]
         if cluster.is_bundle(name):
-            # The resources that Pacemaker derives from a bundle count only if it has no primitive.
+            # Ignore the implicit resources of a bundle, such as its containers, unless it has no primitive.
             configured = [member for member in members if member in cluster.elements]
             members = configured or members
-        parts = tuple(member for member in members if self.side.nodes(member))
-        if not parts:
+        running_parts = tuple(member for member in members if self.side.nodes(member))
+        if not running_parts:
             return None
-        most_promoted = 0
-        if any(self.side.nodes(part, promoted=True) for part in parts):
+        most_promoted = 0  # the promoted-max, but only if an instance is promoted
+        if any(self.side.nodes(part, promoted=True) for part in running_parts):
             most_promoted = cluster.most_promoted(name) or 1
         is_cloned = cluster.is_clone(name) or cluster.is_bundle(name)
-        return AuditedService(name, parts, is_cloned, most_promoted)
+        return AuditedService(name, running_parts, is_cloned, most_promoted)
 
     def _without_probes(self) -> SimulatedCib:
         """Return the CIB without the probes that cannot change an outcome, and with probing turned off.
@@ -182,10 +206,14 @@ class Baseline:
         self.cib.drop_probes({name for name in self.cluster.elements if not self._needs_probes(name)})
 
     def _needs_probes(self, name: str) -> bool:
-        """Tell whether the probes of a resource matter: for a promotion, or for a start before fencing."""
+        """Tell whether the probe results of a resource must be kept, because they can change an outcome.
+
+        That is so if the resource may be promoted, or may start before a lost node is fenced.
+        """
         cluster = self.cluster
-        if self.is_in_clone(name) or self.is_in_bundle(name):
+        if self.is_in_clone(name) or self.is_in_bundle(name):  # it may be promoted
             return True
+        # Fence devices and remote connections do not wait for fencing, and `requires` can exempt others.
         if name in self.fencer.devices or cluster.is_connection(name):
             return True
         return bool(cluster.meta(name, "requires"))
@@ -199,11 +227,11 @@ class Baseline:
 
     @property
     def tops(self) -> list[str]:
-        """The top-level resources, except fence devices."""
+        """The ids of the top-level resources, except those that consist only of fence devices."""
         resources = self.cluster.configuration.section("resources")
         names = [element.get("id", "") for element in resources if element.tag != "template"]
         devices = set(self.fencer.devices)
-        return [name for name in names if not devices.issuperset(self.cluster.members(name))]
+        return [name for name in names if any(part not in devices for part in self.cluster.members(name))]
 
     @cached_property
     def suspects(self) -> Suspects:
@@ -239,7 +267,7 @@ class Baseline:
 
     def home(self, service: AuditedService) -> tuple[str, ...]:
         """Return the nodes on which a service runs; for a promotable clone, where it is promoted."""
-        return self.side.placement.any_nodes(service.parts, promoted=bool(service.most_promoted))
+        return self.side.placement.any_nodes(service.parts, promoted=service.is_promoted)
 
     def banned_nodes(self, resources: Collection[str]) -> set[str]:
         """Return the nodes from which a location constraint bans any of these resources."""
@@ -259,23 +287,24 @@ class Baseline:
         for resource in resources:
             primitives += self.cluster.members(resource)
         reach = Reach(self.cluster, primitives)
-        reach.extend(self.steps_from)
+        reach.extend(self.steps_from)  # follows the links transitively, in both directions
         return set(reach.steps)
 
     def services_that_need(self, resource: str) -> set[str]:
-        """Return the service of a resource, and those that mandatory constraints make depend on it."""
+        """Return the top-level resources that cannot run without a resource, including the one it is in."""
 
-        def steps_to_dependents(primitive: str) -> list[DependencyStep]:
+        def mandatory_dependents(primitive: str) -> list[DependencyStep]:
+            # With require-all=false (needs_all), another resource of a set can stand in for this one.
             steps = self.links.dependents(primitive)
             return [step for step in steps if step.link.is_needed and step.link.needs_all]
 
         reach = Reach(self.cluster, self.cluster.members(resource))
-        reach.extend(steps_to_dependents)
+        reach.extend(mandatory_dependents)
         return {self.cluster.top(primitive) for primitive in reach.steps}
 
     @cached_property
     def lock_users(self) -> dict[str, list[str]]:
-        """By service, the primitives that take cluster-wide locks, and without which it cannot work."""
+        """For each service, the primitives that it needs and that use the distributed lock manager."""
         users: dict[str, list[str]] = {}
         for name, behavior in self.agents.behaviors.items():
             if behavior.uses_lock_manager:
@@ -284,21 +313,24 @@ class Baseline:
         return users
 
     def unknown_agent_may_set(self, attribute: str) -> bool:
-        """Tell whether an agent may set a node attribute, although no agent's description mentions it."""
-        cluster, configuration = self.cluster, self.cluster.configuration
-        if attribute in BUILT_IN_ATTRIBUTES or attribute in self.agents.setters:
+        """Tell whether a node attribute may be set by an agent in a way that the audit cannot simulate."""
+        has_known_source = attribute in BUILT_IN_ATTRIBUTES or attribute in self.agents.setters
+        if has_known_source:
             return False
+        configuration = self.cluster.configuration
         node_elements = configuration.nodes().values()
         is_permanent = any(attribute in configuration.declared(node, PARAMETERS) for node in node_elements)
-        if is_permanent:
+        if is_permanent:  # an administrator has set it
             return False
-        # Something sets it if the status has it. Otherwise the input may just fail to show it.
-        is_in_status = any(attribute in cluster.attributes(node) for node in cluster.nodes)
-        return is_in_status or self._lacks_node_attributes or self._has_unknown_setter
+        is_in_status = any(attribute in self.cluster.attributes(node) for node in self.cluster.nodes)
+        if is_in_status:  # something unknown has set it
+            return True
+        # No node has it now. The input's format may omit it, or an undescribed agent may set it later.
+        return self._lacks_node_attributes or self._has_unknown_setter
 
     @cached_property
     def _has_unknown_setter(self) -> bool:
-        """Whether an agent without its own description may set node attributes, as any OCF agent can."""
+        """Whether any OCF agent lacks a description, so that it might set any node attribute."""
         for name, behavior in self.agents.behaviors.items():
             agent = self.cluster.configuration.agent(self.cluster.element_of(name))
             if agent.standard == "ocf" and not behavior.is_described:
@@ -307,7 +339,8 @@ class Baseline:
 
     def is_permanent(self, location: LocationScores) -> bool:
         """Tell whether a location constraint is part of the design, and its scores do not change."""
-        if not location.is_certain or location.depends_on_date or location.id.startswith(BY_COMMAND):
+        is_left_by_move_or_ban = location.id.startswith(BY_COMMAND)
+        if not location.is_certain or location.depends_on_date or is_left_by_move_or_ban:
             return False
         for attribute in location.attributes:
             if attribute in self.agents.setters or self.unknown_agent_may_set(attribute):
@@ -321,7 +354,11 @@ class Baseline:
 
 
 def _seen_running(cluster: ExplainedCluster) -> set[str]:
-    """Return the primitives that run without a failure. A twin's stub runs whatever its parameters are."""
+    """Return the primitives that run without a failure, and with their real agent.
+
+    A stub agent, which replaces the real one in a test copy of a cluster, runs with any parameters. It
+    therefore does not show that the configuration works.
+    """
     return {
         primitive_of(resource.id)
         for resource in cluster.view.resources

@@ -32,15 +32,16 @@ class BatchScheduler:
         A calculation is a generator that yields a CIB and is sent its transition. In each round, the CIBs of
         all unfinished calculations go to the scheduler in one command.
         """
-        answers: dict[Steps[None], Transition | None] = dict.fromkeys(calculations)  # None starts them
-        while answers:
-            questions = {}
-            for calculation, answer in answers.items():
-                cib = _next_cib(calculation, answer)
-                if cib is not None:
-                    questions[calculation] = cib
-            results = self._transitions(list(questions.values()))
-            answers = dict(zip(questions, results, strict=True))
+        # The first value that is sent to a generator must be None.
+        transition_to_send: dict[Steps[None], Transition | None] = dict.fromkeys(calculations)
+        while transition_to_send:
+            cib_by_calculation = {}
+            for calculation, transition in transition_to_send.items():
+                cib = _next_cib(calculation, transition)
+                if cib is not None:  # otherwise the calculation has ended
+                    cib_by_calculation[calculation] = cib
+            results = self._transitions(list(cib_by_calculation.values()))
+            transition_to_send = dict(zip(cib_by_calculation, results, strict=True))
 
     def _transitions(self, cibs: Sequence[str]) -> list[Transition | None]:
         """Return the transition of each CIB. The scheduler runs only for those that are not remembered."""
@@ -57,10 +58,14 @@ class BatchScheduler:
         return [results[digest] for digest in digests]
 
     def _remember(self, results: Mapping[bytes, Transition | None], *, cib_bytes: int) -> None:
-        """Keep these transitions, and forget the oldest ones if there are too many for CIBs of this size."""
+        """Cache these transitions by the digests of their CIBs, and drop the oldest ones beyond the limit.
+
+        cib_bytes: the size of a typical CIB, from which the number of entries to keep is estimated.
+        """
         self._remembered.update(results)
         capacity = max(1, REMEMBERED_BYTES // cib_bytes)
-        for digest in list(self._remembered)[:-capacity]:
+        oldest_digests = list(self._remembered)[:-capacity]
+        for digest in oldest_digests:
             del self._remembered[digest]
 
 

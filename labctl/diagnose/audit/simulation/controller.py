@@ -31,9 +31,13 @@ class SimulatedController:
         self.has_changed = False
 
     def perform(self, action: ET.Element, awaited_ids: list[str]) -> bool:
-        """Carry out an action after those that it waits for. Return whether the next ones may run."""
+        """Carry out one action of a transition graph. Return whether the actions that wait for it may run.
+
+        awaited_ids: the actions that this one waits for. They have been carried out already.
+        """
         awaited_ends = [self.end_times[awaited] for awaited in awaited_ids]
-        self.end_times[action.get("id", "")] = last_of(self._side.clock, *awaited_ends)
+        start_time = last_of(self._side.clock, *awaited_ends)
+        self.end_times[action.get("id", "")] = start_time  # fencing and operations add their duration below
         operation = action.get("operation", "")
         if operation == "stonith":
             return self._fence(action)
@@ -46,30 +50,31 @@ class SimulatedController:
             self.has_changed = True
             return True
         primitive = action.find("primitive")
-        if primitive is None:
+        if primitive is None:  # an action without a resource needs no simulation
             return True
         return self._run_operation(action, primitive)
 
     # -- operations of resources --------------------------------------------------------------------
 
     def _run_operation(self, action: ET.Element, primitive: ET.Element) -> bool:
-        """Carry out an operation of a resource. Return whether the actions that wait for it may run."""
-        side, options = self._side, action_options(action)
-        operation, node = action.get("operation", ""), action.get("on_node", "")
+        """Simulate an operation of a resource, and write its result into the CIB's status.
+
+        Return whether the actions that wait for it may run.
+        """
+        side = self._side
+        options = action_options(action)
+        operation = action.get("operation", "")
+        node = action.get("on_node", "")
         resource = _name_in_history(primitive, options)
         end_time = self._add_duration(action, options)
-        is_broken = (resource, node) in side.broken or (resource, ANYWHERE) in side.broken
-        if operation == "start" and is_broken:
-            # The record of a failure copies its parameter digest from an earlier one, so one must exist.
-            will_record_failure = side.start_tries(resource) < INFINITY
-            if will_record_failure:
-                side.cib.record(node, primitive, "stop", options)
-            self.has_changed |= side.fail_start(resource, node)
+        cannot_start = (resource, node) in side.broken or (resource, ANYWHERE) in side.broken
+        if operation == "start" and cannot_start:
+            self._fail_start(primitive, resource, node, options)
             return False
         if operation in NOT_RECORDED:
             return True
         self.has_changed = True
-        side.unstable.add(primitive_of(resource))  # settle() empties this before each transition
+        side.unstable.add(primitive_of(resource))  # it counts as unstable until a transition leaves it alone
         if operation == "cancel":
             side.cib.cancel(node, primitive, options.get("CRM_meta_interval", ""))
         elif operation == "clear_failcount":
@@ -77,37 +82,54 @@ class SimulatedController:
         elif operation in ("delete", "lrm_delete"):
             side.cib.delete(node, primitive)
         else:
-            operation = RECORDED_AS.get(operation, operation)
+            operation = RECORDED_AS.get(operation, operation)  # e.g. a reload is recorded as a start
             side.cib.record(node, primitive, operation, options)
             side.finished.setdefault(operation, {})[resource, node] = end_time
-        is_aborted = self._apply_effects(operation, resource, node)
-        return not is_aborted
+        aborts_transition = self._apply_effects(operation, resource, node)
+        return not aborts_transition
+
+    def _fail_start(self, primitive: ET.Element, resource: str, node: str, options: dict[str, str]) -> None:
+        """Simulate a failing start. The CIB only changes if the cluster gives up on this node in the end."""
+        side = self._side
+        gives_up = side.start_tries(resource) < INFINITY
+        if gives_up:
+            # The record of the failure copies its parameter digest from an earlier record. A successful
+            # stop provides one, and leaves the resource stopped.
+            side.cib.record(node, primitive, "stop", options)
+        has_recorded_failure = side.fail_start(resource, node)
+        if has_recorded_failure:
+            self.has_changed = True
 
     def _add_duration(self, action: ET.Element, options: dict[str, str]) -> Span:
-        """Add the time that an operation takes, and return when it ends. A recurring one takes none."""
+        """Advance an action's end time by the duration of its operation, and return that end time.
+
+        Recurring operations, and actions that run no agent, take no time.
+        """
         action_id = action.get("id", "")
         is_recurring = options.get("CRM_meta_interval", "0") != "0"
         if action.tag == "rsc_op" and not is_recurring:
             timeout = seconds(options.get("CRM_meta_timeout", "0") + "ms")
             delay = seconds(options.get("CRM_meta_start_delay", "0") + "ms")
             duration = 0 if action.get("operation") in ("notify", "monitor") else OPERATION_SECONDS
-            start = self.end_times[action_id]
+            start = self.end_times[action_id]  # no duration has been added yet
             self.end_times[action_id] = start.plus(most=timeout + delay, expected=delay + duration)
         return self.end_times[action_id]
 
     def _apply_effects(self, operation: str, resource: str, node: str) -> bool:
-        """Apply what a successful operation does to its instance, a remote node and node attributes.
+        """Apply the side effects of a successful operation.
 
+        It may repair a failed instance, bring a remote node online, and change node attributes.
         Return whether a changed attribute aborts the transition, so that the rest is planned again.
         """
         side = self._side
         if operation in ("start", "demote"):  # on-fail=demote repairs an instance without a restart
             side.dead.discard((resource, node))
-        # The connection to a remote node has the name of that node.
-        provided_node = side.cluster.nodes.get(resource)
-        if operation == "start" and provided_node and provided_node.remote:
+        node_of_same_name = side.cluster.nodes.get(resource)
+        is_remote_connection = node_of_same_name is not None and node_of_same_name.remote
+        if operation == "start" and is_remote_connection:
             side.cib.connect(resource)
-        # Before any failure, a pending restart must not erase the attributes that the file has.
+        # The baseline is the state before any failure. There, a stop or demotion that was already pending
+        # must not erase the real attributes of the audited CIB.
         operations_with_attributes = ("start", "promote") if side.is_baseline else ROLE_CHANGES
         if operation not in operations_with_attributes:
             return False
@@ -118,7 +140,9 @@ class SimulatedController:
 
     def _fence(self, action: ET.Element) -> bool:
         """Fence or unfence a node. Return whether that has succeeded."""
-        side, options, node = self._side, action_options(action), action.get("on_node", "")
+        side = self._side
+        options = action_options(action)
+        node = action.get("on_node", "")
         if options.get("CRM_meta_stonith_action") == "on":
             side.cib.unfence(node, options)
             self.has_changed = True
@@ -133,12 +157,14 @@ class SimulatedController:
         return True
 
     def _use_fence_devices(self, action_id: str, node: str, options: dict[str, str]) -> bool:
-        """Let the devices fence a node, and add the time that this takes. Return whether it is fenced.
+        """Simulate the fencing of a node with its devices, and add the time that this takes.
 
-        While it is open which side of a split fences first, an attempt on the other side is only noted.
+        Return whether the node is fenced. In the first pass over a network split, the nodes of the other
+        partition are spared: the attempt is only stored, to decide later which partition fences first.
         """
         side = self._side
         delay = seconds(options.get("CRM_meta_priority_fencing_delay"))
+        # The delay is modeled as a step that always succeeds, and after which the devices act.
         priority_delay = FenceAttempt(succeeds=True, earliest=delay, latest=delay, deadline=delay)
         attempt = side.fence(node, side.members).after(priority_delay)
         if attempt.succeeds is False:
@@ -155,7 +181,7 @@ class SimulatedController:
             expected=(attempt.earliest + attempt.latest) / 2 + FENCING_SECONDS,
         )
         side.fenced.add(node)
-        if side.cluster.is_connection(node):  # a fenced remote node stays off
+        if side.cluster.is_connection(node):  # a fenced remote node stays off, so its connection cannot start
             side.broken.add((node, ANYWHERE))
         return True
 

@@ -47,7 +47,10 @@ class InjectedFailure:
 
     @property
     def key(self) -> str:
-        """Its name in waivers and reports, which does not depend on where a primitive runs."""
+        """The name of this failure in waivers and reports, e.g. monitor:web.
+
+        The node of a failed operation is only part of it for a clone, so it stays valid if a primitive moves.
+        """
         if self.failover_node:
             return f"{self.without_failover.key}/failover:{self.failover_node}"
         if self.is_cloned:
@@ -55,7 +58,10 @@ class InjectedFailure:
         return f"{self.kind}:{self.target}"
 
     def on_fail(self, baseline: Baseline, operation: str) -> str:
-        """Return the on-fail setting of an operation of the instance. The default is that with fencing."""
+        """Return the on-fail setting for an operation of the failing resource.
+
+        If none is configured, return Pacemaker's default for a cluster with fencing enabled.
+        """
         cluster = baseline.cluster
         interval = 0
         if operation == "monitor":
@@ -71,8 +77,8 @@ class InjectedFailure:
                 failure=self.without_failover.clause(baseline),
                 node=baseline.cluster.short(self.failover_node),
             )
-        cuts_off_one_of_many = len(self.nodes) <= 1 and len(baseline.members) != 2
-        if self.kind == "split" and not cuts_off_one_of_many:
+        # A split is described by both of its sides, unless it isolates one node of a larger cluster.
+        if self.kind == "split" and (len(self.nodes) > 1 or len(baseline.members) == 2):
             other_nodes = baseline.members - set(self.nodes)
             first_side, second_side = sorted([sorted(self.nodes), sorted(other_nodes)])
             return Text(
@@ -118,7 +124,7 @@ def single_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
 
 
 def membership_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
-    """Yield the loss of each node, and the splits."""
+    """Yield the power loss of each online node, and then the network splits."""
     cluster = baseline.cluster
     for node in cluster.nodes.values():
         if node.online and node.name not in cluster.guests:  # a guest fails with its resource
@@ -129,30 +135,31 @@ def membership_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
 
 
 def pairs(singles: Sequence[InjectedFailure]) -> Iterator[Failures]:
-    """Yield the pairs of failures that can happen at the same moment, and differ from each of the two."""
+    """Yield the pairs of these failures that are worth simulating at the same moment."""
     for first, second in combinations(singles, 2):
         if first.kind == second.kind == "split":  # the audit simulates at most two sides
             continue
         has_same_nodes = first.nodes == second.nodes
-        if has_same_nodes and first.kind == "node":  # nothing else can fail on a node without power
+        # Nothing else can fail on a node without power. Node failures come first in `singles`.
+        if has_same_nodes and first.kind == "node":
             continue
         is_same_instance = has_same_nodes and first.is_operation and first.instance == second.instance
-        if is_same_instance:
+        if is_same_instance:  # one instance fails in only one way at a time
             continue
         yield first, second
 
 
 def _splits(members: Sequence[str]) -> Iterator[tuple[str, ...]]:
-    """Yield the smaller side of each split: every node alone, then the larger groups."""
+    """Yield the smaller side of each network split: every node alone, then the larger groups."""
     count = len(members)
     if count < 2:
         return
     for node in members:
         yield (node,)
     for size in range(2, count // 2 + 1):
-        if count > ALL_SPLITS:  # there are too many, so one group stands for all of its size
+        if count > ALL_SPLITS:  # a large cluster has too many splits, so try only one of each size
             yield tuple(members[-size:])
-        elif 2 * size == count:  # of two halves, take the one without the first node
+        elif 2 * size == count:  # both halves describe the same split; take the one without the first node
             yield from combinations(members[1:], size)
         else:
             yield from combinations(members, size)
@@ -164,13 +171,18 @@ def _operation_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
     for resource in cluster.view.resources:
         name = primitive_of(resource.id)
         top = cluster.top(name)
+        is_orphan = top not in cluster.elements
         # Fence devices and the connections to remote nodes have their own kinds of failure.
-        if resource.fences or baseline.is_remote_node(name) or top not in cluster.elements:
+        if resource.fences or baseline.is_remote_node(name) or is_orphan:
             continue
-        is_cloned = cluster.is_clone(top) or (cluster.is_bundle(top) and name in cluster.elements)
-        instance = resource.id if cluster.is_unique(top) else name  # as the history names it
-        for node in set(resource.nodes) & set(baseline.side.nodes(instance)):
-            if baseline.cib.monitor_interval(node, instance):
+        is_primitive_of_bundle = cluster.is_bundle(top) and name in cluster.elements
+        is_cloned = cluster.is_clone(top) or is_primitive_of_bundle
+        # In the operation history, only an instance of a unique clone keeps its number.
+        instance = resource.id if cluster.is_unique(top) else name
+        working_nodes = set(resource.nodes) & set(baseline.side.nodes(instance))
+        for node in working_nodes:
+            has_monitor = bool(baseline.cib.monitor_interval(node, instance))
+            if has_monitor:
                 yield InjectedFailure("monitor", name, (node,), instance, is_cloned)
             yield InjectedFailure("start", name, (node,), instance, is_cloned)
             yield InjectedFailure("stop", name, (node,), instance, is_cloned)

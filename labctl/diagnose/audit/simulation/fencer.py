@@ -24,8 +24,10 @@ class Fencer(FencerModel):
     """The model of the fencer for a CIB with a status, in which rules on node attributes can be decided."""
 
     def __init__(self, cluster: ExplainedCluster) -> None:
+        """Read the fence devices, their states and the fencing levels from a cluster's CIB."""
         configuration = ET.tostring(cluster.configuration.element, encoding="unicode")
         setup = parse_cib(configuration) or FenceSetup(enabled=False)
+        # A constraint on the promoted role does not decide where a device can be used.
         locations = [location for location in cluster.locations() if location.role != "promoted"]
         states = {device.id: _device_state(cluster, device.id, locations) for device in setup.devices}
         short_names = {node: cluster.short(node) for node in cluster.nodes}
@@ -37,9 +39,12 @@ class Fencer(FencerModel):
         """The devices that are assumed to fence every node, because no known parameter says otherwise."""
         names = []
         for name, device in self.devices.items():
-            if fence_hosts(device.options) or plugin_hosts(device.options) or name in self.sbd_devices:
+            has_host_list = bool(fence_hosts(device.options) or plugin_hosts(device.options))
+            if has_host_list or name in self.sbd_devices:
                 continue
-            if not any(nodes_in(device.options.get(key, ""), self._nodes) for key in TARGET_PARAMETERS):
+            target_values = [device.options.get(parameter, "") for parameter in TARGET_PARAMETERS]
+            names_a_node = any(nodes_in(value, self._nodes) for value in target_values)
+            if not names_a_node:
                 names.append(name)
         return names
 
@@ -50,11 +55,15 @@ class Fencer(FencerModel):
         )
 
     def _devices_in_use(self, target: str, members: Collection[str]) -> list[str]:
-        """Return the devices that the fencer may try for a node, without the levels after one that works."""
+        """Return the devices that the members may try in order to fence the target node.
+
+        With fencing levels, these are the devices up to and including the first level that succeeds.
+        """
         levels = self.levels(target)
         if not levels:
             devices = self.enabled_for(target)
-            return [WATCHDOG] if self.setup.watchdog and not devices else devices
+            falls_back_to_watchdog = self.setup.watchdog and not devices
+            return [WATCHDOG] if falls_back_to_watchdog else devices
         devices = []
         for level in levels:
             devices += level
@@ -67,7 +76,8 @@ def _device_state(cluster: ExplainedCluster, device: str, locations: Sequence[Lo
     """Collect a device's agent, whether it is disabled, and its location scores for each node."""
     scores = []
     for location in locations:
-        if set(location.resources).isdisjoint(cluster.names(device)):
+        applies_to_device = any(name in location.resources for name in cluster.names(device))
+        if not applies_to_device:
             continue
         for node, score in location.scores.items():
             scores.append(

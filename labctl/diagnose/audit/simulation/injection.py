@@ -22,12 +22,17 @@ class FailureInjector:
     """
 
     def __init__(self, baseline: Baseline, failures: Failures, agents: AgentAttributes) -> None:
-        self._baseline, self._failures, self._agents = baseline, failures, agents
+        self._baseline = baseline
+        self._failures = failures
+        self._agents = agents
         self._broken_devices = [failure.target for failure in failures if failure.kind == "fence-device"]
         self.quorum_device_works = all(failure.kind != "quorum-device" for failure in failures)
 
     def side(self, members: Partition, *, is_quorate: bool) -> ClusterSide:
-        """Create the side of these nodes, as it is before the scheduler reacts to the failures."""
+        """Create the state of the partition ("side") with these members, right after the failures.
+
+        It starts as a copy of the baseline, the state before any failure. The scheduler has not reacted yet.
+        """
         baseline = self._baseline
         side = ClusterSide(
             baseline.cluster,
@@ -36,13 +41,14 @@ class FailureInjector:
             fence=self._fence,
             keeps_quorum=self._keeps_quorum,
             agents=self._agents,
-            clock=OVERHEAD,
+            clock=OVERHEAD,  # the time that any reaction of the cluster takes
             dead=set(baseline.side.dead),
             doubts=list(baseline.side.doubts),
         )
-        side.cib.tick()
-        uses_other_scores = self._agents is not baseline.agents
-        if uses_other_scores:
+        side.cib.tick()  # the failures must be more recent than the existing history
+        # A scenario may be repeated with a second guess at the promotion scores of unknown agents.
+        uses_second_guess = self._agents is not baseline.agents
+        if uses_second_guess:
             self._replace_typical_scores(side)
         side.set_quorum(is_quorate)
         if members != baseline.members:
@@ -69,7 +75,10 @@ class FailureInjector:
         return False
 
     def _replace_typical_scores(self, side: ClusterSide) -> None:
-        """Give the running instances of unknown agents their other scores, unless the file has real ones."""
+        """Overwrite the guessed promotion scores of undescribed agents with this injector's own guess.
+
+        A resource that has real scores in the audited CIB keeps them.
+        """
         baseline = self._baseline
         for name in sorted(self._agents.unknown):
             if baseline.agents.has_given_score(name):
@@ -81,27 +90,30 @@ class FailureInjector:
                 side.cib.set_attribute(node, f"master-{name}", value)
 
     def _lose_other_nodes(self, side: ClusterSide) -> None:
-        """Mark the nodes outside a side as lost, and add the time that corosync needs to notice that."""
+        """Mark the nodes outside a partition as lost, and add the time that corosync needs to notice that."""
         quorum = self._baseline.quorum
         for node in self._baseline.members - side.members:
             side.cib.lose(node)
         least, most = quorum.detection_seconds
-        side.clock = side.clock.plus(least=least, most=most, expected=most - quorum.device_sync_seconds)
+        expected = most - quorum.device_sync_seconds  # a quorum device usually answers before its timeout
+        side.clock = side.clock.plus(least=least, most=most, expected=expected)
 
     def _inject(self, side: ClusterSide, failure: InjectedFailure) -> None:
-        """Write the failure of a resource into a side's CIB. Other failures are left alone."""
+        """Write a failure into the CIB of a partition ("side"), if it makes a resource fail."""
         baseline = self._baseline
         if failure.is_operation:
-            name, nodes = failure.instance, failure.nodes
-        elif self._breaks_a_resource(failure):
-            name, nodes = failure.target, baseline.side.nodes(failure.target)
-            side.broken.add((name, ANYWHERE))
+            resource = failure.instance
+            nodes = failure.nodes
+        elif self._breaks_a_resource(failure):  # the resource of a failed remote node or fence device
+            resource = failure.target
+            nodes = baseline.side.nodes(resource)
+            side.broken.add((resource, ANYWHERE))  # it cannot start again on any node
         else:
             return
         lost_nodes = baseline.members - side.members
         for node in nodes:
             if node not in lost_nodes:  # a side does not learn of a failure on the other side
-                self._fail_instance(side, failure, name, node)
+                self._fail_instance(side, failure, resource, node)
 
     def _breaks_a_resource(self, failure: InjectedFailure) -> bool:
         """Tell whether the failure of a node or device also fails the resource of the same name.
@@ -109,7 +121,7 @@ class FailureInjector:
         That is the connection to a remote node, or a fence device that other resources depend on.
         """
         if failure.kind == "node":
-            return failure.target not in self._baseline.members
+            return failure.target not in self._baseline.members  # only a remote node is not a member
         if failure.kind == "fence-device":
             return any(self._baseline.links.dependents(failure.target))
         return False
@@ -121,15 +133,16 @@ class FailureInjector:
             side.failed_primaries.add((name, node))
             self._agents.fail_primary(side.cib, name, node)
         if failure.kind == "start":
-            side.broken.add((name, node))
-            is_banned = side.fail_start(name, node)
-            if not is_banned:  # fail_start() records only a failure that bans the resource
-                side.cib.record_failure(node, name, "start", 0, "1")
+            side.broken.add((name, node))  # further starts on this node fail as well
+            is_recorded = side.fail_start(name, node)
+            if not is_recorded:  # the cluster retries forever; record only the first failure
+                side.cib.record_failure(node, name, "start", interval=0, count="1")
         elif failure.kind == "stop":
-            side.cib.record_failure(node, name, "stop", 0, "INFINITY")
+            side.cib.record_failure(node, name, "stop", interval=0, count="INFINITY")
             side.clock = side.clock.plus(most=side.timeout(name, "stop"), expected=OPERATION_SECONDS)
         else:  # a monitor, which also notices the loss of a remote node or a fence device
             interval_ms = side.cib.monitor_interval(node, name)
-            side.cib.record_failure(node, name, "monitor", interval_ms, "1")
-            interval, timeout = interval_ms / 1000, side.timeout(name, "monitor", interval_ms)
+            side.cib.record_failure(node, name, "monitor", interval=interval_ms, count="1")
+            interval = interval_ms / 1000
+            timeout = side.timeout(name, "monitor", interval_ms)
             side.clock = side.clock.plus(most=interval + timeout, expected=interval / 2)

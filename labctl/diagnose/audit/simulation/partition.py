@@ -83,7 +83,7 @@ class ClusterSide:
         self.members = members_before - {node}
         if self.is_quorate and self.members:
             is_quorate = self.keeps_quorum(self.members, members_before)
-            if is_quorate is None:
+            if is_quorate is None:  # it depends on timing; continue without quorum, and note the doubt
                 text = Text("last_man_standing keeps quorum only if the nodes leave far enough apart")
                 self.doubts.append(reason("race", text))
             self.set_quorum(bool(is_quorate))
@@ -96,7 +96,7 @@ class ClusterSide:
 
     def start_tries(self, resource: str) -> int:
         """Return how often a start may fail on one node before the resource is banned from it."""
-        if self._has_zero_threshold(resource):
+        if self._has_zero_threshold(resource):  # migration-threshold=0 turns the counting of failures off
             return INFINITY
         if is_true(self.cluster.properties.get("start-failure-is-fatal", "true")):
             return 1
@@ -111,17 +111,21 @@ class ClusterSide:
         return self.cluster.meta(primitive_of(resource), "migration-threshold") == "0"
 
     def fail_start(self, resource: str, node: str) -> bool:
-        """Record a start that fails each time. Return False if the cluster never gives up on this node."""
+        """Simulate a start that fails on a node each time, until the cluster bans the resource from it.
+
+        Return True after recording the failure in the CIB. If the cluster would retry forever, note that as a
+        blocker instead, and return False.
+        """
         self.dead.add((resource, node))
         tries = self.start_tries(resource)
         if tries >= INFINITY:
             self.blockers.append(self._endless_starts(resource, node))
             return False
-        self.cib.record_failure(node, resource, "start", 0, "INFINITY")
+        self.cib.record_failure(node, resource, "start", interval=0, count="INFINITY")
         # All tries are recorded at once, with the time of the starts and of the stops between them.
-        starting = tries * self.timeout(resource, "start")
-        stopping = (tries - 1) * self.timeout(resource, "stop")
-        self.clock = self.clock.plus(most=starting + stopping, expected=tries * OPERATION_SECONDS)
+        start_seconds = tries * self.timeout(resource, "start")
+        stop_seconds = (tries - 1) * self.timeout(resource, "stop")
+        self.clock = self.clock.plus(most=start_seconds + stop_seconds, expected=tries * OPERATION_SECONDS)
         return True
 
     def _endless_starts(self, resource: str, node: str) -> Suspect:

@@ -39,7 +39,7 @@ class ScenarioEnding:
         return self.sides[0]
 
     def surviving_sides(self) -> list[ClusterSide]:
-        """Return the recovering side, and the other side unless all its nodes were fenced."""
+        """Return the partition that recovers the services, and the other one unless it was fenced whole."""
         if len(self.sides) < 2:
             return self.sides
         recovering_side, other_side = self.sides
@@ -48,13 +48,14 @@ class ScenarioEnding:
         return self.sides
 
     def nodes(self, resource: str, *, promoted: bool = False) -> list[str]:
-        """Return the nodes on which a resource works in the end, on any side that was not fenced."""
+        """Return the nodes on which a resource works in the end, in any partition ("side") that survives."""
         fenced: set[str] = set()
         for side in self.sides:
             fenced |= side.fenced & side.cluster.nodes.keys()
         nodes: list[str] = []
         for side in self.sides:
-            if side.members - fenced:
+            has_surviving_member = bool(side.members - fenced)
+            if has_surviving_member:
                 nodes += [node for node in side.nodes(resource, promoted=promoted) if node not in fenced]
         return list(dict.fromkeys(nodes))
 
@@ -69,7 +70,8 @@ class PlayedScenario:
 
     def __init__(self, baseline: Baseline, failures: Failures) -> None:
         """Divide the nodes that keep their power into the sides of a split, or into one side."""
-        self.baseline, self.failures = baseline, failures
+        self.baseline = baseline
+        self.failures = failures
         self.powered_off = frozenset(failure.target for failure in failures if failure.kind == "node")
         cut_off: set[str] = set()
         for failure in failures:
@@ -100,34 +102,43 @@ class PlayedScenario:
         return nodes
 
     def play(self) -> Steps[None]:
-        """Find the endings. If an unknown agent may matter, find them again with other scores for it."""
+        """Simulate the failures, and store the ways in which they can end.
+
+        The promotion scores of agents without a description are guesses. If they may matter, the simulation
+        is repeated with a second guess.
+        """
         agents = self.baseline.agents
         self.endings = yield from self._find_endings(agents)
         if self._concerns_unknown_agent():
             self.other_endings = yield from self._find_endings(agents.with_other_scores())
 
     def _concerns_unknown_agent(self) -> bool:
-        """Tell whether a failure can affect a resource that is linked with an unknown promotable agent."""
-        linked = self.baseline.linked(self.baseline.agents.unknown)
-        if not linked:
+        """Tell whether a failure can affect a promotable resource whose agent has no description."""
+        linked_to_unknown = self.baseline.linked(self.baseline.agents.unknown)
+        if not linked_to_unknown:
             return False
         for failure in self.failures:
-            may_affect_any_resource = failure.kind not in ("monitor", "start")  # a stop may fence its node
-            if may_affect_any_resource or failure.target in linked:
+            # A failed monitor or start only affects linked resources. Any other failure can affect all of
+            # them; even a failed stop, because it may get its node fenced.
+            may_affect_any_resource = failure.kind not in ("monitor", "start")
+            if may_affect_any_resource or failure.target in linked_to_unknown:
                 return True
         return False
 
     def _find_endings(self, agents: AgentAttributes) -> Steps[list[ScenarioEnding]]:
-        """Simulate the failures once for each way in which the sides can get quorum."""
+        """Simulate the failures once for each possible result of the quorum vote, and return the endings.
+
+        An ending is a final state of the partitions ("sides"). Its doubts say why it is not certain.
+        """
         injector = FailureInjector(self.baseline, self.failures, agents)
         quorum_outcomes = self._quorum_outcomes(device_works=injector.quorum_device_works)
         endings: list[ScenarioEnding] = []
-        for has_quorum in quorum_outcomes:
+        for quorum_by_side in quorum_outcomes:
             if len(self.partitions) == 2:
-                endings += yield from self._play_split(injector, has_quorum)
+                endings += yield from self._play_split(injector, quorum_by_side)
                 continue
             # There is one side, or none if all nodes have lost power.
-            sides = [injector.side(nodes, is_quorate=has_quorum[0]) for nodes in self.partitions]
+            sides = [injector.side(nodes, is_quorate=quorum_by_side[0]) for nodes in self.partitions]
             for side in sides:
                 yield from self._settle(side)
             endings.append(ScenarioEnding(sides))
@@ -142,25 +153,22 @@ class PlayedScenario:
     def _quorum_outcomes(self, *, device_works: bool) -> list[tuple[bool, ...]]:
         """Return the possible outcomes of the vote. Each says for every partition whether it has quorum."""
         baseline = self.baseline
-        votes_change = self.partitions != [baseline.members] or not device_works
+        membership_changes = self.partitions != [baseline.members]
+        votes_change = membership_changes or not device_works
         if baseline.side.is_quorate and votes_change:
             return baseline.quorum.outcomes(self.partitions, baseline.members, device_works=device_works)
+        # Either no vote is lost, or the cluster had no quorum to lose.
         unchanged = tuple(baseline.side.is_quorate for _ in self.partitions)
         return [unchanged]
 
     def _play_split(
         self, injector: FailureInjector, has_quorum: Sequence[bool]
     ) -> Steps[list[ScenarioEnding]]:
-        """Simulate a split, and return an ending for each side that may fence the other first.
+        """Simulate a split into two sides, and return an ending for each side that may fence the other first.
 
-        Both sides first settle without fencing each other, which shows what can be active twice.
+        has_quorum: for each of the two partitions, whether it has quorum.
         """
-        unfenced = []
-        for index, nodes in enumerate(self.partitions):
-            side = injector.side(nodes, is_quorate=has_quorum[index])
-            side.spared = self.partitions[1 - index]
-            yield from self._settle(side)
-            unfenced.append(side)
+        unfenced = yield from self._settle_without_fencing(injector, has_quorum)
         # These lists hold indexes of partitions; the other side of `index` is `1 - index`.
         attackers = [index for index, side in enumerate(unfenced) if side.planned_fencing]
         if not attackers:
@@ -168,30 +176,52 @@ class PlayedScenario:
             return [ScenarioEnding(quorate_first, unfenced)]
         sure_winners = [index for index in attackers if _fences_first(unfenced[index], unfenced[1 - index])]
         is_race = not sure_winners
+        possible_winners = attackers if is_race else sure_winners
         endings = []
-        for index in attackers if is_race else sure_winners:
-            # The winner's side is played again from the start, and this time it may fence.
+        for index in possible_winners:
+            # The winner's side is simulated again from the start, and this time it may fence.
             winner = injector.side(self.partitions[index], is_quorate=has_quorum[index])
             loser = unfenced[1 - index]
             yield from self._settle(winner)
             ending = ScenarioEnding([winner, loser], unfenced)
-            loser_can_strike_back = bool(loser.planned_fencing and loser.members - winner.fenced)
-            if is_race and _has_random_lead(unfenced):
+            surviving_losers = loser.members - winner.fenced
+            loser_can_strike_back = bool(loser.planned_fencing and surviving_losers)
+            if is_race and _has_random_lead(unfenced):  # pcmk_delay_max picks one winner
                 ending.is_random = True
-            elif is_race or loser_can_strike_back:
+            elif is_race or loser_can_strike_back:  # both sides may be fenced
                 ending.doubts.append(FENCE_RACE)
             endings.append(ending)
         return endings
 
-    def _settle(self, side: ClusterSide) -> Steps[None]:
-        """Let a side come to rest. SBD without a disk resets its nodes instead if they lose quorum.
+    def _settle_without_fencing(
+        self, injector: FailureInjector, has_quorum: Sequence[bool]
+    ) -> Steps[list[ClusterSide]]:
+        """Simulate both sides of a split up to the point at which they would fence each other.
 
-        See compute_status() in sbd's sbd-pacemaker.c.
+        The result shows which fencing each side plans, and which resources can be active on both sides.
+        has_quorum: for each of the two partitions, whether it has quorum.
         """
-        resets_without_quorum = self.baseline.fencer.is_diskless and self.baseline.side.is_quorate
-        if side.is_quorate or not resets_without_quorum:
+        sides = []
+        for index, nodes in enumerate(self.partitions):
+            side = injector.side(nodes, is_quorate=has_quorum[index])
+            other_partition = self.partitions[1 - index]
+            side.spared = other_partition  # the fencing of these nodes is planned, but not carried out
+            yield from self._settle(side)
+            sides.append(side)
+        return sides
+
+    def _settle(self, side: ClusterSide) -> Steps[None]:
+        """Run the scheduler on one partition until it is idle, or until diskless SBD resets its nodes.
+
+        Diskless SBD resets the nodes that have had quorum and lose it (compute_status() in sbd-pacemaker.c).
+        """
+        had_quorum = self.baseline.side.is_quorate
+        sbd_enforces_quorum = self.baseline.fencer.is_diskless and had_quorum
+        is_reset_at_once = sbd_enforces_quorum and not side.is_quorate
+        if not is_reset_at_once:
             yield from settle(side)
-        if resets_without_quorum and not side.is_quorate:  # it may have lost quorum while it settled
+        # Quorum is tested again, because the partition may have lost it while it settled.
+        if sbd_enforces_quorum and not side.is_quorate:
             side.fenced |= side.members
             side.members = frozenset()
 
@@ -215,15 +245,16 @@ def _has_random_lead(sides: Sequence[ClusterSide]) -> bool:
         return False
     for side in sides:
         for attempt in side.planned_fencing.values():
-            if attempt.latest - attempt.earliest >= LEAD_SECONDS:
+            random_delay_range = attempt.latest - attempt.earliest
+            if random_delay_range >= LEAD_SECONDS:
                 return True
     return False
 
 
 def _fences_first(side: ClusterSide, other: ClusterSide) -> bool:
-    """Tell whether one side of a split has certainly fenced the other before that can fence it."""
+    """Tell whether `side` certainly fences the other side of a split before it can be fenced itself."""
     if not other.planned_fencing:
         return True
-    finishes = max(attempt.latest for attempt in side.planned_fencing.values())
-    other_begins = min(attempt.earliest for attempt in other.planned_fencing.values())
-    return finishes + LEAD_SECONDS <= other_begins
+    latest_own_fencing = max(attempt.latest for attempt in side.planned_fencing.values())
+    earliest_other_fencing = min(attempt.earliest for attempt in other.planned_fencing.values())
+    return latest_own_fencing + LEAD_SECONDS <= earliest_other_fencing

@@ -25,13 +25,15 @@ REPETITIONS = 3  # of one transition, after which it is assumed to be the last
 
 
 def settle(side: ClusterSide) -> Steps[None]:
-    """Ask the scheduler and carry out its transitions, until the side comes to rest.
+    """Ask the scheduler and carry out its transitions, until a partition ("side") comes to rest.
 
-    It yields each CIB, and is sent its transition, or None if the scheduler has failed.
+    This generator yields each CIB, and is sent its transition, or None if the scheduler has failed.
+    Afterwards, side.unstable has the primitives that even the last transition has acted on.
     """
     plans: list[set[tuple[str, str]]] = []
-    for _ in range(MOST_TRANSITIONS + 2 * len(side.cluster.nodes)):
-        side.unstable = set()  # in the end, it has the primitives that even the last transition acts on
+    transition_limit = MOST_TRANSITIONS + 2 * len(side.cluster.nodes)  # a start may fail on each node in turn
+    for _ in range(transition_limit):
+        side.unstable = set()  # _carry_out() adds each primitive that it acts on
         if not side.members:
             return
         _elect_dc(side)
@@ -47,8 +49,7 @@ def settle(side: ClusterSide) -> Steps[None]:
     else:
         side.doubts.append(reason("unstable", Text("the scheduler does not come to rest")))
     _check_self_fencing(side)
-    # A start that is retried forever is a known cause, and no instability, although with each try
-    # Pacemaker 2.1.5 also restarts another instance of a promotable clone.
+    # A start that is retried forever is already reported as a blocker, so do not call it unstable as well.
     side.unstable -= _retried_forever(side)
     if side.last_transition:
         _take_placement(side, side.last_transition.view)
@@ -63,8 +64,8 @@ def _elect_dc(side: ClusterSide) -> None:
 
 def _carry_out(side: ClusterSide, graph: ET.Element) -> bool:
     """Carry out one transition, and advance the clock. Return whether the CIB has changed."""
-    side.cib.tick()
-    side.blockers = []
+    side.cib.tick()  # the new results must be more recent than the existing history
+    side.blockers = []  # only the obstacles that this transition meets count
     controller = SimulatedController(side)
     carry_out(graph, controller.perform)
     end = last_of(side.clock, *controller.end_times.values())
@@ -76,7 +77,7 @@ def _carry_out(side: ClusterSide, graph: ET.Element) -> bool:
 def _check_self_fencing(side: ClusterSide) -> None:
     """Add a doubt if nodes without quorum must fence themselves, but one of them cannot be fenced.
 
-    The DC fences itself last, so with the wrong devices it is the DC that survives.
+    The DC fences itself last, so it survives if only other nodes can use its fence devices.
     """
     fences_itself = side.cluster.properties.get("no-quorum-policy") in ("suicide", "fence")
     has_unfenceable_node = any(blocker.code == "unfenceable" for blocker in side.blockers)
@@ -86,7 +87,10 @@ def _check_self_fencing(side: ClusterSide) -> None:
 
 
 def _retried_forever(side: ClusterSide) -> set[str]:
-    """Return the primitives whose failing start the cluster repeats forever."""
+    """Return the primitives whose failing start the cluster repeats forever.
+
+    With each try, Pacemaker 2.1.5 also restarts another instance of a promotable clone.
+    """
     names: set[str] = set()
     for blocker in side.blockers:
         if blocker.code == "retries":
@@ -95,7 +99,7 @@ def _retried_forever(side: ClusterSide) -> set[str]:
 
 
 def _take_placement(side: ClusterSide, view: ClusterView) -> None:
-    """Keep the final placement, and mark the instances that Pacemaker lists as failed."""
+    """Store where the resources run in the end, and mark the failed instances as dead."""
     side.placement = Placement.of(view)
     for resource in view.resources:
         if resource.failed:

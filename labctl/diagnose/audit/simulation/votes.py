@@ -44,31 +44,31 @@ def _assumed_entries(members: Sequence[ClusterNode]) -> dict[str, NodelistEntry]
 def _entries_by_name(
     members: Sequence[ClusterNode], nodelist: Sequence[NodelistEntry]
 ) -> dict[str, NodelistEntry]:
-    """Return the entries of the nodelist by the names that their nodes have in the CIB."""
+    """Return the entries of corosync's nodelist, keyed by the names that their nodes have in the CIB."""
     entries = {_name_in_cib(members, entry): entry for entry in nodelist}
     if any(entry.name for entry in nodelist):
         return entries
-    # If neither names nor ids connect the two files, the order does.
+    # The nodelist has no names, so an entry whose address and id match no node is still keyed by its
+    # address. Pair those entries with the remaining nodes of the CIB in their order, if the numbers agree.
     member_names = {node.name.lower() for node in members}
-    # An entry that has matched no node is listed under its first address.
-    unmatched_entries = [address for address in entries if address.lower() not in member_names]
+    unmatched_entries = [key for key in entries if key.lower() not in member_names]
     unmatched_members = [node.name for node in members if node.name not in entries]
     if len(unmatched_entries) != len(unmatched_members):
         return entries
-    renamed = dict(zip(unmatched_entries, unmatched_members, strict=True))
-    return {renamed.get(name, name): entry for name, entry in entries.items()}
+    name_by_address = dict(zip(unmatched_entries, unmatched_members, strict=True))
+    return {name_by_address.get(key, key): entry for key, entry in entries.items()}
 
 
 def _name_in_cib(members: Sequence[ClusterNode], entry: NodelistEntry) -> str:
-    """Return the name of an entry's node in the CIB; without a match, the entry's name or first address.
+    """Return the CIB's name for the node of a nodelist entry; without a match, the entry's name or address.
 
-    Pacemaker Explained, "Where Pacemaker Gets the Node Name".
+    See Pacemaker Explained, "Where Pacemaker Gets the Node Name".
     """
-    name = entry.node_name
-    by_name = {node.name.lower(): node.name for node in members}
-    if name.lower() in by_name:
-        return by_name[name.lower()]
-    if entry.name:
+    name_or_address = entry.node_name
+    cib_names = {node.name.lower(): node.name for node in members}
+    if name_or_address.lower() in cib_names:
+        return cib_names[name_or_address.lower()]
+    if entry.name:  # an explicit name is binding, so only an entry without one is matched by its node id
         return entry.name
-    by_id = {node.id: node.name for node in members}
-    return by_id.get(str(entry.id), name)
+    cib_names_by_id = {node.id: node.name for node in members}
+    return cib_names_by_id.get(str(entry.id), name_or_address)

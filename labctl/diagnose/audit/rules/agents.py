@@ -29,19 +29,21 @@ def _agent_requirement(run: AuditRun) -> Iterator[RuleBreach]:
 
 
 def _missing_clone_options(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
-    """Report the options that a primitive needs, and that its clone lacks."""
-    cluster, behavior = baseline.cluster, baseline.agents.behaviors[name]
+    """Report the clone options that a primitive needs, and that the clone around it lacks."""
+    cluster = baseline.cluster
+    behavior = baseline.agents.behaviors[name]
     clone = cluster.top(name)
     if not cluster.is_clone(clone):
         return
     wanted = dict(behavior.clone_options)
-    if is_true(_option_of_primitive(baseline, name, "notify")):  # its author thinks that the agent needs it
+    # notify has no effect on a primitive, so whoever has set it there has meant it for the clone.
+    if is_true(_option_of_primitive(baseline, name, "notify")):
         wanted.setdefault("notify", "true")
     for option, value in wanted.items():
         if _matches(cluster.meta(clone, option), value):
             continue
         breach = _missing_option(baseline, name, option, value)
-        if option not in behavior.clone_options:  # the agent is not known to need it, so it is no defect
+        if option not in behavior.clone_options:  # only the misplaced notify; the agent may work without it
             yield breach
         elif behavior.enforces_clone_options:
             yield cannot_work(baseline, name, breach)
@@ -78,7 +80,8 @@ def _matches(value: str, wanted: str) -> bool:
 def _wrong_kind_of_resource(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
     """Report a primitive that must be promotable and is not, or that is cloned and must not be."""
     behavior = baseline.agents.behaviors[name]
-    if behavior.needs_promotion and not behavior.promotion:
+    is_promotable = behavior.promotion is not None
+    if behavior.needs_promotion and not is_promotable:
         text = Text(
             "The agent of {subjects} needs a promotable clone; without one, no instance becomes primary.",
             subjects=name,
@@ -114,4 +117,4 @@ def _short_timeouts(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
                 seconds=DEFAULT_TIMEOUT,
             )
             yield RuleBreach(name, text, Text("Set the timeouts from the agent's metadata, or longer ones."))
-            return
+            return  # one report covers all operations

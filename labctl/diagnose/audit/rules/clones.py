@@ -18,19 +18,20 @@ RULES = RuleList()
 
 @RULES.rule("clone.restarts_everywhere", explained("Clone Options"))
 def _restarts_everywhere(run: AuditRun) -> Iterator[RuleBreach]:
-    """Report the clones whose instances all restart when one resource before them does."""
+    """Report the clones that restart on all nodes when a resource that is ordered before them restarts."""
     cluster = run.baseline.cluster
-    for link, clone, primary in linked_pairs(run.baseline, "after"):
+    for ordering, clone, predecessor in linked_pairs(run.baseline, "after"):
         has_several_instances = cluster.is_clone(clone) and len(cluster.where(clone)) > 1
-        is_symmetrical = link.element is not None and is_true(link.element.get("symmetrical", "true"))
-        if not has_several_instances or not is_symmetrical or link.to_promote:
+        is_symmetrical = ordering.element is not None and is_true(ordering.element.get("symmetrical", "true"))
+        orders_only_promotion = ordering.to_promote
+        if not has_several_instances or not is_symmetrical or orders_only_promotion:
             continue
         # interleave helps only between two clones, so a single resource needs other advice.
-        if not (cluster.is_clone(primary) or cluster.is_bundle(primary)):
+        if not (cluster.is_clone(predecessor) or cluster.is_bundle(predecessor)):
             text = Text(
                 "Whenever {other} moves or restarts, the ordering restarts {subjects} on all nodes.",
                 subjects=clone,
-                other=primary,
+                other=predecessor,
             )
             fix = Text("If the instances can outlast that, give the ordering kind=Optional.")
             yield RuleBreach(clone, text, fix)
@@ -41,9 +42,9 @@ def _restarts_everywhere(run: AuditRun) -> Iterator[RuleBreach]:
                 subjects=clone,
             )
             fix = Text("Set interleave=true if each instance needs only the one on its own node.")
-            # With interleave, an instance without the primary on its node would stop.
-            primary_nodes = cluster.where(primary, promoted=link.promoted)
-            can_interleave = all(node in primary_nodes for node in cluster.where(clone))
+            # With interleave, an instance without the predecessor on its node would stop.
+            predecessor_nodes = cluster.where(predecessor, promoted=ordering.promoted)
+            can_interleave = all(node in predecessor_nodes for node in cluster.where(clone))
             changes = (SetMeta(clone, "interleave", "true"),) if can_interleave else ()
             yield RuleBreach(clone, text, fix, changes)
 
@@ -54,23 +55,29 @@ def _one_node(run: AuditRun) -> Iterator[RuleBreach]:
     cluster = run.baseline.cluster
     if len(run.baseline.members) < 2:
         return
-    for link, clone, primary in linked_pairs(run.baseline, "with"):
+    for colocation, clone, followed in linked_pairs(run.baseline, "with"):
         is_confined = cluster.is_clone(clone) and len(cluster.where(clone)) == 1
-        follows_single_resource = link.is_needed and not link.to_promote and not cluster.is_clone(primary)
+        binds_all_instances = colocation.is_needed and not colocation.to_promote
+        follows_single_resource = binds_all_instances and not cluster.is_clone(followed)
+        # Several instances of a unique clone can share a node, so that may be intended.
         if is_confined and follows_single_resource and not cluster.is_unique(clone):
             text = Text(
                 "The clone {name} runs on one node only, because colocation {id} makes it follow {other}.",
                 name=clone,
-                id=link.id,
-                other=primary,
+                id=colocation.id,
+                other=followed,
             )
-            fix = Text("Reverse the colocation, so that {other} follows the clone.", other=primary)
+            fix = Text("Reverse the colocation, so that {other} follows the clone.", other=followed)
             yield RuleBreach(clone, text, fix)
 
 
 @RULES.rule("constraint.role", explained("Promotable Clone Constraints"))
 def _role(run: AuditRun) -> Iterator[RuleBreach]:
-    """Report the constraints that name the promoted role for the wrong resource, or lack it."""
+    """Report the wrong use of the promoted role in colocations and orderings.
+
+    Either a constraint names that role for a resource that is not promotable, or an address that belongs to a
+    promoted instance is not colocated with it.
+    """
     for pair in linked_pairs(run.baseline, "with", "after"):
         if unpromotable := _end_without_promoted_role(run.baseline.cluster, pair):
             text = Text(
@@ -95,28 +102,41 @@ def _role(run: AuditRun) -> Iterator[RuleBreach]:
 
 
 def _end_without_promoted_role(cluster: ExplainedCluster, pair: LinkedPair) -> str | None:
-    """Return the resource whose promoted role a constraint names, although it is not promotable."""
-    if pair.link.to_promote and cluster.most_promoted(pair.dependent) is None:
-        return pair.dependent
-    if pair.link.promoted and cluster.most_promoted(pair.primary) is None:
-        return pair.primary
+    """Return the resource whose promoted role a constraint names, although it is not promotable.
+
+    pair: the constraint, and its two resources. The dependent follows, or starts after, the primary.
+    """
+    ends = ((pair.dependent, pair.link.to_promote), (pair.primary, pair.link.promoted))
+    for resource, names_promoted_role in ends:
+        is_promotable = cluster.most_promoted(resource) is not None
+        if names_promoted_role and not is_promotable:
+            return resource
     return None
 
 
 def _is_address_of_primary(baseline: Baseline, pair: LinkedPair) -> bool:
-    """Tell whether a constraint suggests that its dependent is the address of a clone's one primary."""
-    link, members = pair.link, baseline.cluster.members(pair.dependent)
+    """Tell whether a constraint suggests that a resource is the IP address of a clone's promoted instance.
+
+    pair: the constraint, the possible address (dependent), and the clone that it depends on (primary).
+    """
+    link = pair.link
+    members = baseline.cluster.members(pair.dependent)
     has_address = any(baseline.agents.behavior(member).is_address for member in members)
-    if not has_address or baseline.cluster.most_promoted(pair.primary) != 1 or link.element is None:
+    has_one_promoted_instance = baseline.cluster.most_promoted(pair.primary) == 1
+    if not has_address or not has_one_promoted_instance or link.element is None:
         return False
-    if link.kind == "with":  # a colocation that names a role is deliberate
+    if link.kind == "with":  # a colocation; if it names a role, its author has chosen that on purpose
         return link.element.get("with-rsc-role", "Started") == "Started"
-    # An application with its own address may use the primary over the network.
+    # An ordering after the promotion only counts for a bare address. A group of an address and an
+    # application may use the promoted instance over the network.
     return link.promoted and len(members) == 1
 
 
 def _follows_primary(baseline: Baseline, pair: LinkedPair) -> bool:
-    """Tell whether a colocation, or a rule on an agent's attribute, keeps the dependent with the primary."""
+    """Tell whether anything keeps a resource (pair.dependent) with a clone's promoted instance.
+
+    That can be a colocation of any positive score, or a location rule on an attribute that an agent sets.
+    """
     for location in baseline.suspects.locations:
         reads_agent_attribute = any(name in baseline.agents.setters for name in location.attributes)
         if pair.dependent in location.resources and reads_agent_attribute:

@@ -19,14 +19,14 @@ RULES = RuleList()
 
 @RULES.rule("constraint.missing", explained("Placing Resources Relative to other Resources"))
 def _missing(run: AuditRun) -> Iterator[RuleBreach]:
-    """Report the resources that are not tied to their storage, and the parts without a service."""
+    """Report missing constraints between resources and the storage or addresses that they need."""
     baseline = run.baseline
-    reported = set()
+    reported_services = set()
     for breach in _untied_path_users(baseline):
-        reported.add(baseline.cluster.top(breach.subject))
+        reported_services.add(baseline.cluster.top(breach.subject))
         yield breach
     for breach in _half_tied_services(baseline):
-        if baseline.cluster.top(breach.subject) not in reported:  # a shared path is the better evidence
+        if baseline.cluster.top(breach.subject) not in reported_services:  # do not report a service twice
             yield breach
     used_storage = _storage_with_known_users(baseline)
     yield from loose_parts(run, used_storage)
@@ -39,9 +39,11 @@ def _storage_with_known_users(baseline: Baseline) -> set[str]:
     used: set[str] = set()
     for user in baseline.agents.behaviors:
         for prefix in _used_prefixes(baseline, user, providers):
-            # All DRBD disks have the same prefix, so that does not show which of them are used.
-            used.update(name for name in providers[prefix] if not baseline.cluster.most_promoted(name))
-            used.add(_likely_provider(baseline, user, providers[prefix]))
+            # All providers of the prefix count as used, except promotable ones: all DRBD disks have the
+            # same prefix, so of those only the most likely one counts.
+            candidates = providers[prefix]
+            used.update(name for name in candidates if not baseline.cluster.most_promoted(name))
+            used.add(_likely_provider(baseline, user, candidates))
     return used
 
 
@@ -53,7 +55,10 @@ def _likely_provider(baseline: Baseline, user: str, providers: Sequence[str]) ->
 
 
 def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
-    """Report the primitives that use a path of another resource, but lack a constraint with it."""
+    """Report the primitives that use a path of another resource, but lack a constraint with it.
+
+    For example, a database (the user) has its data below the mount point of a file system (the provider).
+    """
     providers = _providers_by_prefix(baseline)
     for user in baseline.agents.behaviors:
         for prefix in _used_prefixes(baseline, user, providers):
@@ -65,22 +70,29 @@ def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
             breach = _missing_constraint_breach(
                 baseline, user, provider, missing, is_provider_certain=is_only_provider
             )
-            if is_only_provider and (failure := _certain_failure(baseline, user, provider)):
-                yield cannot_work(baseline, user, breach._replace(message=failure))
+            if is_only_provider and (failure_message := _certain_failure(baseline, user, provider)):
+                yield cannot_work(baseline, user, breach._replace(message=failure_message))
             else:
                 yield may_not_work(user, breach)
 
 
 def _certain_failure(baseline: Baseline, user: str, provider: str) -> Text | None:
-    """Say why a primitive lacks the provider of its path even without a failure; None if it may find it."""
-    if not baseline.agents.behavior(user).source:
+    """Return a message if a primitive certainly cannot find the path that it uses; otherwise None.
+
+    user: the primitive that uses the path.
+    provider: the resource that makes the path available, e.g. a file system.
+    """
+    is_known_agent = bool(baseline.agents.behavior(user).source)
+    if not is_known_agent:
         return None  # an unknown agent may not need the path when it starts
     values = {"subjects": user, "other": _provider_in_words(baseline, provider)}
-    if user in started_before(baseline, provider).steps:
+    starts_before_provider = user in started_before(baseline, provider).steps
+    if starts_before_provider:
         return Text("{subjects} cannot work without {other}, but starts before it.", **values)
     if _is_only_mounted_below(baseline, user, provider):
-        return None
-    provider_nodes = baseline.side.nodes(provider, promoted=bool(baseline.cluster.most_promoted(provider)))
+        return None  # a nested mount can also start on a node without the outer one
+    is_promotable = bool(baseline.cluster.most_promoted(provider))
+    provider_nodes = baseline.side.nodes(provider, promoted=is_promotable)
     user_nodes = baseline.side.nodes(user)
     if user_nodes and provider_nodes and set(user_nodes).isdisjoint(provider_nodes):
         return Text("{subjects} cannot work without {other}, but is placed on another node.", **values)
@@ -88,10 +100,14 @@ def _certain_failure(baseline: Baseline, user: str, provider: str) -> Text | Non
 
 
 def _is_only_mounted_below(baseline: Baseline, user: str, provider: str) -> bool:
-    """Tell whether storage needs only its mount point from a provider, and so can start without it."""
-    provided = baseline.agents.behavior(provider).provides
-    has_path_below = any(path.startswith(provided) for path in baseline.agents.behavior(user).provides)
-    return has_path_below and not baseline.parameters(user).get("device", "").startswith(provided)
+    """Tell whether the storage `user` is mounted below a path of `provider`, but has its device elsewhere.
+
+    It then needs only a mount point, and so can start without the provider.
+    """
+    provider_paths = baseline.agents.behavior(provider).provides
+    user_paths = baseline.agents.behavior(user).provides
+    is_mounted_below = any(path.startswith(provider_paths) for path in user_paths)
+    return is_mounted_below and not baseline.parameters(user).get("device", "").startswith(provider_paths)
 
 
 def _provider_in_words(baseline: Baseline, provider: str) -> str:
@@ -115,9 +131,13 @@ def _providers_by_prefix(baseline: Baseline) -> dict[str, list[str]]:
 
 
 def _used_prefixes(baseline: Baseline, user: str, providers: Mapping[str, Sequence[str]]) -> list[str]:
-    """Return, for each path that a primitive uses, the longest prefix that another resource provides."""
+    """Return, for each path that a primitive uses, the longest prefix of it that another resource provides.
+
+    providers: the resources that make paths available, by the prefix of those paths, e.g. a mount point.
+    """
     foreign_prefixes = [prefix for prefix, names in providers.items() if user not in names]
     used = set()
+    # Any parameter may be a path, and the agent's description lists the paths that it always uses.
     for value in (*baseline.parameters(user).values(), *baseline.agents.behaviors[user].uses):
         matches = [prefix for prefix in foreign_prefixes if f"{value}/".startswith(prefix)]
         if value.startswith("/") and matches:
@@ -136,15 +156,20 @@ def _half_tied_services(baseline: Baseline) -> Iterator[RuleBreach]:
         users = _storage_users(baseline, service, storage)
         if not users:
             continue
-        # In groups, this pair is the most likely to be tied: the last user, and the first storage resource.
-        user, provider = users[-1], cluster.members(storage)[0]
+        # Either side may be a group. Its last member inherits the constraints of the earlier ones, so a
+        # constraint between any two members also ties the last user to the first storage resource.
+        user = users[-1]
+        provider = cluster.members(storage)[0]
         if missing := _missing_constraints(baseline, user, provider):
             breach = _missing_constraint_breach(baseline, user, provider, missing, is_provider_certain=False)
             yield may_not_work(user, breach)
 
 
 def _is_local_storage(baseline: Baseline, top: str) -> bool:
-    """Tell whether all of a resource is storage that is usable only where it runs, or is promoted."""
+    """Tell whether a top-level resource consists of storage that only some nodes can use at a time.
+
+    That excludes an ordinary clone, but not a promotable one, which is usable only where it is promoted.
+    """
     cluster = baseline.cluster
     members = cluster.members(top)
     is_storage = bool(members) and all(baseline.agents.behavior(member).provides for member in members)
@@ -154,42 +179,51 @@ def _is_local_storage(baseline: Baseline, top: str) -> bool:
 
 def _storage_users(baseline: Baseline, service: str, storage: str) -> list[str]:
     """Return the members of a service that probably use a storage resource which it is linked with."""
-    members, behaviors = baseline.cluster.members(service), baseline.agents.behaviors
-    if any(member not in behaviors for member in members):  # a bundle
+    members = baseline.cluster.members(service)
+    behaviors = baseline.agents.behaviors
+    if any(member not in behaviors for member in members):  # only the implicit parts of a bundle have none
         return []
     is_replicated = bool(baseline.cluster.most_promoted(storage))
     users = []
     for member in members:
         behavior = behaviors[member]
-        needs_no_storage = behavior.is_address or behavior.attributes
-        # A file system lies on a replicated disk, but is independent of another file system.
-        is_independent_storage = behavior.provides and not is_replicated
+        sets_node_attributes = bool(behavior.attributes)  # e.g. ping
+        needs_no_storage = behavior.is_address or sets_node_attributes
+        # A member that is storage itself may lie on a replicated disk, but hardly on another file system.
+        is_independent_storage = bool(behavior.provides) and not is_replicated
         if not needs_no_storage and not is_independent_storage:
             users.append(member)
     return users
 
 
 def _missing_constraints(baseline: Baseline, user: str, provider: str) -> tuple[CibChange, ...]:
-    """Return the colocation and the ordering that a primitive lacks to find its provider when it starts."""
+    """Return the colocation and the ordering that are missing between a primitive and its storage.
+
+    user: the primitive that needs the storage.
+    provider: the primitive that makes the storage available.
+    """
     cluster = baseline.cluster
-    user_top, provider_top = cluster.top(user), cluster.top(provider)
-    # A bundle has its own paths, and a colocation with a single provider would confine a clone to one node.
-    would_confine_clone = cluster.is_clone(user_top) and not cluster.is_clone(provider_top)
-    if cluster.is_bundle(user_top) or would_confine_clone:
+    user_top = cluster.top(user)
+    provider_top = cluster.top(provider)
+    if cluster.is_bundle(user_top):  # the paths in a container are not those of its host
         return ()
-    neighbors, earlier = colocated(baseline, user), started_before(baseline, user)
-    if cluster.most_promoted(provider_top) and user_top != provider_top:
+    if cluster.is_clone(user_top) and not cluster.is_clone(provider_top):
+        return ()  # a colocation would confine the clone to the provider's node
+    neighbors = colocated(baseline, user)
+    predecessors = started_before(baseline, user)
+    is_promotable = bool(cluster.most_promoted(provider_top))
+    if is_promotable and user_top != provider_top:  # only the promoted instance provides the storage
         role, action = baseline.promoted_role, "promote"
         is_colocated = provider in neighbors.promoted
-        is_ordered = provider in earlier.promoted
+        is_ordered = provider in predecessors.promoted
     elif cluster.is_clone(provider_top):
         role, action = "", "start"
-        is_colocated = True  # it runs on all nodes
-        is_ordered = provider in earlier.steps or has_order(baseline, provider, user, "start")
+        is_colocated = True  # a clone is assumed to run on all nodes
+        is_ordered = provider in predecessors.steps or has_order(baseline, provider, user, "start")
     else:
         role, action = "", "start"
         is_colocated = provider in neighbors.running
-        is_ordered = provider in earlier.steps
+        is_ordered = provider in predecessors.steps
     missing: list[CibChange] = []
     if not is_colocated:
         missing.append(AddColocation(user_top, provider_top, INFINITY, role))
@@ -201,7 +235,11 @@ def _missing_constraints(baseline: Baseline, user: str, provider: str) -> tuple[
 def _missing_constraint_breach(
     baseline: Baseline, user: str, provider: str, missing: tuple[CibChange, ...], *, is_provider_certain: bool
 ) -> RuleBreach:
-    """Report that a primitive lacks constraints with its provider, and propose them if that is safe."""
+    """Report that a primitive (user) lacks constraints with its storage (provider).
+
+    missing: the constraints to add. They are only proposed as a fix if that is safe.
+    is_provider_certain: the user is known to need this very provider.
+    """
     cluster = baseline.cluster
     is_promotable = bool(cluster.most_promoted(provider))
     lacks_colocation = any(isinstance(change, AddColocation) for change in missing)
@@ -217,7 +255,7 @@ def _missing_constraint_breach(
     if cluster.top(user) == cluster.top(provider):
         return RuleBreach(user, text, Text("Put {other} earlier in the group.", other=provider))
     would_form_loop = _depends_on(baseline, cluster.top(provider), cluster.top(user))
-    # With a colocation, a failure of the user moves the provider, which a verified fix must not cause.
+    # A new colocation is not safe: with it, a failure of the user would also move the provider.
     is_safe = is_provider_certain and not lacks_colocation and not would_form_loop
     advice = Joined(" ", [_advice_for(change, is_promotable=is_promotable) for change in missing])
     return RuleBreach(user, text, advice, missing if is_safe else ())

@@ -22,8 +22,9 @@ LIST_HOSTS = Text("Name the nodes that the device can fence in pcmk_host_list or
 @RULES.rule("fencing.unfenceable", explained("Fencing"))
 def _unfenceable(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the nodes that the others cannot fence, whether or not a service runs there."""
-    baseline, fencer = run.baseline, run.baseline.fencer
-    # Without any device Pacemaker starts nothing, which resource.stopped reports.
+    baseline = run.baseline
+    fencer = baseline.fencer
+    # Other rules report that fencing is disabled, or that nothing starts because there is no device at all.
     if not (fencer.setup.enabled and (fencer.devices or fencer.setup.watchdog)):
         return
     cluster_nodes = {node.name for node in baseline.cluster.nodes.values() if not node.remote}
@@ -39,22 +40,24 @@ def _unfenceable(run: AuditRun) -> Iterator[RuleBreach]:
 def _unfenceable_node(baseline: Baseline, node: str, attempt: FenceAttempt) -> RuleBreach:
     """Report that the fencing of a node fails, or may fail.
 
-    A lost remote node holds up only its own services, so it is an error only in their scenarios.
+    attempt: the simulated fencing. Its `succeeds` is False, or None if the result is unknown.
     """
-    # With the codes that scenarios have for this, both become one finding.
+    # Scenarios use the same two codes, so this report and theirs are grouped into one finding.
     cause = reason("unfenceable" if attempt.succeeds is False else "fencing", attempt.obstacle, node)
     fix: str
-    if attempt.is_pretended:
+    if attempt.is_pretended:  # a test agent reports success without fencing anything
         fix = Text("Replace the test agent with a real fence device.")
     else:
         fix = advice.for_causes([cause])
-    is_certain = attempt.succeeds is False or attempt.is_pretended
+    certainly_fails = attempt.succeeds is False or attempt.is_pretended
+    # A remote node that cannot be fenced only blocks its own services, and their scenarios report that.
+    is_error = certainly_fails and not baseline.is_remote_node(node)
     return RuleBreach(
         node,
         Text("Every node needs working fencing, but {obstacle}.", obstacle=attempt.obstacle),
         fix,
         causes=(cause,),
-        severity="error" if is_certain and not baseline.is_remote_node(node) else "warning",
+        severity="error" if is_error else "warning",
         defect=Defect("fence-device", nodes=frozenset([node])),
     )
 
@@ -79,15 +82,18 @@ def _wrong_target(run: AuditRun) -> Iterator[RuleBreach]:
 
 
 def _certainly_hits_wrong_node(baseline: Baseline, device_by_node: Mapping[str, str]) -> bool:
-    """Tell whether the cluster really fences two of these nodes by switching one machine."""
+    """Tell whether it is certain that the cluster switches the same machine to fence different nodes.
+
+    device_by_node: the nodes whose devices seem to have the same address and plug, with those devices.
+    """
     fencer = baseline.fencer
     if not fencer.setup.enabled:
         return False
     devices = set(device_by_node.values())
     for name in devices:
-        # For other agents than those of fence-agents, `port` may be a TCP port.
+        # For an agent that is not from the fence-agents package, `port` may be a TCP port and not a plug.
         has_known_parameters = fencer.agents[name].startswith("fence_") or name in bmc_devices(baseline)
-        # A rule can give a device other parameters on each node.
+        # A rule can give a device other parameters on each node. Such a parameter is only in `possible`.
         parameters = baseline.cluster.configuration.parameters(baseline.cluster.elements[name])
         has_rule = parameters.possible.keys() != parameters.keys()
         # Without an address, a parameter that the audit does not compare may tell two devices apart.
@@ -103,11 +109,16 @@ def _certainly_hits_wrong_node(baseline: Baseline, device_by_node: Mapping[str, 
 
 
 def _nodes_sharing_a_machine(baseline: Baseline) -> list[dict[str, str]]:
-    """Return each set of nodes for which the same machine is switched, with the device of each node."""
+    """Find the sets of nodes whose fence devices switch the same machine.
+
+    Each set is returned as a mapping from a node to its device.
+    """
     fencer = baseline.fencer
+    # A machine is identified by the agent, the device's address, and the plug.
     machines: dict[tuple[str, ...], dict[str, str]] = {}
     for name, device in fencer.devices.items():
-        if not (fencer.is_sufficient(name) and fence_hosts(device.options)):
+        fences_listed_hosts = fencer.is_sufficient(name) and bool(fence_hosts(device.options))
+        if not fences_listed_hosts:
             continue
         address = (fencer.agents[name], *(device.options.get(key, "") for key in ADDRESS_PARAMETERS))
         targets = [node for node in baseline.cluster.nodes if node.lower() in fencer.targets[name]]
@@ -116,7 +127,8 @@ def _nodes_sharing_a_machine(baseline: Baseline) -> list[dict[str, str]]:
                 machines.setdefault((*address, plug), {})[node] = name
     shared: list[dict[str, str]] = []
     for device_by_node in machines.values():
-        if len(device_by_node) > 1 and device_by_node not in shared:  # they may share several plugs
+        # Nodes that share several plugs appear once for each, but are listed only once.
+        if len(device_by_node) > 1 and device_by_node not in shared:
             shared.append(device_by_node)
     return shared
 
@@ -129,7 +141,7 @@ def _plugs(baseline: Baseline, device: str, node: str) -> list[str]:
     """
     options = baseline.fencer.devices[device].options
     plugs = options.get("plug", options.get("port", "dynamic"))
-    if plugs == "dynamic":
+    if plugs == "dynamic":  # the device has no fixed plug
         if device in bmc_devices(baseline) and _has_address(options):
             return [""]
         plugs = host_map(options).get(node.lower()) or node
@@ -144,9 +156,10 @@ def _has_address(options: Mapping[str, str]) -> bool:
 @RULES.rule("fencing.no_host_list", explained("Default Check Type"))
 def _no_host_list(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the devices without a list of hosts that may not be able to fence every node."""
-    baseline, fencer = run.baseline, run.baseline.fencer
+    baseline = run.baseline
+    fencer = baseline.fencer
     devices = [name for name in fencer.devices_without_targets if fencer.is_sufficient(name)]
-    named_nodes: set[str] = set()
+    named_nodes: set[str] = set()  # the nodes that appear in any parameter of any of these devices
     for name in devices:
         for value in fencer.devices[name].options.values():
             named_nodes.update(nodes_in(value, baseline.cluster.nodes))
@@ -168,7 +181,7 @@ def _fixed_plug(baseline: Baseline, device: str) -> RuleBreach | None:
     options = baseline.fencer.devices[device].options
     for parameter in TARGET_PARAMETERS:
         value = options.get(parameter, "")
-        # For other agents than those of fence-agents, `port` may be a TCP port.
+        # For an agent that is not from the fence-agents package, `port` may be a TCP port and not a plug.
         is_tcp_port = value.isdecimal() and not baseline.fencer.agents[device].startswith("fence_")
         if value in ("", "dynamic") or is_tcp_port:
             continue
@@ -188,21 +201,23 @@ def _fixed_plug(baseline: Baseline, device: str) -> RuleBreach | None:
 def _unknown_target_parameter(
     baseline: Baseline, device: str, named_nodes: Collection[str]
 ) -> RuleBreach | None:
-    """Report a device that names a node in a parameter which the audit does not know, if it is relied on.
+    """Report a device without a host list that may be limited to the node that one of its parameters names.
 
-    named_nodes: those in the parameters of all such devices. Each of them has a device, whatever these mean.
+    That is only a problem if other nodes rely on this device for their fencing.
+    named_nodes: the nodes that appear in the parameters of any device without a host list. Each of them has a
+    device even if such parameters do limit the devices.
     """
-    other_nodes = baseline.fencer.nodes_relying_on(device, baseline.members).difference(named_nodes)
+    endangered_nodes = baseline.fencer.nodes_relying_on(device, baseline.members).difference(named_nodes)
     for parameter, value in baseline.fencer.devices[device].options.items():
-        if other_nodes and nodes_in(value, baseline.cluster.nodes):
+        if endangered_nodes and nodes_in(value, baseline.cluster.nodes):
             text = Text(
                 "{subjects} has no list of hosts, and its parameter {parameter} may keep it from fencing"
                 " {nodes}.",
                 subjects=device,
                 parameter=parameter,
-                nodes=listed(sorted(other_nodes)),
+                nodes=listed(sorted(endangered_nodes)),
             )
             return RuleBreach(
-                device, text, LIST_HOSTS, defect=Defect("fence-device", device, nodes=other_nodes)
+                device, text, LIST_HOSTS, defect=Defect("fence-device", device, nodes=endangered_nodes)
             )
     return None

@@ -84,8 +84,12 @@ def _power_cycles(baseline: Baseline) -> Iterator[RuleBreach]:
 
 
 def _excessive_delays(baseline: Baseline) -> Iterator[RuleBreach]:
-    """Report the devices that time out before they act. It is an error if no other one can step in."""
-    fencer, members = baseline.fencer, baseline.members
+    """Report the fence devices whose delay is at least as long as their timeout.
+
+    That is an error if fencing is enabled, and a node has no other device that works.
+    """
+    fencer = baseline.fencer
+    members = baseline.members
     too_slow = [
         name
         for name, device in fencer.devices.items()

@@ -19,11 +19,11 @@ def _unknown_node(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the location constraints that name a node which the cluster does not have."""
     cluster = run.baseline.cluster
     nodes = [*cluster.nodes, *cluster.guests, *run.baseline.quorum.nodes]
-    if not nodes:  # the audit says that instead
+    if not nodes:  # the audit reports a cluster without nodes elsewhere
         return
     lowercase_nodes = {node.lower() for node in nodes}  # Pacemaker ignores the case of node names
     for constraint in cluster.configuration.constraints("rsc_location"):
-        for name in named_nodes(constraint, ("eq", "ne")):
+        for name in named_nodes(constraint, ("eq", "ne")):  # also from rules such as `#uname eq node1`
             if name.lower() in lowercase_nodes:
                 continue
             text = Text(

@@ -16,61 +16,73 @@ from labctl.diagnose.why.links import Reach
 
 
 def loose_parts(run: AuditRun, used_storage: Collection[str]) -> Iterator[RuleBreach]:
-    """Report the addresses and the storage without a service, if a service lacks such a part.
+    """Report the IP addresses and the storage that are tied to no application, although one may need them.
 
-    used_storage: the primitives whose users are known, and are judged by that.
+    used_storage: the storage primitives whose users are known. Another check covers them.
     """
     baseline = run.baseline
     behaviors = baseline.agents.behaviors
     addresses = {name for name, behavior in behaviors.items() if behavior.is_address}
     storage = {name for name, behavior in behaviors.items() if behavior.provides}
-    # The neighbors of a service include its own parts.
+    # The neighbors of a service are its own primitives, and those that are colocated with it.
     neighbors = {
         service: colocated(baseline, service.id, least_score=1).running for service in baseline.services
     }
     applications = [service for service in baseline.services if _is_application(baseline, service)]
     for service in baseline.services:
-        if not neighbors[service] <= addresses | storage:
+        has_only_addresses_and_storage = neighbors[service] <= addresses | storage
+        if not has_only_addresses_and_storage:
             continue
         if service.is_cloned:
-            # A service can have several replicated disks, so any of them may lack this one.
+            # An application can have several replicated disks, so even one with storage may need this one.
             if applications and _is_lone_replica(baseline, service, used_storage):
                 yield _lone_replica(service, applications)
         elif addresses.intersection(service.parts):
+            # The possible owners are the applications without an address.
             owners = [other for other in applications if addresses.isdisjoint(neighbors[other])]
-            if not applications and neighbors[service] <= addresses:  # e.g. for a server outside the cluster
+            if not applications and neighbors[service] <= addresses:
+                # Without applications, a bare address may belong to storage that an unmanaged server exports.
                 owners = [
                     other
                     for other in baseline.services
                     if not other.is_cloned and neighbors[other] <= storage
                 ]
-            # constraint.role reports the address of a primary.
-            if owners and not started_before(baseline, service.id).promoted:
+            # The rule constraint.role covers an address that is ordered after a promotion.
+            starts_after_promotion = bool(started_before(baseline, service.id).promoted)
+            if owners and not starts_after_promotion:
                 yield _lone_address(baseline, service, owners)
         elif run.designs.get(service.id) != "auxiliary" and _is_unclaimed(baseline, service, used_storage):
+            # The possible owners are the applications without storage.
             owners = [other for other in applications if storage.isdisjoint(neighbors[other])]
             if owners:
                 yield _lone_storage(service, owners)
 
 
 def late_storage(baseline: Baseline, used_storage: Collection[str]) -> Iterator[RuleBreach]:
-    """Report the storage in a group that starts after the group's applications, and serves nothing else."""
+    """Report the groups in which storage starts after an application, and no application depends on it.
+
+    used_storage: the storage primitives whose users are known. Another check covers them.
+    """
     for service in baseline.services:
         if service.is_cloned:
             continue
         for position, part in enumerate(service.parts):
-            if not baseline.agents.behavior(part).provides or part in used_storage:
+            is_storage = bool(baseline.agents.behavior(part).provides)
+            if not is_storage or part in used_storage:
                 continue
-            earlier = [name for name in service.parts[:position] if _is_known_application(baseline, name)]
-            if earlier and not _has_dependent_application(baseline, part):
+            earlier_applications = [
+                name for name in service.parts[:position] if _is_known_application(baseline, name)
+            ]
+            if earlier_applications and not _has_dependent_application(baseline, part):
+                application = earlier_applications[-1]
                 text = Text(
                     "{subjects} starts before the storage {other}, which nothing else uses.",
-                    subjects=earlier[-1],
+                    subjects=application,
                     other=part,
                 )
                 fix = Text("Put {other} earlier in the group.", other=part)
-                yield may_not_work(earlier[-1], RuleBreach(earlier[-1], text, fix))
-                break
+                yield may_not_work(application, RuleBreach(application, text, fix))
+                break  # one report for each group is enough
 
 
 def _is_supporting(baseline: Baseline, primitive: str) -> bool:
@@ -88,14 +100,17 @@ def _is_application(baseline: Baseline, service: AuditedService) -> bool:
 
 
 def _is_known_application(baseline: Baseline, primitive: str) -> bool:
-    """Tell whether a primitive is a system service or a described server.
-
-    An unknown OCF agent may prepare storage, as those for iSCSI, RAID and encryption do.
-    """
-    cluster, behavior = baseline.cluster, baseline.agents.behavior(primitive)
-    if cluster.configuration.agent(cluster.element_of(primitive)).standard != "ocf":
+    """Tell whether a primitive is certainly an application, and not e.g. an address or storage."""
+    cluster = baseline.cluster
+    agent = cluster.configuration.agent(cluster.element_of(primitive))
+    if agent.standard != "ocf":  # a system service, e.g. of systemd
         return True
-    return bool(behavior.source) and not (_is_supporting(baseline, primitive) or behavior.attributes)
+    behavior = baseline.agents.behavior(primitive)
+    is_known_agent = bool(behavior.source)
+    if not is_known_agent:  # it may prepare storage, as the agents for iSCSI, RAID and encryption do
+        return False
+    sets_node_attributes = bool(behavior.attributes)  # e.g. ping
+    return not _is_supporting(baseline, primitive) and not sets_node_attributes
 
 
 def _has_dependent_application(baseline: Baseline, primitive: str) -> bool:
@@ -113,7 +128,7 @@ def _is_unclaimed(baseline: Baseline, storage: AuditedService, used_storage: Col
 
 
 def _is_lone_replica(baseline: Baseline, clone: AuditedService, used_storage: Collection[str]) -> bool:
-    """Tell whether a clone of storage is usable on one node only, and nothing is tied to it."""
+    """Tell whether a storage clone is promoted on only one node, and no other resource is tied to it."""
     if clone.most_promoted != 1 or clone.parts[-1] in used_storage:
         return False
     return baseline.linked([clone.id]).issubset(clone.parts)
@@ -122,10 +137,14 @@ def _is_lone_replica(baseline: Baseline, clone: AuditedService, used_storage: Co
 def _lone_address(
     baseline: Baseline, address: AuditedService, owners: Sequence[AuditedService]
 ) -> RuleBreach:
-    """Report a lone address, with those of the services without one that it most likely belongs to."""
+    """Report an IP address that is tied to no service, and name the services that it probably belongs to.
+
+    owners: the services that have no address. Those that any constraint links with it are the most likely,
+    followed by the promotable ones.
+    """
     linked_primitives = baseline.linked([address.id])
     linked = [service.id for service in owners if linked_primitives.intersection(service.parts)]
-    promotable = [service.id for service in owners if service.most_promoted]
+    promotable = [service.id for service in owners if service.is_promoted]
     likely_owners = linked or promotable or [service.id for service in owners]
     text = Text(
         "No colocation ties the address {subjects} to a service, so it can be on a node without {names}.",
@@ -154,7 +173,7 @@ def _lone_replica(clone: AuditedService, owners: Sequence[AuditedService]) -> Ru
 
 
 def _lone_storage(storage: AuditedService, owners: Sequence[AuditedService]) -> RuleBreach:
-    """Report lone storage, with the services that have none."""
+    """Report storage that is tied to no service. owners: the services that have no storage."""
     names = [service.id for service in owners]
     text = Text(
         "No constraint ties the storage {subjects} to a service, so it can be on a node without {names}.",

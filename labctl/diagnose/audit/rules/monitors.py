@@ -44,8 +44,10 @@ def _unwatched_roles(baseline: Baseline) -> dict[str, set[MonitoredRole]]:
         behavior = baseline.agents.behaviors.get(name)
         if not behavior or not behavior.needs_monitor or not resource.managed or resource.fences:
             continue
-        for node in set(resource.nodes) & set(baseline.side.nodes(name)):
-            # The history names an instance with its number only if the clone is unique.
+        working_nodes = set(resource.nodes) & set(baseline.side.nodes(name))
+        for node in working_nodes:
+            # The operation history has an instance of a unique clone under its numbered id, and any other
+            # resource under its plain name.
             if baseline.cib.monitor_interval(node, resource.id) or baseline.cib.monitor_interval(node, name):
                 continue
             is_promoted = node in baseline.side.nodes(name, promoted=True)
@@ -57,23 +59,26 @@ def _new_monitors(baseline: Baseline, name: str, roles: set[MonitoredRole]) -> t
     """Propose a monitor for each of these roles; none if somebody has turned a monitor off."""
     primitive = baseline.cluster.elements[name]
     if primitive.find("operations[@id-ref]") is not None:
-        return ()  # the schema allows no operation beside the reference
+        return ()  # it shares another resource's operations, and the schema allows none beside those
     operations = baseline.cluster.configuration.operation_elements(primitive)
-    present = [op for op in operations if op.get("name") == "monitor"]
-    used_intervals = {seconds(op.get("interval")) for op in present}
-    is_turned_off = 0 in used_intervals or any(not is_true(op.get("enabled", "true")) for op in present)
+    existing_monitors = [op for op in operations if op.get("name") == "monitor"]
+    used_intervals = {seconds(op.get("interval")) for op in existing_monitors}
+    is_turned_off = 0 in used_intervals or any(
+        not is_true(op.get("enabled", "true")) for op in existing_monitors
+    )
     if is_turned_off:
         return ()
-    # No monitor has the interval 0 here, so that yields the default timeout.
+    # The new timeout is at least as long as those of the existing monitors, and as the default one. The
+    # interval 0 matches no existing monitor here, and so looks up that default.
     configured_timeouts = [
         baseline.side.timeout(name, "monitor", int(1000 * interval)) for interval in (0, *used_intervals)
     ]
     timeout = int(max(MONITOR_TIMEOUT, *configured_timeouts))
     # Each monitor of a resource needs its own interval.
     free_intervals = (interval for interval in count(MONITOR_SECONDS) if interval not in used_intervals)
-    monitors = []
+    new_monitors = []
     if "started" in roles:
-        monitors.append(AddMonitor(name, next(free_intervals), timeout))
+        new_monitors.append(AddMonitor(name, next(free_intervals), timeout))
     if "promoted" in roles:
-        monitors.append(AddMonitor(name, next(free_intervals), timeout, baseline.promoted_role))
-    return tuple(monitors)
+        new_monitors.append(AddMonitor(name, next(free_intervals), timeout, baseline.promoted_role))
+    return tuple(new_monitors)

@@ -24,16 +24,17 @@ def _unwatched(run: AuditRun) -> Iterator[RuleBreach]:
     baseline = run.baseline
     if len(baseline.members) < 2:
         return
-    services = [
+    candidates = [
         service
         for service in baseline.services
         if not service.is_cloned and _addresses(baseline, service) and not _may_be_watched(run, service)
     ]
     behaviors = baseline.agents.behaviors
+    # A watcher, such as ping or ethmonitor, writes a node's connectivity into a node attribute.
     if watchers := [name for name, behavior in behaviors.items() if behavior.measures == "connectivity"]:
-        yield from _ineffective_watchers(run, services, watchers)
+        yield from _ineffective_watchers(run, candidates, watchers)
     else:
-        for service in services:
+        for service in candidates:
             yield from _without_watcher(baseline, service)
 
 
@@ -50,10 +51,10 @@ def _may_be_watched(run: AuditRun, service: AuditedService) -> bool:
 def _without_watcher(baseline: Baseline, service: AuditedService) -> Iterator[RuleBreach]:
     """Report that nothing watches a service's network, unless its loss certainly splits the cluster."""
     sharing = {_sharing_with_corosync(baseline, address) for address in _addresses(baseline, service)}
-    if sharing == {"shared"}:  # a split has its own scenario
+    if sharing == {"shared"}:  # corosync uses the same network, so the scenarios of splits cover its loss
         return
-    # With a second link it would be "separate"; without a nodelist, the links are not known.
-    may_share_only_link = sharing == {"unknown"} and baseline.quorum.conf.nodelist
+    # If corosync's nodelist is known, "unknown" implies one link: a second one would make it "separate".
+    may_share_only_link = sharing == {"unknown"} and bool(baseline.quorum.conf.nodelist)
     if may_share_only_link:
         text = Text(
             "Corosync has one link, and nothing watches the network of {subjects}. A network fault either"
@@ -76,11 +77,12 @@ def _sharing_with_corosync(baseline: Baseline, address: str) -> NetworkSharing:
     """Tell whether an address resource is on the network of corosync's only link."""
     if baseline.quorum.conf.has_several_links:
         return "separate"  # corosync survives the loss of any one network
-    entries, options = baseline.quorum.conf.nodelist, baseline.parameters(address)
+    entries = baseline.quorum.conf.nodelist
+    options = baseline.parameters(address)
     try:
         network = ipaddress.ip_network(f"{options.get('ip')}/{options.get('cidr_netmask', 24)}", strict=False)
         node_addresses = [ipaddress.ip_address(entry.addresses[0]) for entry in entries if entry.addresses]
-    except ValueError:  # a host name
+    except ValueError:  # e.g. a host name in place of an address
         return "unknown"
     if any(node_address in network for node_address in node_addresses):
         return "shared"
@@ -92,18 +94,22 @@ def _sharing_with_corosync(baseline: Baseline, address: str) -> NetworkSharing:
 def _ineffective_watchers(
     run: AuditRun, services: Sequence[AuditedService], watchers: Sequence[str]
 ) -> Iterator[RuleBreach]:
-    """Report the services that the scheduler leaves on a node whose measured connectivity drops to 0."""
+    """Report the services that the scheduler leaves on a node whose measured connectivity drops to 0.
+
+    watchers: the resources, such as ping, that write the connectivity into node attributes.
+    """
     baseline = run.baseline
     attributes = [attribute for name in watchers for attribute in baseline.agents.behaviors[name].attributes]
-    # With this parameter the watcher itself fails, and what depends on it moves.
+    # With failure_score, the watcher itself fails, which moves the resources that are linked with it.
     failing_watchers = [name for name in watchers if "failure_score" in baseline.parameters(name)]
     moved_by_failure = baseline.linked(failing_watchers)
     home_nodes = {baseline.home(service)[0] for service in services}
-    sides = {node: _side_without_connectivity(baseline, node, attributes) for node in home_nodes}
-    run.scheduler.drive([settle(side) for side in sides.values()])
+    # For each of these nodes, simulate the cluster after that node has lost its connectivity.
+    simulations = {node: _side_without_connectivity(baseline, node, attributes) for node in home_nodes}
+    run.scheduler.drive([settle(simulation) for simulation in simulations.values()])
     for service in services:
         node = baseline.home(service)[0]
-        stays = all(node in sides[node].nodes(part) for part in service.parts)
+        stays = all(node in simulations[node].nodes(part) for part in service.parts)
         if stays and moved_by_failure.isdisjoint(service.parts):
             yield _staying_service(service, attributes)
 
@@ -112,8 +118,8 @@ def _side_without_connectivity(baseline: Baseline, node: str, attributes: Sequen
     """Create a copy of the cluster in which these attributes have dropped to 0 on one node."""
     side = baseline.new_side(baseline.cib.copy())
     for attribute in attributes:
-        side.cib.tick()
-        if side.cib.attribute(node, attribute):
+        side.cib.tick()  # advances the simulated time
+        if side.cib.attribute(node, attribute):  # a node without the attribute has no watcher to update it
             side.cib.set_attribute(node, attribute, "0")
     return side
 

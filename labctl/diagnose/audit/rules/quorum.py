@@ -32,7 +32,8 @@ def _ignored(run: AuditRun) -> Iterator[RuleBreach]:
     fix = Text(
         "Set no-quorum-policy={policy}. Two nodes need two_node in corosync.conf first.", policy=policy
     )
-    # The proof must not rest on the assumption of two_node.
+    # Without a corosync.conf, the audit only assumes two_node. If that is wrong, the change would stop the
+    # surviving node's services, so it is not proposed as a fix.
     assumes_two_node = not baseline.has_conf and len(baseline.quorum.nodes) <= 2
     changes = () if assumes_two_node else (SetProperty("no-quorum-policy", policy),)
     yield RuleBreach("", text, fix, changes)
@@ -49,7 +50,7 @@ def _two_node(run: AuditRun) -> Iterator[RuleBreach]:
             "two_node is set for {count} nodes, so a single node has quorum.", count=len(quorum.nodes)
         )
         yield RuleBreach("", text, Text("Remove two_node from corosync.conf."), defect=Defect("quorum"))
-    elif not quorum.number("quorum", "wait_for_all", 1):
+    elif not quorum.number("quorum", "wait_for_all", 1):  # two_node turns it on by default
         text = Text("wait_for_all is off, so a node that boots during a split fences the one that survived.")
         yield RuleBreach(
             "", text, Text("Remove wait_for_all: 0 from corosync.conf."), defect=Defect("quorum")

@@ -28,7 +28,10 @@ class Neighbors(NamedTuple):
 
 
 def linked_pairs(baseline: Baseline, *kinds: str) -> Iterator[LinkedPair]:
-    """Yield the pairs that positive colocations (kind "with") or orderings of starts ("after") connect."""
+    """Yield each pair of top-level resources that a constraint of one of these kinds connects.
+
+    kinds: "with" for colocations that attract, and "after" for orderings of starts and promotions.
+    """
     cluster = baseline.cluster
     for kind, link in product(kinds, baseline.links.all):
         if link.kind != kind or link.score <= 0 or not link.starts:
@@ -36,7 +39,8 @@ def linked_pairs(baseline: Baseline, *kinds: str) -> Iterator[LinkedPair]:
         dependents = [cluster.top(name) for name in link.dependents]
         primaries = [cluster.top(name) for name in link.primaries]
         for dependent, primary in product(dependents, primaries):
-            if dependent != primary and dependent in cluster.elements and primary in cluster.elements:
+            are_configured = dependent in cluster.elements and primary in cluster.elements
+            if dependent != primary and are_configured:
                 yield LinkedPair(link, dependent, primary)
 
 
@@ -44,9 +48,9 @@ def started_before(baseline: Baseline, name: str) -> Reach:
     """Find the primitives that orderings and groups start before this resource."""
 
     def ordering_steps(part: str) -> list[DependencyStep]:
-        return [
-            step for step in baseline.links.primaries(part) if step.link.kind != "with" and step.link.starts
-        ]
+        # Every kind of link except a colocation ("with") implies an order.
+        steps = baseline.links.primaries(part)
+        return [step for step in steps if step.link.kind != "with" and step.link.starts]
 
     reach = Reach(baseline.cluster, baseline.cluster.members(name))
     reach.extend(ordering_steps)
@@ -54,7 +58,11 @@ def started_before(baseline: Baseline, name: str) -> Reach:
 
 
 def colocated(baseline: Baseline, name: str, least_score: int = INFINITY) -> Neighbors:
-    """Find the primitives that groups, and colocations with at least this score, put beside a resource."""
+    """Find the primitives that share a node with a resource, and those of them that are promoted there.
+
+    The search follows groups, and colocations with at least this score, in both directions. The result
+    includes the resource's own primitives.
+    """
     cluster = baseline.cluster
     waiting = list(cluster.members(name))
     visited = set(waiting)
@@ -65,12 +73,12 @@ def colocated(baseline: Baseline, name: str, least_score: int = INFINITY) -> Nei
                 continue
             members = set(cluster.members(step.target))
             neighbors.running.update(members)
-            # The role of the step's target: forward, that is the link's primary; backward, its dependent.
-            is_promoted = step.link.promoted if step.forward else step.link.to_promote
-            if is_promoted:
+            # A link has a role for each of its ends. Take that of the end at which this step arrives.
+            target_is_promoted = step.link.promoted if step.forward else step.link.to_promote
+            if target_is_promoted:
                 neighbors.promoted.update(members)
-            # Two resources do not meet because both follow an ordinary clone.
-            if is_promoted or not baseline.is_in_clone(step.target):
+            # Do not search past an ordinary clone: two resources that follow it may be on different nodes.
+            if target_is_promoted or not baseline.is_in_clone(step.target):
                 waiting += members - visited
                 visited |= members
     return neighbors

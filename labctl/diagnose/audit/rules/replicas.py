@@ -20,21 +20,22 @@ def _unprotected(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the replicas whose copy of the data can be lost together with the original."""
     behaviors = run.baseline.agents.behaviors
     for replica, behavior in behaviors.items():
-        if not behavior.replicates:
+        copied_data = behavior.replicates  # a name for the data, e.g. SAP's lock table
+        if not copied_data:
             continue
-        if servers := [name for name in behaviors if behaviors[name].holds == behavior.replicates]:
+        if servers := [name for name in behaviors if behaviors[name].holds == copied_data]:
             yield from _missing_protections(run.baseline, replica, servers)
 
 
 def _missing_protections(baseline: Baseline, replica: str, servers: Sequence[str]) -> Iterator[RuleBreach]:
-    """Report that a replica is not kept apart from its server, or may stop before that has started.
+    """Report that a replica may share a node with its server, or may stop before the server has started.
 
-    servers: the primitives that hold the data of which the replica keeps a copy.
+    servers: the primitives that hold the kind of data of which the replica keeps a copy in memory.
     """
     cluster = baseline.cluster
     avoided_tops = {cluster.top(step.target) for step in baseline.steps_from(replica) if step.link.score < 0}
     avoided_servers = [name for name in servers if cluster.top(name) in avoided_tops]
-    # With two servers in one system, the constraints must say which is this replica's.
+    # Of several servers, the one that a negative colocation keeps apart from the replica is its partner.
     server = (avoided_servers or servers)[0]
     is_server_certain = bool(avoided_servers) or len(servers) == 1
     can_fix = is_server_certain and cluster.top(server) != cluster.top(replica)

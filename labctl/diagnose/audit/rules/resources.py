@@ -18,8 +18,9 @@ RULES = RuleList()
 
 @RULES.rule("resource.failback", 'Clusters from Scratch, "Prevent Resources from Moving after Recovery"')
 def _failback(run: AuditRun) -> Iterator[RuleBreach]:
-    """Note the services whose preference for one node exceeds their stickiness."""
-    baseline, cluster = run.baseline, run.baseline.cluster
+    """Note the services that move back to a preferred node, because their stickiness is too low."""
+    baseline = run.baseline
+    cluster = baseline.cluster
     scores = _permanent_scores(baseline)
     for service in baseline.services:
         allowed_scores = [score for score in scores.get(service.id, {}).values() if score >= 0]

@@ -87,8 +87,8 @@ def may_not_work(resource: str, breach: RuleBreach) -> RuleBreach:
 def cannot_work(baseline: Baseline, primitive: str, breach: RuleBreach) -> RuleBreach:
     """Mark a breach as an error that keeps a primitive from working, unless other evidence disagrees.
 
-    It remains a warning if the status shows the real agent running, if the agent has no description of its
-    own, or if the primitive is not started anyway.
+    It remains a warning if the status shows the real agent running, if the primitive is not started anyway,
+    or if the audit has no description of this very agent.
     """
     if primitive in baseline.seen_running or not baseline.side.nodes(primitive):
         return may_not_work(primitive, breach)

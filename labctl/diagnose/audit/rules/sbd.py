@@ -17,6 +17,7 @@ RULES = RuleList()
 def _watchdog_timeout(run: AuditRun) -> Iterator[RuleBreach]:
     """Report that the cluster does not wait long enough for the watchdog of a lost node."""
     fencer = run.baseline.fencer
+    # The wait should be twice SBD's watchdog timeout, which must itself cover a quorum device's sync_timeout.
     safe_seconds = 2 * max(SBD_WATCHDOG_SECONDS, run.baseline.quorum.device_sync_seconds)
     if fencer.setup.watchdog and fencer.watchdog_seconds < safe_seconds:
         text = Text(

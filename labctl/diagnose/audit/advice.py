@@ -62,7 +62,9 @@ def clauses(causes: Sequence[Suspect]) -> str:
 
 def for_causes(causes: Sequence[Suspect]) -> str:
     """Return the advice for the most important of these causes."""
+    # Any constraint that a `move` or `ban` command has left gets the advice for a ban.
     codes = {"ban" if cause.id.startswith(BY_COMMAND) else cause.code for cause in causes}
+    # ADVICE is ordered by importance, and each of its keys lists codes that are separated by spaces.
     for advised_codes, text in ADVICE.items():
         if codes.intersection(advised_codes.split()):
             return text

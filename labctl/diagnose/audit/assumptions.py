@@ -35,17 +35,19 @@ def assumptions(baseline: Baseline) -> Iterator[str]:
 
 def _about_agents(baseline: Baseline) -> Iterator[str]:
     """Yield the assumptions about what the resource agents do."""
-    borrowers: dict[str, list[str]] = {}
+    # An agent without a description borrows that of a known agent of the same type.
+    primitives_by_known_agent: dict[str, list[str]] = {}
     for name, behavior in baseline.agents.behaviors.items():
         if behavior.borrowed_from:
-            borrowers.setdefault(behavior.borrowed_from, []).append(name)
-    for agent, names in borrowers.items():
+            primitives_by_known_agent.setdefault(behavior.borrowed_from, []).append(name)
+    for agent, names in primitives_by_known_agent.items():
         yield Text(
             "The agent of {names} is assumed to behave like {agent}; --agents can describe it.",
             names=listed(names),
             agent=agent,
         )
-    if baseline.agents.setters and not baseline.has_status:
+    agents_set_attributes = bool(baseline.agents.setters)
+    if agents_set_attributes and not baseline.has_status:  # without a status, their values are assumed
         yield Text("Replication and connectivity are assumed to be healthy.")
     if baseline.agents.unknown:
         yield Text(

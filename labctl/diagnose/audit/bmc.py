@@ -24,11 +24,14 @@ def depends_on_bmc(baseline: Baseline, node: str) -> bool:
     if not with_bmc.succeeds:
         return False
     without_bmc = baseline.fencer.attempt(node, others, broken=bmc_devices(baseline))
-    return without_bmc.succeeds is False
+    return without_bmc.succeeds is False  # None would mean that the result is unknown
 
 
 def power_loss(baseline: Baseline, node: str) -> Failures:
-    """Return the failures of a node together with its BMC; none if no service would show the harm."""
+    """Return the scenario in which a node and its BMC lose power together.
+
+    It is empty if it would show no harm: if fencing is disabled, or no service runs only on this node.
+    """
     hosts_a_service = any(baseline.home(service) == (node,) for service in baseline.services)
     if not (baseline.fencer.setup.enabled and hosts_a_service):
         return ()

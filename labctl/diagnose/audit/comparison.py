@@ -16,31 +16,35 @@ Direction = Literal["worse", "better"]
 
 
 def changes(old: AuditRun, new: AuditRun, *, is_complete: bool) -> Iterator[tuple[Direction, Weakness]]:
-    """Yield the new weaknesses that are worse than before, then the old ones that have become better.
+    """Compare two audits. Yield the weaknesses that are new or worse, then those that are gone or milder.
 
-    is_complete: all planned scenarios were examined, so one that is missing can no longer happen.
+    is_complete: both audits have examined all their planned scenarios.
     """
-    before, after = list(weaknesses(old)), list(weaknesses(new))
+    before = list(weaknesses(old))
+    after = list(weaknesses(new))
     stopped = {weakness.key: weakness for weakness in newly_stopped(old, new)}
     for weakness in stopped.values():
         yield "worse", weakness
     for weakness in exceeding(after, before):
-        if weakness.key not in stopped:
+        if weakness.key not in stopped:  # otherwise it was yielded above
             yield "worse", weakness
-    examined = {scenario.key for scenario in new.verdicts.values()}
+    examined_keys = {scenario.key for scenario in new.verdicts.values()}
     not_running = set(new.baseline.tops) - {service.id for service in new.baseline.services}
     for weakness in exceeding(before, after):
-        was_not_repeated = weakness.scenario and weakness.failure not in examined
-        if was_not_repeated and not is_complete:  # it may still exist
+        was_not_repeated = weakness.scenario is not None and weakness.failure not in examined_keys
+        if was_not_repeated and not is_complete:  # the new audit may just not have reached that scenario
             continue
-        # A service that has stopped for good has not become safer.
+        # A service that no longer runs has lost its weaknesses, but that is no improvement.
         if new.baseline.cluster.top(weakness.subject) in not_running and weakness.id != STOPPED:
             continue
         yield "better", weakness
 
 
 def exceeding(candidates: Sequence[Weakness], others: Sequence[Weakness]) -> Iterator[Weakness]:
-    """Yield the candidates that are worse than their counterparts among the others, or have none."""
+    """Yield the candidates that are worse than the same weakness in `others`, or are missing there.
+
+    The two lists come from different audits. Worse means more harm, or an error that was not one.
+    """
     greatest_harms: dict[tuple[str, str], int] = {}
     for other in others:
         greatest_harms[other.key] = max(other.harm, greatest_harms.get(other.key, 0))
@@ -55,37 +59,40 @@ def exceeding(candidates: Sequence[Weakness], others: Sequence[Weakness]) -> Ite
 def _counterpart_keys(weakness: Weakness) -> list[tuple[str, str]]:
     """Return the keys under which another audit may list the same weakness.
 
-    A pair of failures is not listed if one of the two does the harm alone, so their keys count, too.
+    An audit omits a pair of failures if one of the two does the harm alone. So the keys of the single
+    failures are included.
     """
     failures = weakness.scenario.failures if weakness.scenario else ()
     return [weakness.key, *((failure.key, weakness.subject) for failure in failures)]
 
 
 def newly_stopped(old: AuditRun, new: AuditRun) -> Iterator[Weakness]:
-    """Yield an error for each service that a change stops, demotes or removes."""
-    before, after = old.baseline.cluster, new.baseline.cluster
-    first_lost_parts: dict[str, str] = {}
+    """Yield an error for each service that a configuration change stops, demotes or removes."""
+    old_cluster = old.baseline.cluster
+    new_cluster = new.baseline.cluster
+    first_lost_part_by_service: dict[str, str] = {}
     for part in _lost_parts(old.baseline, new.baseline):
-        still_exists = part in after.parents
-        top = after.top(part) if still_exists else before.top(part)
-        first_lost_parts.setdefault(top, part)
-    explanations = {breach.subject: breach for breach in stopped_breaches(new)}
-    for top, part in first_lost_parts.items():
-        breach = explanations.get(top)
-        if breach is None:  # the rule reports only the services that still exist and are enabled
-            runs_in_part = bool(after.where(top))
-            text = Text("The change stops {subjects}.", subjects=part if runs_in_part else top)
-            breach = RuleBreach(top, text, Text("If that is intended, add a waiver."))
-        yield Weakness(STOPPED, "error", top, breach)
+        still_exists = part in new_cluster.parents
+        service = new_cluster.top(part) if still_exists else old_cluster.top(part)
+        first_lost_part_by_service.setdefault(service, part)
+    # The rule for stopped resources gives the cause, but only for services that still exist and are enabled.
+    breach_by_service = {breach.subject: breach for breach in stopped_breaches(new)}
+    for service, part in first_lost_part_by_service.items():
+        breach = breach_by_service.get(service)
+        if breach is None:
+            runs_in_part = bool(new_cluster.where(service))
+            text = Text("The change stops {subjects}.", subjects=part if runs_in_part else service)
+            breach = RuleBreach(service, text, Text("If that is intended, add a waiver."))
+        yield Weakness(STOPPED, "error", service, breach)
 
 
 def _lost_parts(before: Baseline, after: Baseline) -> Iterator[str]:
-    """Yield the primitives that no longer run in their role. The groups around them may have changed."""
+    """Yield the primitives that ran before a change, and afterwards do not run or are no longer promoted."""
     for service in before.services:
         for part in service.parts:
-            # What Pacemaker derives from a bundle may get another name while the bundle keeps running.
-            is_derived = part not in before.cluster.elements
-            if is_derived and after.cluster.where(service.id):
+            # An implicit resource of a bundle may get another name. It is not lost while the bundle runs.
+            is_implicit = part not in before.cluster.elements
+            if is_implicit and after.cluster.where(service.id):
                 continue
             was_promoted = bool(before.side.nodes(part, promoted=True))
             if not after.side.nodes(part, promoted=was_promoted):

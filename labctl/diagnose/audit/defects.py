@@ -29,7 +29,10 @@ class ClusterDefects:
     """
 
     def __init__(self, baseline: Baseline, weaknesses: Iterable[Weakness]) -> None:
-        """Collect the defects among the weaknesses, and assign those of resources to the services."""
+        """Collect the parts of the cluster that a rule has found defective, with the certain defects first.
+
+        A defective resource is also indexed under each service that needs it.
+        """
         rejections = [
             RuleRejection(weakness.breach.defect, weakness.id, weakness.breach.message)
             for weakness in weaknesses
@@ -72,25 +75,30 @@ class ClusterDefects:
         return replace(scenario, services=verdicts)
 
     def _corrected_verdict(self, verdict: ServiceVerdict, scenario: ScenarioVerdict) -> ServiceVerdict:
-        """Correct the survival of a service by the defects that it relies on.
+        """Lower the verdict on a service that survives the simulation only by means of defective parts.
 
-        A certain defect makes it `down`, and unreliable fencing `uncertain`. A resource that only may fail
-        does not change where the scheduler starts the service, so it becomes a condition of the recovery.
+        The simulation assumes that every part works; the defects are found by the audit's rules.
         """
         if verdict.outcome not in SURVIVED:
             return verdict
         must_recover = verdict.outcome == "recovers"
-        of_service = self.of_service(verdict.service)
-        of_fencing = self.of_fencing(scenario.fenced)
-        needs_fencing = must_recover or verdict.service in self._lock_users
-        if not needs_fencing:  # it is only harmed if a device hits the wrong node
-            of_fencing = [rejection for rejection in of_fencing if rejection.defect.hits_other_nodes]
-        if certain := [rejection for rejection in (*of_service, *of_fencing) if rejection.defect.is_certain]:
-            return ServiceVerdict(verdict.service, "down", causes=_as_causes(certain))
-        if of_fencing:
-            return ServiceVerdict(verdict.service, "uncertain", verdict.nodes, causes=_as_causes(of_fencing))
-        if of_service and must_recover:
-            condition = Text("the finding {name} does no harm", name=of_service[0].rule)
+        resource_defects = self.of_service(verdict.service)
+        fencing_defects = self.of_fencing(scenario.fenced)
+        waits_for_fencing = must_recover or verdict.service in self._lock_users
+        if not waits_for_fencing:  # then only a device that switches off the wrong node can harm the service
+            fencing_defects = [entry for entry in fencing_defects if entry.defect.hits_other_nodes]
+        certain_defects = [
+            entry for entry in (*resource_defects, *fencing_defects) if entry.defect.is_certain
+        ]
+        if certain_defects:
+            return ServiceVerdict(verdict.service, "down", causes=_as_causes(certain_defects))
+        if fencing_defects:
+            return ServiceVerdict(
+                verdict.service, "uncertain", verdict.nodes, causes=_as_causes(fencing_defects)
+            )
+        if resource_defects and must_recover:
+            # A resource that only might fail keeps the verdict, but becomes a condition of the recovery.
+            condition = Text("the finding {name} does no harm", name=resource_defects[0].rule)
             return replace(verdict, conditions=(*verdict.conditions, condition))
         return verdict
 

@@ -17,12 +17,16 @@ LOCATION_CAUSES = ("constraint", "opt-in", "exclusive")
 
 
 def service_designs(baseline: Baseline) -> ServiceDesigns:
-    """Return, by id, the services that the design lets stay down after some failures."""
+    """Classify the services that are meant to stay down after some failures, and return them by id.
+
+    An "auxiliary" service only supports another one. A "confined" one is allowed on a single node.
+    """
     designs: dict[str, ServiceDesign] = {}
     for service in baseline.services:
         if _keeps_a_copy(baseline, service) or _follows_a_replica(baseline, service):
             designs[service.id] = "auxiliary"
         elif _is_confined(baseline, service):
+            # A confined service that reports its state in a node attribute serves as a monitor of its node.
             designs[service.id] = "auxiliary" if _reports_its_state(baseline, service) else "confined"
     return designs
 
@@ -36,49 +40,51 @@ def _follows_a_replica(baseline: Baseline, service: AuditedService) -> bool:
     """Tell whether a service is colocated with an unpromoted instance, or avoids the promoted one."""
     for step in baseline.links.primaries(service.parts[0]):
         link = step.link
-        role = None if link.element is None else link.element.get("with-rsc-role")
-        if link.score > 0 and role in UNPROMOTED:
-            return True
-        if link.score < 0 and link.promoted:
+        other_role = None if link.element is None else link.element.get("with-rsc-role")
+        follows_unpromoted = link.score > 0 and other_role in UNPROMOTED
+        avoids_promoted = link.score < 0 and link.promoted
+        if follows_unpromoted or avoids_promoted:
             return True
     return False
 
 
 def _is_confined(baseline: Baseline, service: AuditedService) -> bool:
-    """Tell whether permanent constraints leave one node to a service and to what it must be colocated with.
+    """Tell whether permanent location constraints allow a service on exactly one node.
 
-    A ban that `move` has left, or a rule on a changing attribute, does not show such an intention.
+    The constraints of the resources with which it must be colocated count, too. A ban that `move` has left,
+    or a rule on a changing attribute, is not permanent.
     """
 
-    def colocations(primitive: str) -> list[DependencyStep]:
+    def mandatory_colocations(primitive: str) -> list[DependencyStep]:
         steps = baseline.links.primaries(primitive)
         return [step for step in steps if step.link.kind == "with" and step.link.is_needed]
 
     reach = Reach(baseline.cluster, service.parts)
-    reach.extend(colocations)
+    reach.extend(mandatory_colocations)
+    colocated_primitives = list(reach.steps)
     allowed_nodes = baseline.cluster.nodes.keys() - baseline.cluster.guests.keys()
-    for suspect in baseline.suspects.of(list(reach.steps)):
-        if suspect.code in LOCATION_CAUSES and suspect.bars:
-            allowed_nodes -= _permanently_barred_nodes(baseline, suspect)
+    for obstacle in baseline.suspects.of(colocated_primitives):
+        if obstacle.code in LOCATION_CAUSES and obstacle.bars:
+            allowed_nodes -= _permanently_barred_nodes(baseline, obstacle)
     return len(allowed_nodes) == 1
 
 
-def _permanently_barred_nodes(baseline: Baseline, suspect: Suspect) -> set[str]:
-    """Return the nodes that a suspect always rules out. A finite negative score reads as a preference."""
-    nodes = set(suspect.nodes)
-    for location in baseline.suspects.locations:
-        if location.id != suspect.id:
-            continue
-        if not baseline.is_permanent(location):
+def _permanently_barred_nodes(baseline: Baseline, obstacle: Suspect) -> set[str]:
+    """Return the nodes from which an obstacle, such as a location constraint, bans a resource for good."""
+    nodes = set(obstacle.nodes)
+    constraints = [location for location in baseline.suspects.locations if location.id == obstacle.id]
+    for constraint in constraints:
+        if not baseline.is_permanent(constraint):
             return set()
-        nodes -= {node for node, score in location.scores.items() if -INFINITY < score < 0}
+        # The author of a finite negative score has meant a preference, and not a ban.
+        nodes -= {node for node, score in constraint.scores.items() if -INFINITY < score < 0}
     return nodes
 
 
 def _reports_its_state(baseline: Baseline, service: AuditedService) -> bool:
-    """Tell whether the state of a service is reported in a node attribute.
+    """Tell whether a resource that is not cloned reports the state of a service in a node attribute.
 
-    Examples are a node's own interface monitor, and its mounts, which an `attribute` resource follows.
+    Examples are the monitor of one node's interface, and a mount that ocf:pacemaker:attribute depends on.
     """
     cluster = baseline.cluster
     # The attribute is set by a part of the service, or by a resource that depends on its last part.

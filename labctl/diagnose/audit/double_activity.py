@@ -16,20 +16,25 @@ from labctl.pacemaker.quorum import Partition
 def risk_verdict(
     played: PlayedScenario, ending: ScenarioEnding, service: AuditedService
 ) -> ServiceVerdict | None:
-    """Return the verdict at-risk if one side starts or promotes a service before the other is fenced."""
-    if not ending.unfenced:  # the scenario has no split
+    """Return the verdict at-risk if a service can be active on both sides of a split; otherwise None.
+
+    That happens if one side starts or promotes it before the other side is fenced.
+    """
+    sides_before_fencing = ending.unfenced
+    if not sides_before_fencing:  # the scenario has no split
         return None
-    baseline, promoted = played.baseline, bool(service.most_promoted)
+    baseline = played.baseline
+    allowed_count = max(1, service.most_promoted)  # one instance, or promoted-max
     for part in _exclusive_parts(baseline, service):
         first_nodes, second_nodes = (
-            _active_nodes(baseline, side, partition, part, promoted=promoted)
-            for side, partition in zip(ending.unfenced, played.partitions, strict=True)
+            _active_nodes(baseline, side, partition, part, promoted=service.is_promoted)
+            for side, partition in zip(sides_before_fencing, played.partitions, strict=True)
         )
         nodes = first_nodes | second_nodes
-        # Both sides can run a guest node of the same name.
+        # Each side can run its own copy of a guest node, so a guest on both sides counts twice.
         doubled_guests = first_nodes & second_nodes & baseline.cluster.guests.keys()
         instance_count = len(nodes) + len(doubled_guests)
-        if first_nodes and second_nodes and instance_count > max(1, service.most_promoted):
+        if first_nodes and second_nodes and instance_count > allowed_count:
             cause = _missing_protection(baseline, part)
             return ServiceVerdict(service.id, "at-risk", tuple(sorted(nodes)), causes=(cause,))
     return None
@@ -38,12 +43,12 @@ def risk_verdict(
 def _exclusive_parts(baseline: Baseline, service: AuditedService) -> list[str]:
     """Return the parts of a service that must not be active on more nodes than configured."""
     cluster = baseline.cluster
-    if service.is_cloned and not service.most_promoted:
+    if service.is_cloned and not service.is_promoted:
         if not cluster.is_unique(service.id):
             return []  # an anonymous clone may run on any number of nodes
         # Each instance of a unique clone may run only once.
         return [instance.id for instance in cluster.view.resources if service.id in instance.parents]
-    # A remote node accepts one connection, and the services on it are judged by themselves.
+    # The connection to a remote node cannot be active twice, because that node accepts only one.
     return [part for part in service.parts if not baseline.is_remote_node(part)]
 
 

@@ -18,14 +18,16 @@ from labctl.diagnose.audit.simulation.failures import InjectedFailure, membershi
 def failover_placements(
     baseline: Baseline, scheduler: BatchScheduler, batch_size: int
 ) -> dict[str, Baseline]:
-    """Return, by cluster node, the state after a failover to it, if that brings it a further service.
+    """Simulate a failover to each cluster node, and return the resulting states by node.
 
-    Raises LabError.
+    A state is left out if its node has not gained a service. Raises LabError.
+    batch_size: the most failovers that share one call of the scheduler.
     """
     placements = {}
     for node in baseline.cluster.nodes:
         if node in baseline.members and _may_gain_a_service(baseline, node):
             placements[node] = baseline.branch()
+    # These are generators, which change their placements while the scheduler drives them.
     moves = [placement.fail_over_to(node) for node, placement in placements.items()]
     for start in range(0, len(moves), batch_size):
         scheduler.drive(moves[start : start + batch_size])
@@ -37,7 +39,11 @@ def failover_placements(
 
 
 def failures_after_failover(placements: Mapping[str, Baseline]) -> Iterator[InjectedFailure]:
-    """Yield, for the node of each placement, its loss of power, its isolation, and the splits in halves."""
+    """Yield the failures that are tried again after the services have failed over to a node.
+
+    These are that node's power loss, its isolation, and the splits of the cluster into halves.
+    placements: the state after each failover, by the node that has taken over.
+    """
     for node, placement in placements.items():
         for failure in membership_failures(placement):
             is_half = len(failure.nodes) > 1 and 2 * len(failure.nodes) == len(placement.members)
@@ -46,7 +52,7 @@ def failures_after_failover(placements: Mapping[str, Baseline]) -> Iterator[Inje
 
 
 def _may_gain_a_service(baseline: Baseline, node: str) -> bool:
-    """Tell whether a node is available, and any service is not yet there."""
+    """Tell whether a node is available, and at least one service does not run there yet."""
     state = baseline.cluster.nodes[node]
     if state.standby or state.maintenance:
         return False

@@ -51,11 +51,14 @@ class CauseGroup:
 
     @property
     def lowers_verdict(self) -> bool:
-        """Whether it is why a service is stopped, or may not survive a single failure."""
+        """Whether this finding is a reason why a service is stopped, or may not survive a single failure."""
         for weakness in self.weaknesses:
-            if weakness.id == STOPPED or (weakness.breach and weakness.breach.defect):
+            is_defect = weakness.breach is not None and weakness.breach.defect is not None
+            if weakness.id == STOPPED or is_defect:
                 return True
-            if weakness.scenario and not weakness.scenario.is_pair and weakness.id != EVEN_SPLIT:
+            is_of_single_failure = weakness.scenario is not None and not weakness.scenario.is_pair
+            # Stopping both halves of an even split is safe, and does not count against a service.
+            if is_of_single_failure and weakness.id != EVEN_SPLIT:
                 return True
         return False
 
@@ -78,7 +81,10 @@ class CauseGroup:
 
     @property
     def example(self) -> Failures:
-        """The failures that reproduce it; empty for most rules."""
+        """The failures that reproduce this finding: those of its first scenario, or else those of a rule.
+
+        Most rules name no failures, so the result may be empty.
+        """
         if scenarios := self.scenarios:
             return scenarios[0].failures
         for breach in self.breaches:
@@ -96,12 +102,12 @@ class CauseGroup:
 
     @property
     def changes(self) -> tuple[CibChange, ...]:
-        """The changes that may fix it. They remain to be proven."""
+        """The changes to the CIB that may fix this finding, each once. They have not been verified yet."""
         changes: list[CibChange] = []
-        if self.first.breach:
+        if self.first.breach:  # the finding of a rule, which proposes its own changes
             for breach in self.breaches:
                 changes += breach.changes
-        else:
+        else:  # the finding of a scenario, whose causes determine the changes
             distinct_causes = {(cause_key(cause), cause.resources): cause for cause in self.causes}
             for cause in distinct_causes.values():
                 changes += remedies.of_cause(self.baseline, cause)
@@ -109,27 +115,32 @@ class CauseGroup:
 
     @property
     def advice(self) -> str:
-        """What the user can do about it, in words."""
-        first, causes = self.first, self.causes
-        if first.breach:
-            return first.breach.advice
-        if first.design == "confined":
+        """The sentence that tells the user what to do about this finding."""
+        weakness = self.first
+        fixable_causes = self.causes  # without the simulated failure itself
+        if weakness.breach:  # a rule brings its own advice
+            return weakness.breach.advice
+        if weakness.design == "confined":
             return Text("If that is not intended, allow another node that can really run the service.")
-        if first.design == "auxiliary":
+        if weakness.design == "auxiliary":
             return Text(
                 "This follows from the design. Repair the failure soon, because the redundancy is gone."
             )
-        has_failure = first.verdict and any(cause.code == "failed" for cause in first.verdict.causes)
-        if has_failure and not causes:  # the injected failure alone keeps the service down
+        all_causes = weakness.verdict.causes if weakness.verdict else ()
+        is_down_by_failure = any(cause.code == "failed" for cause in all_causes)
+        if is_down_by_failure and not fixable_causes:  # the simulated failure alone keeps the service down
             if device := self._failed_device_in_group():
                 return Text("Take the fence device {device} out of the group.", device=device)
             if all(failure.kind == "fence-device" for failure in self.example):
                 return Text("Check whether the service really has to depend on the fence device.")
             return Text("Unless an operator is meant to decide, remove the operation's on-fail.")
-        return advice.for_causes(causes)
+        return advice.for_causes(fixable_causes)
 
     def _failed_device_in_group(self) -> str:
-        """Return the fence device that fails in the first scenario, if it shares a group with its service."""
+        """Return the fence device that fails in this finding's example, if it is in the harmed group.
+
+        The result is empty if there is no such device.
+        """
         for failure in self.example:
             is_device = failure.target in self.baseline.fencer.devices
             if is_device and self.baseline.cluster.top(failure.target) == self.first.subject:
@@ -142,6 +153,7 @@ class CauseGroup:
         first = self.first
         if first.scenario and first.verdict:
             return self._scenario_message(first.scenario, first.verdict)
+        # The messages of a rule's breaches differ only in some names. Put all names into the first message.
         message = self.breaches[0].message
         for placeholder in LISTED_VALUES:
             names = dict.fromkeys(_value_in(breach.message, placeholder) for breach in self.breaches)
@@ -149,11 +161,16 @@ class CauseGroup:
         return message
 
     def _scenario_message(self, scenario: ScenarioVerdict, verdict: ServiceVerdict) -> Text:
-        """Say what the first scenario does to the services of this finding, and why."""
+        """Say what a scenario does to the services of this finding, and why.
+
+        scenario, verdict: those of the finding's first weakness.
+        """
         finding_id = self.first.id
         services = [weakness.subject for weakness in self.weaknesses if weakness.scenario is scenario]
         causes = root_causes(self.baseline, self.first)
-        if finding_id == UNCERTAIN or not causes:  # then the injected failure is part of the explanation
+        # The root causes omit the simulated failure. Include it if the outcome is uncertain, or if there is
+        # no other cause.
+        if finding_id == UNCERTAIN or not causes:
             causes = verdict.causes
         values = {
             "failure": advice.description(self.baseline, scenario.failures),
@@ -177,35 +194,42 @@ def grouped(
     new: Baseline,
     waivers: Sequence[Waiver],
 ) -> list[CauseGroup]:
-    """Group weaknesses into findings, the worst first.
+    """Group the weaknesses that have the same cause into findings, and return those with the worst first.
 
-    Waivers apply before the grouping, so one can cover a part of a finding.
+    reported: each weakness, with "worse" or "better" if two clusters are compared, and otherwise None.
+    old, new: the compared clusters. A weakness that has become better belongs to the old one.
+    waivers: they apply to single weaknesses, so the waived ones form findings of their own.
     """
     groups: dict[Hashable, CauseGroup] = {}
     for change, weakness in reported:
         baseline = old if change == "better" else new
-        waived = next((waiver.reason for waiver in waivers if waiver.covers(weakness)), None)
-        key = (change, waived, weakness.id, weakness.severity, _identity(baseline, weakness))
+        waiver_reason = next((waiver.reason for waiver in waivers if waiver.covers(weakness)), None)
+        key = (change, waiver_reason, weakness.id, weakness.severity, _identity(baseline, weakness))
         if key not in groups:
-            groups[key] = CauseGroup(baseline, change=change, waived=waived)
+            groups[key] = CauseGroup(baseline, change=change, waived=waiver_reason)
         groups[key].weaknesses.append(weakness)
     return _connected(sorted(groups.values(), key=_rank))
 
 
 def _connected(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
-    """Make each group part of an earlier one that has the same causes, and return the findings.
+    """Connect each group of weaknesses with an earlier one that has the same causes, and return the findings.
 
-    An uncertain outcome that a rule or the design explains is no finding by itself; it joins that finding.
+    The earlier group is its leader. A group is merged into the leader, shown as part of it, or left alone.
     """
     cause_keys = {group: {cause_key(cause) for cause in group.causes} for group in groups}
     findings: list[CauseGroup] = []
     for group in groups:
         leader = _leader(group, findings, cause_keys)
-        if leader and group.first.id == UNCERTAIN and (leader.first.breach or group.first.design):
+        if leader is None:
+            findings.append(group)
+            continue
+        is_explained_by_rule_or_design = bool(leader.first.breach or group.first.design)
+        if group.first.id == UNCERTAIN and is_explained_by_rule_or_design:  # it needs no finding of its own
             leader.weaknesses += group.weaknesses
             continue
-        # Parts are not nested. A stopped service, or a second finding of the same id, stands by itself.
-        if leader and not leader.part_of and group.first.id not in (STOPPED, leader.first.id):
+        # A stopped service, or a second finding with the leader's id, is always shown separately.
+        stands_alone = group.first.id in (STOPPED, leader.first.id)
+        if not stands_alone and leader.part_of is None:  # parts are not nested
             group.part_of = leader
         findings.append(group)
     return findings
@@ -214,17 +238,25 @@ def _connected(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
 def _leader(
     group: CauseGroup, earlier: Sequence[CauseGroup], cause_keys: Mapping[CauseGroup, set[CauseKey]]
 ) -> CauseGroup | None:
-    """Return the first of the earlier findings that has the causes of this group, if there is one."""
+    """Return the first of the earlier findings that has the same causes as this group; None if none has.
+
+    cause_keys: the causes of every group, in a form that can be compared.
+    """
     causes = cause_keys[group]
     if not causes:
         return None
     for other in earlier:
+        # New and resolved findings stay apart, and so do those with different waivers.
         if other.change != group.change or other.waived != group.waived:
             continue
-        if group.first.design and group.first.design == other.first.design:
+        design = group.first.design  # "auxiliary" or "confined" if the outage is intended
+        if design and design == other.first.design:
             return other
-        # A rule adds nothing to a scenario that shows its consequence, even if that has further causes.
-        if causes == cause_keys[other] or (group.first.breach and causes < cause_keys[other]):
+        if causes == cause_keys[other]:
+            return other
+        # The finding of a rule also belongs to one that has its causes and further ones.
+        is_from_rule = group.first.breach is not None
+        if is_from_rule and causes < cause_keys[other]:
             return other
     return None
 
@@ -232,7 +264,8 @@ def _leader(
 def _rank(group: CauseGroup) -> tuple[int, ...]:
     """Return the sort key of a finding, by which the open and worst ones come first."""
     first = group.first
-    is_gone, is_waived = group.change == "better", group.waived is not None
+    is_gone = group.change == "better"
+    is_waived = group.waived is not None
     needs_two_failures = bool(first.scenario and first.scenario.is_pair)
     defect = first.breach.defect if first.breach else None
     if defect and defect.kind == "resource" and defect.is_certain:  # as bad as a service that is stopped
@@ -244,19 +277,22 @@ def _rank(group: CauseGroup) -> tuple[int, ...]:
 
 
 def _identity(baseline: Baseline, weakness: Weakness) -> Hashable:
-    """Return a value that is equal for the weaknesses of one id that belong in the same finding."""
+    """Return a grouping key: weaknesses with the same id and the same key form one finding."""
     if breach := weakness.breach:
+        # The breaches of a rule belong together if their messages differ only in the names that they list.
         message = breach.message
         for placeholder in LISTED_VALUES:
             message = _with_value(message, placeholder, "")
         return str(message), breach.advice, bool(breach.changes)
     failures = weakness.scenario.failures if weakness.scenario else ()
-    if weakness.id == EVEN_SPLIT or weakness.design:  # their causes do not tell them apart
-        return len(failures), weakness.design
+    failure_count = len(failures)  # keeps single failures and pairs apart
+    # Even splits, and the outages that a design intends, are grouped regardless of their causes.
+    if weakness.id == EVEN_SPLIT or weakness.design:
+        return failure_count, weakness.design
     if causes := root_causes(baseline, weakness):
-        return len(failures), frozenset(cause_key(cause) for cause in causes)
-    # The injected failures are the only cause, so their kinds decide.
-    return len(failures), tuple(failure.kind for failure in failures)
+        return failure_count, frozenset(cause_key(cause) for cause in causes)
+    # The simulated failures are the only cause, so group by their kinds.
+    return failure_count, tuple(failure.kind for failure in failures)
 
 
 def _value_in(message: str, placeholder: str) -> str:

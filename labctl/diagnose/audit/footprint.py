@@ -44,28 +44,37 @@ def footprint(baseline: Baseline, changes: Iterable[CibChange]) -> set[str]:
 
 
 def _footprint_of_change(baseline: Baseline, change: CibChange) -> set[str]:
-    """Return the primitives whose recovery one change can alter, or EVERYTHING or MEMBERSHIP."""
+    """Return the primitives whose recovery one change to the CIB can alter.
+
+    Instead of names, the set may have the marker EVERYTHING, or MEMBERSHIP for fencing and quorum.
+    """
     if isinstance(change, SetProperty):
         return {MEMBERSHIP if change.name in MEMBERSHIP_PROPERTIES else EVERYTHING}
-    if isinstance(change, SetDeviceOption):  # a meta-attribute such as provides can hold up any start
+    if isinstance(change, SetDeviceOption):  # a meta-attribute such as provides=unfencing can delay any start
         return {EVERYTHING if change.is_meta else MEMBERSHIP}
     if isinstance(change, AddMonitor):
         return {change.resource}
+    # A node that returns can attract any resource. With utilization, any resource can displace any other.
     if isinstance(change, ResumeNode) or baseline.has_placement_strategy:
         return {EVERYTHING}
     changed_resources = [change.resource]
     if isinstance(change, AddOrder | AddColocation):
         changed_resources.append(change.other)
     linked = baseline.linked(changed_resources)
-    # Node attributes and remote nodes connect resources without a constraint between them.
+    # A resource that sets node attributes or provides a remote node can affect others without a constraint.
     attribute_setters = {name for name, behavior in baseline.agents.behaviors.items() if behavior.attributes}
     if linked & attribute_setters or any(map(baseline.cluster.is_connection, linked)):
         return {EVERYTHING}
+    # For the same reason, the failure of any such setter may affect the changed resources.
     return linked | attribute_setters
 
 
 def independent_batches(baseline: Baseline, findings: Sequence[CauseGroup]) -> list[list[CauseGroup]]:
-    """Divide findings into batches whose fixes are the same, or cannot influence each other."""
+    """Divide findings into batches whose fixes can be verified together, on one copy of the CIB.
+
+    Two fixes may share a batch if they are the same, or if their footprints do not overlap. A footprint is
+    the set of resources that a fix can affect.
+    """
     changes = {finding: set(finding.changes) for finding in findings}
     footprints = {finding: footprint(baseline, changes[finding]) for finding in findings}
 
@@ -94,13 +103,17 @@ class ProofScope:
     """
 
     def __init__(self, old: AuditRun, findings: Sequence[CauseGroup]) -> None:
-        """Collect what the fixes change, and the scenarios that showed the findings."""
+        """Collect the resources that the fixes of these findings can affect, and the findings' scenarios.
+
+        old: the audit before the fixes.
+        """
         self._old = old
         self._old_failures = set(single_failures(old.baseline))
         self._newly_monitored: set[str] = set()
-        self._footprint: set[str] = set()
+        self._footprint: set[str] = set()  # the resources whose recovery the fixes can alter
         for change in changes_of(findings):
-            if isinstance(change, AddMonitor):  # it adds its own failure, and alters the outcome of no other
+            # A new monitor can fail, but does not alter the outcome of any other failure.
+            if isinstance(change, AddMonitor):
                 self._newly_monitored.add(change.resource)
             else:
                 self._footprint |= _footprint_of_change(old.baseline, change)
@@ -110,34 +123,41 @@ class ProofScope:
         self._finding_keys = {failure.key for failure in chain.from_iterable(self._finding_scenarios)}
 
     def scenarios(self, changed: AuditRun) -> list[Failures]:
-        """Return every single failure whose outcome the changes can alter, and the findings' own pairs."""
-        # A resource may run on another node after the changes, so failures are matched by their keys.
+        """Return the scenarios that must be simulated again to verify the fixes.
+
+        These are the single failures whose outcome may differ, and the pairs that showed the findings.
+        changed: the audit of the cluster with the fixes.
+        """
+        # A resource may run on another node after the fixes, so failures are matched by their keys.
         by_key = {failure.key: failure for failure in single_failures(changed.baseline)}
         scenarios: list[Failures] = [(failure,) for failure in by_key.values() if self._may_differ(failure)]
-        if self._footprint:
+        only_adds_monitors = not self._footprint
+        if not only_adds_monitors:
             scenarios += [(failure,) for failure in changed.failover_failures]
         for failures in self._finding_scenarios:
             still_possible = tuple(by_key[failure.key] for failure in failures if failure.key in by_key)
-            if len(still_possible) == 2:
+            if len(still_possible) == 2:  # a pair; the single failures are already included
                 scenarios.append(still_possible)
         return scenarios
 
     def _may_differ(self, failure: InjectedFailure) -> bool:
-        """Tell whether a single failure may have another outcome after the changes."""
-        if failure.key in self._finding_keys:
+        """Tell whether a single failure may have another outcome after the fixes."""
+        if failure.key in self._finding_keys:  # the fixes are meant to change its outcome
             return True
         if failure.kind == "monitor" and failure.target in self._newly_monitored:
             return True
-        if not self._footprint:  # the changes only add monitors
+        affected_resources = self._footprint
+        if not affected_resources:  # the fixes only add monitors
             return False
-        is_within_reach = EVERYTHING in self._footprint or failure.target in self._footprint
-        if is_within_reach or not failure.is_operation:  # a node, split or device concerns every resource
+        if EVERYTHING in affected_resources or failure.target in affected_resources:
             return True
-        if failure not in self._old_failures:  # the changed load has moved the resource to another node
+        if not failure.is_operation:  # a node, split or device concerns every resource
             return True
-        # If the failure of an unrelated resource gets its node fenced, the rest is as in the loss of that
-        # node, unless the fencing costs quorum.
-        before = self._old.verdicts.get((failure,))
-        if before:
-            return before.loses_quorum
-        return failure.kind == "stop"  # it was not examined, and by default only a stop leads to fencing
+        if failure not in self._old_failures:  # the fixes have moved the failing resource to another node
+            return True
+        # What remains is the failure of an unrelated resource. At worst it gets its node fenced, which the
+        # scenario of that node's loss already covers. The exception is a fencing that costs quorum.
+        old_verdict = self._old.verdicts.get((failure,))
+        if old_verdict:
+            return old_verdict.loses_quorum
+        return failure.kind == "stop"  # it was never simulated; by default, only a stop leads to fencing

@@ -26,30 +26,32 @@ class AgentInfluence:
     """
 
     def __init__(self, baseline: Baseline) -> None:
-        """Find what each service depends on, and the unknown attributes that decide where that runs."""
+        """Find the primitives that each service needs, and the unknown node attributes that place them."""
         self._baseline = baseline
         self.needs: dict[str, set[str]] = {}
         self.undescribed_attributes: dict[str, list[str]] = {}
         attributes_by_resource = _attributes_in_constraints(baseline)
         for service in baseline.services:
             reach = Reach(baseline.cluster, service.parts)
-            reach.extend(baseline.links.primaries)
+            reach.extend(baseline.links.primaries)  # follows the dependencies transitively
             needed = set(reach.steps)
             self.needs[service.id] = needed
             self.undescribed_attributes[service.id] = _undescribed(baseline, needed, attributes_by_resource)
         self._scaled_out = [name for name in baseline.agents.behaviors if _is_scaled_out(baseline, name)]
 
     def scale_out_doubts(self, service: str, side: ClusterSide) -> Iterator[Suspect]:
-        """Yield a doubt for each scale-out clone that a service needs, if any of its instances is affected.
+        """Yield a doubt for each scale-out clone that a service needs, if the failure has affected the clone.
 
-        Such instances are not all replicas, so the loss of any of them may stop the primary.
+        A scale-out clone has more nodes than its agent's description covers. Its instances are not all
+        replicas, so the loss of any of them may stop the primary.
+        side: the simulated state after the failure.
         """
         baseline = self._baseline
         for name in self._scaled_out:
             if name not in self.needs[service]:
                 continue
-            has_other_nodes = set(side.nodes(name)) != set(baseline.side.nodes(name))
-            if has_other_nodes or _has_changed_role(side, name):
+            nodes_have_changed = set(side.nodes(name)) != set(baseline.side.nodes(name))
+            if nodes_have_changed or _has_changed_role(side, name):
                 text = Text(
                     "{name} has more than {count} nodes (scale-out), and the audit does not know their roles",
                     name=name,
@@ -58,11 +60,15 @@ class AgentInfluence:
                 yield _promotion_doubt(name, text)
 
     def doubts(self, service: str, side: ClusterSide) -> Iterator[Suspect]:
-        """Yield the doubts about an affected service: unknown attributes, and replicas that may lack data."""
-        # Agents change their attributes when an instance changes its role.
+        """Yield the reasons why real agents may give a service another outcome than the simulated one.
+
+        side: the simulated state after the failure.
+        """
+        # After a start, stop, promotion or demotion, an unknown agent may have changed its node attributes.
         if any(operation in side.finished for operation in ROLE_CHANGES):
             for attribute in self.undescribed_attributes[service]:
                 yield unknown_attribute_doubt(attribute)
+        # A replica that was started after the failure, and then promoted, may not have caught up.
         started = side.finished.get("start", {})
         for name, node in self._new_primaries(service, side):
             if (name, node) in started:
@@ -72,20 +78,24 @@ class AgentInfluence:
                 yield _promotion_doubt(name, text)
 
     def score_doubts(self, service: str, causes: Collection[Suspect]) -> list[Suspect]:
-        """Return a doubt for each guessed promotion score, if a service is down because a primary stays."""
+        """Return doubts about an outage that may only result from guessed promotion scores.
+
+        That is possible if a colocation, e.g. with a promoted instance, keeps the service down.
+        causes: the reasons why the service is down.
+        """
         if not any(cause.code in HELD_BY_SCORES for cause in causes):
             return []
         agents = self._baseline.agents
         promotable = sorted(agents.promotions.keys() & self.needs[service])
-        guessed = [name for name in promotable if not agents.behavior(name).is_described]
-        return [
-            unknown_attribute_doubt(f"master-{name}") for name in guessed if not agents.has_given_score(name)
-        ]
+        undescribed = [name for name in promotable if not agents.behavior(name).is_described]
+        guessed = [name for name in undescribed if not agents.has_given_score(name)]
+        return [unknown_attribute_doubt(f"master-{name}") for name in guessed]
 
     def switchover_doubts(self, service: str, side: ClusterSide, failures: Failures) -> Iterator[Suspect]:
-        """Yield a doubt for a replica that refuses its first promotion after an address has failed.
+        """Yield a doubt for each replica whose promotion may fail because a virtual IP address has failed.
 
-        Pacemaker repeats the promotion, so this matters only if that failure bans the replica.
+        Some replicas connect to the primary's address, and then refuse their first promotion. Pacemaker tries
+        again, so this matters only if that one failure reaches the migration-threshold.
         """
         if not any(self._breaks_address(failure, side) for failure in failures):
             return
@@ -110,22 +120,32 @@ class AgentInfluence:
         return [promotions[name].condition for name, _ in self._new_primaries(service, side)]
 
     def other_replicas(self, service: str, side: ClusterSide, nodes: tuple[str, ...]) -> Iterator[str]:
-        """Yield the nodes that may be promoted instead, if a service ends on the node of a new primary."""
+        """Yield the other nodes on which a service may end, because another instance may be promoted.
+
+        side: the simulated state after the failure.
+        nodes: where the service runs in that state.
+        """
         agents = self._baseline.agents
         for name, promoted_node in self._new_primaries(service, side):
-            if nodes != (promoted_node,):
+            runs_with_new_primary = nodes == (promoted_node,)
+            if not runs_with_new_primary:
                 continue
             promotion = agents.promotions[name]
-            # A primary that is restarted may have its score back before the replica is promoted.
-            regains_score = promotion.rejoins and not promotion.failed and not promotion.survives_stop
+            # A failed primary that is restarted may have its score back before the replica is promoted.
+            failure_changes_score = bool(promotion.failed)
+            regains_score = promotion.rejoins and not failure_changes_score and not promotion.survives_stop
             if regains_score:
                 yield from (node for node in side.nodes(name) if (name, node) in side.failed_primaries)
-            # Without real scores, any replica may be the one that is furthest ahead.
+            # Without real scores in the audited CIB, any replica may be the one that is furthest ahead.
             if not agents.has_given_score(name):
                 yield from self._promotable_replicas(service, name, side)
 
     def _promotable_replicas(self, service: str, name: str, side: ClusterSide) -> Iterator[str]:
-        """Yield the nodes on which a replica has a positive score, and no constraint bans the service."""
+        """Yield the nodes on which a replica of the primitive `name` could be promoted for a service.
+
+        Such a node has a positive promotion score, was not the primary, and is not banned for either
+        resource.
+        """
         baseline = self._baseline
         former_primaries = baseline.side.nodes(name, promoted=True)
         banned = baseline.banned_nodes([service, *baseline.cluster.names(name)])
@@ -135,9 +155,10 @@ class AgentInfluence:
                 yield node
 
     def _new_primaries(self, service: str, side: ClusterSide) -> Iterator[tuple[str, str]]:
-        """Yield the primitive and node of each new primary that a service needs.
+        """Yield the primitive and node of each newly promoted replica that a service needs.
 
-        A primary whose agent has no condition for a promotion is left out.
+        A replica is left out unless its agent's description has a condition for promotion, e.g. being in
+        sync.
         """
         for instance, node in side.finished.get("promote", {}):
             name = primitive_of(instance)
@@ -172,15 +193,17 @@ def _undescribed(
 
 
 def _is_scaled_out(baseline: Baseline, name: str) -> bool:
-    """Tell whether a clone has more nodes than its agent's description covers, counting unavailable ones."""
-    most_nodes, cluster = baseline.agents.behaviors[name].most_nodes, baseline.cluster
-    if not most_nodes:
+    """Tell whether a cloned primitive spans more nodes than the description of its agent covers."""
+    cluster = baseline.cluster
+    described_limit = baseline.agents.behaviors[name].most_nodes
+    if not described_limit:
         return False
-    unavailable = {node.name for node in cluster.nodes.values() if node.standby or not node.online}
-    would_run_it = unavailable - baseline.banned_nodes(cluster.names(name))
-    node_count = len(would_run_it.union(baseline.side.nodes(name)))
+    # Nodes that are offline or in standby count, too, unless the primitive is banned from them.
+    unavailable_nodes = {node.name for node in cluster.nodes.values() if node.standby or not node.online}
+    idle_clone_nodes = unavailable_nodes - baseline.banned_nodes(cluster.names(name))
+    node_count = len(idle_clone_nodes.union(baseline.side.nodes(name)))
     clone_max = cluster.number(cluster.top(name), "clone-max", default=node_count)
-    return min(node_count, clone_max) > most_nodes
+    return min(node_count, clone_max) > described_limit
 
 
 def _has_changed_role(side: ClusterSide, name: str) -> bool:

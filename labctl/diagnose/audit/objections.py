@@ -35,39 +35,47 @@ def _protecting_constraints(baseline: Baseline) -> set[str]:
 
 
 def objection(old: AuditRun, new: AuditRun, findings: Sequence[CauseGroup]) -> str:
-    """Say why the audit of the changed cluster does not prove the fix of these findings; empty if it does."""
-    after = list(weaknesses(new))
+    """Say why the fixes of these findings cannot be accepted; return "" if they can.
+
+    old, new: the audits of the cluster without and with the fixes.
+    """
+    new_weaknesses = list(weaknesses(new))
     if stopped := [weakness.subject for weakness in newly_stopped(old, new)]:
         return Text("It would stop {names}.", names=listed(stopped))
-    if added := _added_harm(old, new, after):
-        return Text("It would cause this: {message}", message=CauseGroup(new.baseline, [added]).message)
-    if _any_remains(findings, after):
+    if added_harm := _added_harm(old, new, new_weaknesses):
+        return Text("It would cause this: {message}", message=CauseGroup(new.baseline, [added_harm]).message)
+    if _any_remains(findings, new_weaknesses):
         return Text("That alone does not remove the finding.")
-    if rejection := next(_defects_relied_on(old, new, findings, after), None):
+    if rejection := next(_defects_relied_on(old, new, findings, new_weaknesses), None):
         return Text("Correct this first: {message}", message=rejection.message)
     return ""
 
 
 def spread_objection(new: Baseline, exposures: Sequence[Exposure]) -> str:
-    """Name the first failure that a fix spreads to further services; empty if it spreads none.
+    """Say which failure interrupts more services after a fix than before; return "" if none does.
 
-    Fencing stops all services of a node. That is the price of a protection, and no reason to do without it.
+    new: the cluster with the fix.
+    exposures: each names a service, and a failure that affects it only after the fix.
     """
-    spread = [exposure for exposure in exposures if not exposure.is_by_fencing]
-    if not spread:
+    # An interruption by fencing is the price of a protection, and no reason to reject the fix.
+    objectionable = [exposure for exposure in exposures if not exposure.is_by_fencing]
+    if not objectionable:
         return ""
-    scenario = spread[0].scenario
+    first_scenario = objectionable[0].scenario
     return Text(
         "If {failure}, it would also interrupt {names}.",
-        failure=advice.description(new, scenario.failures),
-        names=listed([exposure.service for exposure in spread if exposure.scenario is scenario]),
+        failure=advice.description(new, first_scenario.failures),
+        names=listed([exposure.service for exposure in objectionable if exposure.scenario is first_scenario]),
     )
 
 
-def _added_harm(old: AuditRun, new: AuditRun, after: Sequence[Weakness]) -> Weakness | None:
-    """Return the first error or warning that a fix adds or makes worse, if there is one."""
+def _added_harm(old: AuditRun, new: AuditRun, new_weaknesses: Sequence[Weakness]) -> Weakness | None:
+    """Return the first error or warning that a fix adds or makes worse, if there is one.
+
+    old, new: the audits of the cluster without and with the fix.
+    """
     stopped_before = {service.id for service in old.stopped}
-    for weakness in exceeding(after, list(weaknesses(old))):
+    for weakness in exceeding(new_weaknesses, list(weaknesses(old))):
         if weakness.severity == "error":
             return weakness
         # A service that runs with a warning is better off than one that did not run.
@@ -77,25 +85,28 @@ def _added_harm(old: AuditRun, new: AuditRun, after: Sequence[Weakness]) -> Weak
     return None
 
 
-def _any_remains(findings: Sequence[CauseGroup], after: Sequence[Weakness]) -> bool:
+def _any_remains(findings: Sequence[CauseGroup], new_weaknesses: Sequence[Weakness]) -> bool:
     """Tell whether the changed cluster still has a weakness of these findings."""
-    # A split that stopped nothing while it put the data at risk may now stop both halves.
-    remaining = {weakness.key for weakness in after if weakness.id != EVEN_SPLIT}
+    # A fix may turn a dangerous split into one that safely stops both halves. That counts as fixed.
+    remaining = {weakness.key for weakness in new_weaknesses if weakness.id != EVEN_SPLIT}
     return any(weakness.key in remaining for finding in findings for weakness in finding.weaknesses)
 
 
 def _defects_relied_on(
-    old: AuditRun, new: AuditRun, findings: Sequence[CauseGroup], after: Sequence[Weakness]
+    old: AuditRun, new: AuditRun, findings: Sequence[CauseGroup], new_weaknesses: Sequence[Weakness]
 ) -> Iterator[RuleRejection]:
-    """Yield the parts of the changed cluster that a fix relies on, although a rule rejects them."""
-    defects = ClusterDefects(new.baseline, after)
+    """Yield the defective parts of the cluster on which the fixes of these findings would rely.
+
+    old, new: the audits of the cluster without and with the fixes.
+    """
+    defects = ClusterDefects(new.baseline, new_weaknesses)
     for change in changes_of(findings):
         yield from _defects_behind_change(new.baseline, defects, change)
     # The services that the fix starts or promotes must work.
     for service in new.baseline.services:
         if service not in old.baseline.services:
             yield from defects.of_service(service.id)
-    # So must the recoveries by which it removes the harm of a scenario.
+    # In the scenarios of the findings, the harmed service and the fencing must now work.
     fenced_by_scenario = {scenario.key: scenario.fenced for scenario in new.verdicts.values()}
     for finding in findings:
         for weakness in finding.weaknesses:
@@ -107,11 +118,12 @@ def _defects_relied_on(
 def _defects_behind_change(
     baseline: Baseline, defects: ClusterDefects, change: CibChange
 ) -> list[RuleRejection]:
-    """Return the defects of the fence devices or the quorum to which a change entrusts the cluster."""
+    """Return the defects of the fence devices or of quorum on which the cluster relies after a change."""
     if not isinstance(change, SetProperty | SetMeta | SetDeviceOption):
         return []
-    decides_when_to_fence = (baseline.fencer.setup.switch, "startup-fencing", "requires")
-    if change.name in decides_when_to_fence or change.name.startswith("pcmk_delay_"):
+    # `switch` is the name of the property that enables fencing, e.g. stonith-enabled.
+    fencing_options = (baseline.fencer.setup.switch, "startup-fencing", "requires")
+    if change.name in fencing_options or change.name.startswith("pcmk_delay_"):
         return defects.of_fencing(baseline.cluster.nodes)
     if change.name == "no-quorum-policy":
         return defects.of_quorum()

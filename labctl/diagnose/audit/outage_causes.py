@@ -36,7 +36,9 @@ class DownCauses:
     """Explains the first ending of a scenario. Its services share the scheduler's answers."""
 
     def __init__(self, played: PlayedScenario, runner: CommandRunner) -> None:
-        self._played, self._baseline, self._runner = played, played.baseline, runner
+        self._played = played
+        self._baseline = played.baseline
+        self._runner = runner
         self._inquiry: Inquiry | None = None
 
     def explain(self, service: AuditedService) -> DownExplanation:
@@ -44,22 +46,29 @@ class DownCauses:
         ending = self._played.endings[0]
         if blockers := lock_blockers(self._played, ending, service.id):
             return DownExplanation(tuple(blockers), is_certain=True)
+        # Examine the first partition that still has nodes.
         side = next((side for side in ending.sides if side.members), None)
         if side is None or side.last_transition is None:
             return DownExplanation((_why_no_node_is_left(ending),), is_certain=True)
         inquiry = self._shared_inquiry(side, side.last_transition)
         missing_parts = tuple(part for part in service.parts if not ending.nodes(part))
+        # The goal is the state that the service has failed to reach.
         if missing_parts:
             goal = Goal(missing_parts)
         else:  # each part runs somewhere, but none is promoted, or no node has all of them
-            goal = Goal(service.parts[:1], promoted=bool(service.most_promoted))
+            first_part = service.parts[0]
+            goal = Goal((first_part,), promoted=service.is_promoted)
         is_placed_by_scheduler = goal.is_reached(inquiry.cluster.after)
         if is_placed_by_scheduler:
             return self._explain_blocked(inquiry, side, service)
         return self._explain_unplaced(inquiry, side, goal, missing_parts)
 
     def _shared_inquiry(self, side: ClusterSide, last: Transition) -> Inquiry:
-        """Return the inquiry into a side's final state, which is created on first use."""
+        """Return the search for causes in the final state of a partition.
+
+        It is created once, so that all services share the scheduler's answers. Callers always pass the same
+        partition, and its last transition.
+        """
         if self._inquiry is None:
             cluster = ExplainedCluster(side.cib.element(), last.view, placement.after(last.view, last.graph))
             self._inquiry = Inquiry(cluster, {}, self._runner)
@@ -69,6 +78,7 @@ class DownCauses:
         self, inquiry: Inquiry, side: ClusterSide, service: AuditedService
     ) -> DownExplanation:
         """Explain a service that the scheduler counts as running or starting, although it does not work."""
+        # Either a planned action cannot run, e.g. a fencing, or the scheduler leaves the service alone.
         causes = side.blockers or _reasons_to_leave_alone(inquiry, service)
         if not causes:
             return DownExplanation((UNKNOWN_CAUSE,), is_certain=False)
@@ -79,12 +89,17 @@ class DownCauses:
     def _explain_unplaced(
         self, inquiry: Inquiry, side: ClusterSide, goal: Goal, missing_parts: Sequence[str]
     ) -> DownExplanation:
-        """Explain a service that the scheduler does not start or promote anywhere."""
+        """Explain a service that the scheduler does not start or promote anywhere.
+
+        The outage is not certain if the real agents or a failure-timeout may end it without an operator.
+        goal: the start or promotion that does not happen.
+        missing_parts: the service's primitives that run nowhere.
+        """
         finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
         removable = [cause.suspect for cause in finding.causes if self._agents_may_remove(inquiry, cause)]
-        if removable:  # the real agents may bring the service back without an operator
-            ids = {suspect.id for suspect in removable}
-            rules = [location for location in inquiry.suspects.locations if location.id in ids]
+        if removable:  # the real agents may remove these causes by setting node attributes
+            removable_ids = {cause.id for cause in removable}
+            rules = [location for location in inquiry.suspects.locations if location.id in removable_ids]
             doubts = map(unknown_attribute_doubt, self._baseline.unknown_attributes(rules))
             return DownExplanation((*merged(removable), *doubts), is_certain=False)
         if finding.error:
@@ -100,19 +115,22 @@ class DownCauses:
     def _with_holding_colocation(
         self, inquiry: Inquiry, missing_parts: Sequence[str], causes: list[Suspect]
     ) -> list[Suspect]:
-        """Add the colocation that keeps a service down, if nothing else explains it.
+        """Complete the causes of an outage with the colocation that ties the service to an unusable node.
 
-        Neither a failure nor a healthy replica's score says why the service avoids the other nodes.
+        This is needed if the causes are only failures, which do not say why no other node takes over.
+        missing_parts: the service's primitives that run nowhere.
         """
-        failures = [cause for cause in causes if not _is_healthy_score(cause)]
-        if any(cause.code != "failed" for cause in failures) or self._forbids_recovery():
+        # The ordinary promotion score of a healthy replica explains nothing.
+        real_causes = [cause for cause in causes if not _is_healthy_score(cause)]
+        has_only_failures = all(cause.code == "failed" for cause in real_causes)
+        if not has_only_failures or self._forbids_recovery():  # the outage is already explained
             return causes
-        failed_nodes = {node for failure in failures for node in failure.nodes}
+        failed_nodes = {node for cause in real_causes for node in cause.nodes}
         for injected in self._played.failures:
             if injected.is_operation:
                 failed_nodes.update(injected.nodes)
         colocation = _holding_colocation(inquiry.cluster, self._baseline.links, missing_parts, failed_nodes)
-        return [*failures, colocation] if colocation else causes
+        return [*real_causes, colocation] if colocation else causes
 
     def _without_lost_nodes(self, causes: list[Suspect], side: ClusterSide) -> list[Suspect]:
         """Drop the causes that only restate the scenario's loss of nodes, unless there are no others."""
@@ -124,7 +142,7 @@ class DownCauses:
         return [cause for cause in causes if not restates_the_loss(cause)] or causes
 
     def _forbids_recovery(self) -> bool:
-        """Tell whether the response to an injected failure is to leave the resource as it is."""
+        """Tell whether Pacemaker's response to any of the simulated failures rules out a recovery."""
         for failure in self._played.failures:
             if failure.kind == "stop":  # the resource may still be active, so it cannot start elsewhere
                 return True
@@ -135,10 +153,10 @@ class DownCauses:
         return False
 
     def _agents_may_remove(self, inquiry: Inquiry, cause: ConfirmedCause) -> bool:
-        """Tell whether agents could remove all obstacles of a cause by setting other node attributes.
+        """Tell whether the real agents could remove every obstacle behind a cause by setting node attributes.
 
-        They can change a promotion score if their replicas elect a primary among themselves, and the result
-        of a location rule if it reads an attribute that the simulation does not set.
+        An agent can change a promotion score if its replicas elect a primary among themselves. It can change
+        the result of a location rule that reads an attribute which the simulation does not set.
         """
         baseline = self._baseline
         changeable_rules = {
@@ -154,9 +172,9 @@ class DownCauses:
         return True
 
     def _failure_timeout_cause(self, causes: Sequence[Suspect]) -> Suspect | None:
-        """Return a further cause if a failure among these has a failure-timeout, and so may not last.
+        """Return a note, in the form of a cause, if a failure among these causes expires; otherwise None.
 
-        Pacemaker Explained, "Failure Response".
+        After its failure-timeout, the cluster may try again (Pacemaker Explained, "Failure Response").
         """
         for cause in causes:
             if cause.code != "failed":
@@ -194,30 +212,36 @@ def _holding_colocation(
     missing_parts: Sequence[str],
     failed_nodes: set[str],
 ) -> Suspect | None:
-    """Find a mandatory colocation that holds the missing parts of a service where they cannot run.
+    """Find a mandatory colocation that ties the stopped parts of a service to nodes where they cannot run.
 
-    Two colocations that lead to different nodes are preferred: they keep all that needs the resource down.
-    Otherwise it is one that leads to the node of a failure.
+    A colocation qualifies if it is "diverging", which means that another colocation of the same resource
+    leads to other nodes. It also qualifies if it leads only to failed nodes. Diverging ones are preferred.
     """
-    found = []
+    candidates: list[tuple[tuple[bool, bool], Suspect]] = []
     for name in _with_stopped_primaries(cluster, links, missing_parts):
         colocations = [
             step for step in links.primaries(name) if step.link.kind == "with" and step.link.is_needed
         ]
         for step in colocations:
-            if not (nodes := _nodes_of_primary(cluster, step)):
+            target_nodes = _nodes_of_primary(cluster, step)
+            if not target_nodes:
                 continue
-            cause, is_on_failed_node = _describe_colocation(cluster, step, colocations), nodes <= failed_nodes
-            if cause.code == "diverging" or is_on_failed_node:
-                found.append((cause, is_on_failed_node))
-    found.sort(key=lambda entry: (entry[0].code != "diverging", not entry[1]))
-    return found[0][0] if found else None
+            cause = _describe_colocation(cluster, step, colocations)
+            is_diverging = cause.code == "diverging"
+            leads_to_failed_nodes = target_nodes <= failed_nodes
+            if is_diverging or leads_to_failed_nodes:
+                priority = (is_diverging, leads_to_failed_nodes)
+                candidates.append((priority, cause))
+    if not candidates:
+        return None
+    _, best_cause = max(candidates, key=lambda candidate: candidate[0])
+    return best_cause
 
 
 def _with_stopped_primaries(
     cluster: ExplainedCluster, links: DependencyGraph, primitives: Sequence[str]
 ) -> list[str]:
-    """Return these primitives, and the stopped ones that they need, the nearest first."""
+    """Return these primitives, followed by the stopped ones that they need, directly or indirectly."""
 
     def steps_to_stopped(name: str) -> list[DependencyStep]:
         needed = [step for step in links.primaries(name) if step.link.is_needed]
@@ -236,9 +260,11 @@ def _nodes_of_primary(cluster: ExplainedCluster, step: DependencyStep) -> set[st
 def _describe_colocation(
     cluster: ExplainedCluster, step: DependencyStep, colocations: Sequence[DependencyStep]
 ) -> Suspect:
-    """Create the cause that a colocation holds a resource on some nodes.
+    """Create the cause that says that a colocation holds a resource on the nodes of another resource.
 
-    If another of the resource's colocations leads elsewhere, the cause names both.
+    step: that colocation. Its `primary` is the resource that is followed (with-rsc).
+    colocations: all mandatory colocations of the same resource. If one of them leads to other nodes, the
+    cause is "diverging", and names both.
     """
     nodes = _nodes_of_primary(cluster, step)
     values = {

@@ -28,13 +28,16 @@ class ScenarioJudge:
     """Derives the verdict on each service from the endings of one scenario."""
 
     def __init__(self, played: PlayedScenario, influence: AgentInfluence, runner: CommandRunner) -> None:
-        self._played, self._baseline, self._influence = played, played.baseline, influence
+        self._played = played
+        self._baseline = played.baseline
+        self._influence = influence
         self._causes = DownCauses(played, runner)
 
     def verdict(self, service: AuditedService, earlier: ServiceVerdict | None = None) -> ServiceVerdict:
-        """Judge a service, and search for the causes if it stays down. Raises LabError.
+        """Judge a service in this scenario, and search for the causes if it stays down. Raises LabError.
 
-        earlier: its verdict `down` before a fix, which is returned if it is still down.
+        earlier: the service's verdict before a fix, if that was "down". If the service is still down, that
+        verdict is reused, which saves the search.
         """
         verdict = self.outcome(service)
         if verdict.outcome != "down":
@@ -47,15 +50,20 @@ class ScenarioJudge:
         return replace(verdict, outcome="down" if is_certain else "uncertain", causes=causes)
 
     def outcome(self, service: AuditedService) -> ServiceVerdict:
-        """Judge a service without searching for the causes of `down`, which may yet make it uncertain."""
+        """Judge a service in this scenario, without the slow search for the causes of an outage.
+
+        The result "down" is therefore preliminary: verdict() may still find it to be "uncertain".
+        """
         verdict = self._in_all_endings(service, self._played.endings)
-        # The scores of unknown agents are guesses, so the outcome must also hold with a second set of them.
-        if not self._played.other_endings or verdict.outcome in ("at-risk", "uncertain"):
+        # The promotion scores of unknown agents are guesses. If they matter, the scenario was simulated again
+        # with a second guess, and a definite outcome must be the same both times.
+        second_endings = self._played.other_endings
+        if not second_endings or verdict.outcome in ("at-risk", "uncertain"):
             return verdict
-        with_other_scores = self._in_all_endings(service, self._played.other_endings)
-        if with_other_scores.outcome == verdict.outcome:
-            return _merged([verdict, with_other_scores])
-        return _uncertain([verdict, with_other_scores], self._unknown_score_doubts(service))
+        second_verdict = self._in_all_endings(service, second_endings)
+        if second_verdict.outcome == verdict.outcome:
+            return _merged([verdict, second_verdict])
+        return _uncertain([verdict, second_verdict], self._unknown_score_doubts(service))
 
     def _unknown_score_doubts(self, service: AuditedService) -> list[Suspect]:
         """Blame the scores of the unknown agents that a service needs; of all, if it needs none."""
@@ -64,26 +72,35 @@ class ScenarioJudge:
         return [unknown_attribute_doubt(f"master-{name}") for name in sorted(needed or unknown)]
 
     def _in_all_endings(self, service: AuditedService, endings: Sequence[ScenarioEnding]) -> ServiceVerdict:
-        """Combine the verdicts of a service in several endings. A risk counts first, then any doubt."""
+        """Judge a service in each way in which the scenario can end, and combine the verdicts.
+
+        The result is "at-risk" if any verdict is. Otherwise it is "uncertain" if there is any doubt.
+        """
         verdicts = [self._in_ending(service, ending) for ending in endings]
         doubts: list[Suspect] = []
         for verdict in verdicts:
             if verdict.outcome == "at-risk":
                 return verdict
-            doubts += verdict.causes
+            doubts += verdict.causes  # at this stage, the causes of any other outcome are doubts about it
         outcomes = {verdict.outcome for verdict in verdicts}
-        if outcomes != {"down"}:  # the doubts of an ending only question that a service survives
+        is_always_down = outcomes == {"down"}
+        if not is_always_down:
+            # An ending's own doubts, e.g. a fence race, only matter for a service that might survive.
             for ending in endings:
                 doubts += ending.doubts
-            if "down" in outcomes and not doubts:  # it survives in some endings only
+            if "down" in outcomes and not doubts:  # it is down in some endings, and nothing else says why
                 doubts.append(reason("race", Text("a random delay decides which side is fenced")))
         if doubts:
             return _uncertain(verdicts, doubts)
         return _merged(verdicts)
 
     def _in_ending(self, service: AuditedService, ending: ScenarioEnding) -> ServiceVerdict:
-        """Judge one service in one ending. Unless it is at risk, the causes are doubts about the verdict."""
-        general_doubts = []  # a doubt about fencing only concerns the services that must recover
+        """Judge one service in one of the ways in which the scenario can end.
+
+        The causes of the returned verdict are doubts about it, except for "at-risk", where they are reasons.
+        """
+        # These doubts concern every service. Those about fencing do not, and are left to _doubts().
+        general_doubts = []
         for side in ending.surviving_sides():
             general_doubts += [doubt for doubt in side.doubts if doubt.code != "fencing"]
         if general_doubts:
@@ -100,18 +117,23 @@ class ScenarioJudge:
         return verdict
 
     def _doubts(self, verdict: ServiceVerdict, ending: ScenarioEnding) -> Iterator[Suspect]:
-        """Yield the reasons why the final state of a service may be another on the real cluster."""
-        influence, service, sides = self._influence, verdict.service, ending.surviving_sides()
-        is_affected, is_down = verdict.outcome != "unaffected", verdict.outcome == "down"
-        # A recovery waits for fencing, and so do cluster-wide locks, so the doubts about it count, too.
-        if is_affected or lost_lock_holders(self._played, ending, service):
+        """Yield the reasons why a service may end differently on the real cluster than in the simulation."""
+        influence = self._influence
+        service = verdict.service
+        sides = ending.surviving_sides()
+        is_affected = verdict.outcome != "unaffected"
+        is_down = verdict.outcome == "down"
+        # A recovery waits for fencing, and so do the cluster-wide locks of a lost node.
+        waits_for_fencing = is_affected or bool(lost_lock_holders(self._played, ending, service))
+        if waits_for_fencing:
             for side in sides:
-                yield from side.doubts
+                yield from side.doubts  # these include the doubts about fencing
         for side in sides:
             if unstable := sorted(side.unstable & influence.needs[service]):
                 text = Text("the scheduler acts on {names} again in every transition", names=listed(unstable))
                 yield reason("unstable", text)
-            is_down_without_quorum = is_down and not side.is_quorate  # no agent can change that
+            # The real agents may behave differently, but none can restore a service without quorum.
+            is_down_without_quorum = is_down and not side.is_quorate
             if is_affected and not is_down_without_quorum:
                 yield from influence.doubts(service, side)
                 yield from influence.switchover_doubts(service, side, self._played.failures)
@@ -121,7 +143,10 @@ class ScenarioJudge:
     def _alternatives(
         self, service: AuditedService, ending: ScenarioEnding, nodes: tuple[str, ...]
     ) -> tuple[str, ...]:
-        """Return the nodes on which a service may recover instead of the predicted ones."""
+        """Return the nodes on which a service may recover instead of the predicted `nodes`.
+
+        Another replica may be promoted, or the scheduler may choose another node with the same scores.
+        """
         side = ending.recovering_side
         candidates = [
             *self._influence.other_replicas(service.id, side, nodes),
@@ -131,12 +156,14 @@ class ScenarioJudge:
 
     def _conditions(self, service: AuditedService, ending: ScenarioEnding) -> Iterator[str]:
         """Yield a clause for each thing that the recovery of a service requires."""
-        baseline, side = self._baseline, ending.recovering_side
+        baseline = self._baseline
+        side = ending.recovering_side
         yield from self._influence.conditions(service.id, side)
         fenced_without_power = self._played.powered_off & side.fenced
         if any(depends_on_bmc(baseline, node) for node in fenced_without_power):
             yield Text("the BMC still has power")
         for failure in self._played.failures:
+            # Some agents report a wrong configuration file as "not configured", which is fatal on all nodes.
             if failure.kind == "start" and baseline.agents.behavior(failure.target).fatal_configuration:
                 yield Text("the error is not in the configuration file, which would stop it on all nodes")
         if ending.is_random:
@@ -148,28 +175,31 @@ class ScenarioJudge:
         if not nodes or lock_blockers(self._played, ending, service.id):
             return ServiceVerdict(service.id, "down")
         start_times = _start_times(service, ending)
-        if not start_times:
+        if not start_times:  # nothing had to be started or promoted
             return ServiceVerdict(service.id, "unaffected", nodes)
         has_undisturbed_instance = service.is_cloned and any(node not in start_times for node in nodes)
         if has_undisturbed_instance:  # there is no outage
             return ServiceVerdict(service.id, "recovers", nodes)
+        # Times are counted from the failure, so the time of the last start is the length of the outage.
         outage = last_of(*(start_times[node] for node in nodes if node in start_times))
         if not self._loses_power(service):
-            outage = outage._replace(least=0)  # it may have worked until it was stopped or fenced
+            # The service may have kept working until it was stopped or fenced, so there is no lower bound.
+            outage = outage._replace(least=0)
         are_timers_known = outage.most < math.inf
         return ServiceVerdict(service.id, "recovers", nodes, outage if are_timers_known else None)
 
     def _serving_nodes(self, service: AuditedService, ending: ScenarioEnding) -> tuple[str, ...]:
-        """Return the nodes that provide a service in the end; none if any part of it is missing."""
+        """Return the nodes that provide a service at the end of the scenario; none if it does not work."""
         nodes_by_part = [ending.nodes(part) for part in service.parts]
         nodes = list(dict.fromkeys(chain.from_iterable(nodes_by_part)))
-        if not self._baseline.cluster.is_bundle(service.id):  # any part of a bundle is enough
+        needs_all_parts = not self._baseline.cluster.is_bundle(service.id)  # of a bundle, any part is enough
+        if needs_all_parts:
             if not all(nodes_by_part):
                 return ()
             if service.is_cloned:  # an instance needs all parts on its node
                 for part_nodes in nodes_by_part:
                     nodes = [node for node in nodes if node in part_nodes]
-        if service.most_promoted:
+        if service.is_promoted:  # then only a promoted instance provides the service
             promoted_nodes = set()
             for part in service.parts:
                 promoted_nodes.update(ending.nodes(part, promoted=True))
@@ -181,14 +211,17 @@ class ScenarioJudge:
         baseline = self._baseline
         powerless_members = self._played.powered_off & baseline.members
         for part in service.parts:
-            nodes = baseline.side.nodes(part, promoted=bool(service.most_promoted))
+            nodes = baseline.side.nodes(part, promoted=service.is_promoted)
             if not powerless_members.issuperset(nodes):
                 return False
         return True
 
 
 def _start_times(service: AuditedService, ending: ScenarioEnding) -> dict[str, Span]:
-    """Return, by node, when a part of the service that still runs there was last started or promoted."""
+    """Return, by node, when the recovery last started or promoted a part of the service there.
+
+    A start only counts if the part still runs on that node in the end.
+    """
     times: dict[str, Span] = {}
     for side, operation in product(ending.surviving_sides(), ("start", "promote")):
         for (instance, node), end in side.finished.get(operation, {}).items():
@@ -208,20 +241,21 @@ def _uncertain(verdicts: Sequence[ServiceVerdict], doubts: Sequence[Suspect]) ->
 
 
 def _merged(verdicts: Sequence[ServiceVerdict]) -> ServiceVerdict:
-    """Combine the possible verdicts on a service into the one with an interruption, if any has one.
+    """Combine the verdicts on a service from the possible endings of a scenario into one.
 
-    The nodes of the others become its alternatives, and its outage covers theirs.
+    The result is based on the first recovery, or else on the first verdict. The other nodes become its
+    alternatives, and its outage ranges from the shortest to the longest of all.
     """
     if len(verdicts) == 1:
         return verdicts[0]
     recoveries = [verdict for verdict in verdicts if verdict.outcome == "recovers"]
-    worst = recoveries[0] if recoveries else verdicts[0]
+    main_verdict = recoveries[0] if recoveries else verdicts[0]
     all_nodes: list[str] = []
     for verdict in verdicts:
         all_nodes += [*verdict.nodes, *verdict.alternatives]
-    alternatives = tuple(node for node in dict.fromkeys(all_nodes) if node not in worst.nodes)
+    alternatives = tuple(node for node in dict.fromkeys(all_nodes) if node not in main_verdict.nodes)
     outage = None
     if outages := [verdict.outage for verdict in verdicts if verdict.outage]:
         shortest = min(span.least for span in outages)
         outage = last_of(*outages)._replace(least=shortest)
-    return replace(worst, outage=outage, alternatives=alternatives)
+    return replace(main_verdict, outage=outage, alternatives=alternatives)

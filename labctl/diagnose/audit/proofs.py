@@ -46,10 +46,16 @@ class FixProver:
     """
 
     def __init__(self, run: AuditRun, cib: ET.Element, prepare: Callable[[ET.Element], Baseline]) -> None:
-        # A proof may need scenarios that the user has not selected, and that the result must not have.
+        # A proof may simulate scenarios that the user has not selected. A copy keeps them out of the result.
+        """Prepare to verify fixes against a finished audit.
+
+        cib: the audited CIB. Fixes are applied to copies of it.
+        prepare: turns such a copy into the state from which failures are simulated.
+        """
         self._old = copy.copy(run)
         self._old.verdicts = dict(run.verdicts)
-        self._cib, self._prepare = cib, prepare
+        self._cib = cib
+        self._prepare = prepare
         self._trials: dict[frozenset[CibChange], AuditRun] = {}
         self.proofs: dict[CauseGroup, FixProof] = {}
 
@@ -61,7 +67,7 @@ class FixProver:
     def scenario_count(self, findings: Sequence[CauseGroup]) -> int:
         """Estimate how many scenarios it takes to prove the fixes of these findings."""
         baseline = self._old.baseline
-        # The failure of a new monitor does not exist in the unchanged cluster, which is used for counting.
+        # The loop counts on the unchanged cluster, which lacks the failure of each new monitor. Add those.
         count = sum(isinstance(change, AddMonitor) for change in changes_of(findings))
         for batch in independent_batches(baseline, findings):
             scenarios = ProofScope(self._old, batch).scenarios(self._old)
@@ -69,7 +75,11 @@ class FixProver:
         return count
 
     def prove(self, findings: Sequence[CauseGroup], say: ProgressCallback) -> None:
-        """Try each fix by itself, then all together. Fixes that cannot influence each other share a copy."""
+        """Verify the fix of each finding on a copy of the CIB, and store the results in self.proofs.
+
+        Fixes that cannot influence each other share a copy. In the end, all fixes are tried together.
+        say: receives the progress.
+        """
         waiting = independent_batches(self._old.baseline, findings)
         while waiting:
             say(Measured(Text("verifying fixes"), len(self.proofs), len(findings), in_bytes=False))
@@ -79,7 +89,7 @@ class FixProver:
                 middle = len(batch) // 2
                 waiting += [batch[:middle], batch[middle:]]
                 continue
-            for finding in batch:
+            for finding in batch:  # blame each fix only for the side effects on services that it can reach
                 self.proofs[finding] = FixProof(
                     proof.objection,
                     self._within_reach(finding, proof.interrupts),
@@ -98,27 +108,36 @@ class FixProver:
     def _within_reach(self, finding: CauseGroup, services: Sequence[str]) -> tuple[str, ...]:
         """Return those of the services that the fix of one finding can influence."""
         baseline = self._old.baseline
-        names = footprint(baseline, finding.changes)
-        if EVERYTHING in names:
+        affected_primitives = footprint(baseline, finding.changes)
+        if EVERYTHING in affected_primitives:
             return tuple(services)
-        tops = {baseline.cluster.top(name) for name in names}
-        return tuple(service for service in services if service in tops)
+        affected_services = {baseline.cluster.top(name) for name in affected_primitives}
+        return tuple(service for service in services if service in affected_services)
 
     def _withdraw_conflicting(self) -> None:
-        """Withdraw each fix that does harm together with earlier ones, because users apply all of them."""
-        if not self.proven or not self._try(self.proven).objection:
+        """Reject each verified fix that does harm in combination with earlier ones.
+
+        Users apply all suggested fixes, so these must also work together.
+        """
+        if not self.proven:
+            return
+        combined_proof = self._try(self.proven)
+        if not combined_proof.objection:
             return
         accepted: list[CauseGroup] = []
         for finding in self.proven:  # add one fix at a time, to find those that conflict
             proof = self._try([*accepted, finding])
             if proof.objection:
                 sentences = [Text("It conflicts with another fix."), proof.objection]
-                self.proofs[finding] = FixProof(Joined(" ", sentences))
+                self.proofs[finding] = FixProof(objection=Joined(" ", sentences))
             else:
                 accepted.append(finding)
 
     def _try(self, findings: Sequence[CauseGroup]) -> FixProof:
-        """Audit a copy that has the fixes of these findings, and compare it with the original."""
+        """Audit a copy that has the fixes of these findings, and compare it with the original.
+
+        The first field of the result is the objection to the fixes. It is empty if they are accepted.
+        """
         old = self._old
         try:
             new = self._trial(findings)
@@ -135,17 +154,22 @@ class FixProver:
         exposures = new_exposures(old, new, findings)
         if reason := spread_objection(new.baseline, exposures):
             return FixProof(reason)
+        # The remaining exposures are acceptable: these services are only interrupted by additional fencing.
         fenced_along = tuple(dict.fromkeys(exposure.service for exposure in exposures))
         return FixProof("", _interrupted_services(old.baseline, new.baseline), fenced_along)
 
     def _trial(self, findings: Sequence[CauseGroup]) -> AuditRun:
-        """Return the audit of the copy with these fixes, as far as it has come. Raises BadFile."""
+        """Return the audit of a copy of the CIB that has the fixes of these findings. Raises BadFile.
+
+        The audit is cached for each set of changes. The caller simulates the scenarios that it still lacks.
+        """
         changes = frozenset(changes_of(findings))
         if changes in self._trials:
             return self._trials[changes]
         baseline = self._prepare(self.fixed(findings))
         trial = AuditRun(baseline, self._old.scheduler, original=self._old)
-        # A monitor alters no other failure's outcome, so the verdicts without it remain valid.
+        # Reuse the verdicts of each earlier trial that lacks only some of the new monitors, because a monitor
+        # does not alter the outcome of any other failure.
         for earlier_changes, earlier in self._trials.items():
             adds_only_monitors = all(isinstance(change, AddMonitor) for change in changes - earlier_changes)
             if earlier_changes < changes and adds_only_monitors:
@@ -154,14 +178,19 @@ class FixProver:
         return trial
 
     def _examine_counterparts(self, new: AuditRun) -> None:
-        """Play the failures that do harm after a fix on the original, too, to see whether they did before."""
+        """Simulate on the original cluster each failure that does harm on the fixed one (`new`).
+
+        The comparison needs both results to tell whether the fix has caused that harm.
+        """
         harmful_keys = set()
         for scenario in new.verdicts.values():
             if any(verdict.outcome not in SURVIVED for verdict in scenario.services):
                 harmful_keys.add(scenario.key_without_failover)
         failures = [failure for failure in single_failures(self._old.baseline) if failure.key in harmful_keys]
         if any(failure.kind in MEMBERSHIP_KINDS for failure in failures):
-            failures += [later for later in self._old.failover_failures if later.without_failover in failures]
+            # Node losses and splits also have variants that happen after a failover.
+            variants = self._old.failover_failures
+            failures += [variant for variant in variants if variant.without_failover in failures]
         self._old.complete([(failure,) for failure in failures])
 
 
@@ -169,7 +198,9 @@ def _interrupted_services(old: Baseline, new: Baseline) -> tuple[str, ...]:
     """Return the services that a running cluster stops or moves when it gets the changed configuration."""
     if not old.has_status:
         return ()
+    # A baseline has carried out the scheduler's pending actions. Stops that only the new one has needed
+    # result from the change.
     pending_stops = old.side.finished.get("stop", {}).keys()
     added_stops = new.side.finished.get("stop", {}).keys() - pending_stops
-    tops = {new.cluster.top(primitive_of(instance)) for instance, _ in added_stops}
-    return tuple(service.id for service in old.services if service.id in tops)
+    stopped_services = {new.cluster.top(primitive_of(instance)) for instance, _ in added_stops}
+    return tuple(service.id for service in old.services if service.id in stopped_services)

@@ -28,7 +28,7 @@ def of_cause(baseline: Baseline, cause: Suspect) -> list[CibChange]:
     if cause.code == "fencing-disabled":
         return enable_fencing(baseline)
     if cause.code in ("maintenance", "stop-all"):
-        return [SetProperty(cause.id, "false")]
+        return [SetProperty(cause.id, "false")]  # the id is the name of the cluster property
     if cause.code == "standby":
         return [ResumeNode(cause.nodes[0], "standby")]
     if cause.code == "node-maintenance":
@@ -39,13 +39,13 @@ def of_cause(baseline: Baseline, cause: Suspect) -> list[CibChange]:
 
 def _change_resource(baseline: Baseline, cause: Suspect, name: str) -> list[CibChange]:
     """Return the change to one resource that may remove a cause, if there is such a change."""
-    if cause.id.startswith(BY_COMMAND):
+    if cause.id.startswith(BY_COMMAND):  # a constraint that `move` or `ban` has left
         return [ClearMoves(name)]
     if cause.code == "failed":
         return [CleanUp(name, is_device=name in baseline.fencer.devices)]
     if cause.code == "requires":
         return [SetMeta(name, "requires", "fencing")]
-    if cause.code == "retries":
+    if cause.code == "retries":  # a failing start is repeated forever
         return [SetMeta(name, "migration-threshold", "3")]
     if cause.code == "unmanaged":  # its id is the option: is-managed or maintenance
         return [SetMeta(name, cause.id, "true" if cause.id == "is-managed" else "false")]
@@ -58,7 +58,8 @@ def enable_fencing(baseline: Baseline) -> list[CibChange]:
         if not baseline.fencer.attempt(node, baseline.members - {node}).succeeds:
             return []
     delays = fence_delay(baseline) if has_fence_race(baseline) else []
-    return [*delays, SetProperty(baseline.fencer.setup.switch, "true")]
+    fencing_property = baseline.fencer.setup.switch  # e.g. stonith-enabled
+    return [*delays, SetProperty(fencing_property, "true")]
 
 
 def has_fence_race(baseline: Baseline) -> bool:
@@ -68,12 +69,15 @@ def has_fence_race(baseline: Baseline) -> bool:
     if len(baseline.quorum.nodes) != 2 or not both_may_fence or fencer.is_diskless:
         return False
     first_node, second_node = baseline.quorum.nodes
-    first = fencer.attempt(first_node, [second_node])
-    second = fencer.attempt(second_node, [first_node])
-    if not (first.succeeds and second.succeeds):
+    against_first = fencer.attempt(first_node, [second_node])
+    against_second = fencer.attempt(second_node, [first_node])
+    if not (against_first.succeeds and against_second.succeeds):
         return False
-    # The lead is the time by which the delays can let one node fence before the other.
-    greatest_lead = max(first.latest - second.earliest, second.latest - first.earliest)
+    # The lead is the time by which the delays can let one node fence before the other. Without enough of it,
+    # both nodes may be fenced.
+    greatest_lead = max(
+        against_first.latest - against_second.earliest, against_second.latest - against_first.earliest
+    )
     has_priorities = any(cluster.number(name, "priority", default=0) for name in cluster.parents)
     if has_priorities:  # priority-fencing-delay has no effect without them
         greatest_lead = max(greatest_lead, seconds(cluster.properties.get("priority-fencing-delay")))
@@ -81,13 +85,13 @@ def has_fence_race(baseline: Baseline) -> bool:
 
 
 def fence_delay(baseline: Baseline) -> list[CibChange]:
-    """Return the changes that delay the fencing of the node with the most services."""
+    """Return the changes that delay the fencing of the busiest node, so that it wins a fence race."""
     fencer = baseline.fencer
     service_nodes = [node for service in baseline.services for node in baseline.home(service)]
     busiest_node = max(baseline.quorum.nodes, key=service_nodes.count)
     changes: list[CibChange] = []
     for name in fencer.enabled_for(busiest_node):
-        if not fencer.is_sufficient(name):
+        if not fencer.is_sufficient(name):  # this device cannot fence a node by itself
             continue
         delay = seconds(fencer.devices[name].options.get("pcmk_delay_base")) + DELAY_SECONDS
         # A fixed delay would hold up the fencing of both nodes alike, so a shared device gets a random one.

@@ -37,7 +37,10 @@ class FaultLab:
         return bool(self.setup)
 
     def commands(self, baseline: Baseline, failures: Failures) -> list[str]:
-        """Return the commands that reproduce a scenario; none if the lab cannot have one of its failures."""
+        """Return the commands that reproduce the failures of a scenario in this lab.
+
+        The list is empty if the lab cannot reproduce one of the failures.
+        """
         ordered = _in_order_of_injection(failures)
         alive = baseline.members - {failure.target for failure in failures if failure.kind == "node"}
         injections = []
@@ -58,19 +61,21 @@ class FaultLab:
 
     def _preparation(self, baseline: Baseline, failures: Failures) -> list[str]:
         """Return the commands that bring the lab into the state that the audit has assumed."""
+        # A twin is a lab that is newly created from the audited CIB.
         lines = list(self._prepare_twin(baseline)) if self.is_twin else []
+        # The audit assumes that a fenced node stays off, so fencing must not reboot it.
         if any(self._lets_node_return(baseline, failure) for failure in failures):
             lines.append(
                 self._on_a_member(baseline, "crm_attribute", "--name=stonith-action", "--update=off")
             )
         if lines:
             lines.append("labctl wait idle")
-        if node := failures[0].failover_node:
+        if node := failures[0].failover_node:  # the scenario begins after a failover to this node
             lines += self._fail_over_to(baseline, node)
         return lines
 
     def _fail_over_to(self, baseline: Baseline, node: str) -> Iterator[str]:
-        """Yield the commands that put all other cluster nodes in standby, and let them return."""
+        """Yield the commands that move the services to a node, by a temporary standby of all other nodes."""
         for change in ("--update=on", "--delete"):
             for other in sorted(baseline.members - {node}):
                 words = ("crm_attribute", f"--node={other}", "--lifetime=reboot", "--name=standby", change)
@@ -78,16 +83,20 @@ class FaultLab:
             yield "labctl wait idle"
 
     def _lets_node_return(self, baseline: Baseline, failure: InjectedFailure) -> bool:
-        """Tell whether a failure gets a node rebooted, which in the audit would stay off."""
+        """Tell whether a failure gets a node fenced that would rejoin the lab's cluster after a reboot.
+
+        The audit assumes that a fenced node stays off, so the caller must prevent that.
+        """
         if not baseline.fencer.setup.enabled:
             return False
         if failure.is_operation:
             return failure.on_fail(baseline, failure.kind) == "fence"
-        # After a split a node only returns to its own side, so a user's lab is left as it is.
+        # After a split, a rebooted node only rejoins its own side. That is worth preventing in a twin, the
+        # throwaway copy of a cluster, but no reason to reconfigure a user's lab.
         return failure.kind == "split" and self.is_twin
 
     def _prepare_twin(self, baseline: Baseline) -> Iterator[str]:
-        """Yield the commands that give a new twin the fail counts and offline nodes of the cluster."""
+        """Yield the commands that give a new lab the fail counts and offline nodes of the audited cluster."""
         for name, node in baseline.cluster.nodes.items():
             if node.online:
                 yield from self._set_fail_counts(baseline, name)
@@ -114,9 +123,9 @@ class FaultLab:
         return self.is_twin or agent == FENCE_AGENT or agent.provider == STUB_PROVIDER
 
     def _inject(self, baseline: Baseline, failure: InjectedFailure, alive: frozenset[str]) -> Iterator[str]:
-        """Yield the commands that cause one failure; none if the lab cannot have it.
+        """Yield the commands that cause one failure; none if the lab cannot reproduce it.
 
-        alive: the cluster nodes that keep their power.
+        alive: the cluster nodes that do not lose power in the scenario.
         """
         nodes = (QUORUM_DEVICE,) if failure.kind == "quorum-device" else failure.nodes
         if any(node not in self.machines for node in nodes):
@@ -127,7 +136,7 @@ class FaultLab:
             yield from self._cut(alive.intersection(nodes), alive.difference(nodes))
         elif failure.is_operation:
             yield from self._fail_operation(baseline, failure)
-        else:
+        else:  # a node or the quorum device loses power
             yield "labctl fault inject power-off " + " ".join(self.machines[node] for node in nodes)
 
     def _cut(self, first_side: frozenset[str], second_side: frozenset[str]) -> Iterator[str]:
@@ -138,9 +147,13 @@ class FaultLab:
             yield f"labctl fault inject cut --between {first}/{second}"
 
     def _fail_operation(self, baseline: Baseline, failure: InjectedFailure) -> Iterator[str]:
-        """Yield the command that makes an operation fail. Of a real agent, only the monitor can fail."""
+        """Yield the command that triggers the failure of a resource's operation, if the lab allows that.
+
+        A stub agent can fail any operation. With a real agent only a monitor can be made to fail, by stopping
+        the service behind the cluster's back.
+        """
         if baseline.is_in_bundle(failure.target):
-            return  # a twin has no containers
+            return  # a lab that is created from a CIB does not run the containers of bundles
         if self._is_stub(baseline, failure.target):
             yield from self._trigger_operation(baseline, failure)
         elif failure.kind == "monitor":
@@ -152,41 +165,46 @@ class FaultLab:
         if not self._is_stub(baseline, device):
             yield from self._remove_bmcs(baseline, device)
             return
-        name = ADDED_DEVICE if device == WATCHDOG else device
+        name = ADDED_DEVICE if device == WATCHDOG else device  # in the lab, a stub replaces the watchdog
         yield self._on_a_member(baseline, "labctl-stub", "fail", name, "off")
-        if any(baseline.links.dependents(device)):  # they react only if the device's resource fails, too
+        # Resources that depend on the device only react if the cluster sees the device's resource fail.
+        if any(baseline.links.dependents(device)):
             yield self._on_a_member(baseline, "labctl-stub", "fail", name, "monitor")
-            # The monitor of a device is often rare, or missing.
+            # A device's monitor often runs rarely or not at all, so report the failure directly as well.
             for node in baseline.side.nodes(device):
                 yield self._report_failure(baseline, name, node)
 
     def _remove_bmcs(self, baseline: Baseline, device: str) -> Iterator[str]:
-        """Yield the command that removes the BMCs of a device's targets, unless another device uses one."""
+        """Yield the command that makes a real fence device fail, by removing the BMCs of its target nodes."""
         targets = baseline.fencer.targets
-        # All devices of a node share its BMC.
-        if any(nodes & targets[device] for name, nodes in targets.items() if name != device):
+        shares_a_target = any(nodes & targets[device] for name, nodes in targets.items() if name != device)
+        if shares_a_target:  # a node has only one BMC, so the other device would fail as well
             return
         nodes = [node for node in baseline.cluster.nodes if node.lower() in targets[device]]
         if nodes and all(node in self.machines for node in nodes):
             yield "labctl fault inject bmc-gone " + " ".join(self.machines[node] for node in nodes)
 
     def _trigger_operation(self, baseline: Baseline, failure: InjectedFailure) -> Iterator[str]:
-        """Yield a command after which the cluster runs the failing operation on its node.
+        """Yield a command that makes a stub's monitor fail, or makes the cluster run its start or stop.
 
-        A failed monitor leads to a stop and a start there only with on-fail=restart, and below the
-        migration-threshold (Pacemaker Explained, "Failure Response").
+        A start or stop of the stub is already set to fail, so the resource only has to be restarted on its
+        node. Nothing is yielded if no command can achieve that.
         """
-        name, node = failure.target, failure.nodes[0]
+        name = failure.target
+        node = failure.nodes[0]
+        # A failed monitor causes a restart on the same node only with on-fail=restart, and only below the
+        # migration-threshold (Pacemaker Explained, "Failure Response").
         would_move_away = failure.kind == "start" and next_failure_bans(baseline, name, node)
         failure_restarts_it = failure.on_fail(baseline, "monitor") == "restart" and not would_move_away
         has_monitor = bool(baseline.cib.monitor_interval(node, failure.instance))
         if failure.kind == "monitor" or (failure_restarts_it and has_monitor):
             yield in_node(self.machines[node], "labctl-stub", "fail", name, "monitor", NOT_RUNNING)
         elif not failure_restarts_it and not failure.is_cloned:
-            # A changed parameter restarts it without a failure, but would restart all instances of a clone.
+            # Change a parameter to force the restart. For a clone, that would restart all instances.
             yield self._on_a_member(baseline, "crm_resource", f"--resource={name}", *RESTART)
         elif not would_move_away or failure.on_fail(baseline, "start") == "restart":
-            # If the reported failure bans it before the start, that equals a failed start with this on-fail.
+            # Report a failure by hand. If that moves the resource away, the result is the same as that of a
+            # failed start with on-fail=restart.
             yield self._report_failure(baseline, failure.instance, node)
 
     def _report_failure(self, baseline: Baseline, instance: str, node: str) -> str:
@@ -197,7 +215,10 @@ class FaultLab:
 
 
 def _in_order_of_injection(failures: Failures) -> list[InjectedFailure]:
-    """Sort failures for their commands. Losses of power become one failure, so that they coincide."""
+    """Sort failures into the order in which they must be injected.
+
+    If all of them are power losses, they are merged, so that one command switches the nodes off together.
+    """
     if all(failure.kind == "node" for failure in failures):
         nodes = tuple(failure.target for failure in failures)
         return [replace(failures[0], nodes=nodes)]

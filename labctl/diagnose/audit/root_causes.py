@@ -16,13 +16,13 @@ CauseKey: TypeAlias = tuple[str, ...]
 
 def root_causes(baseline: Baseline, weakness: Weakness) -> Sequence[Suspect]:
     """Return the causes of a weakness, without the injected failure and what follows from it."""
-    if weakness.breach:
+    if weakness.breach:  # a rule has found it, and no failure was injected
         return weakness.breach.causes
     if not (weakness.scenario and weakness.verdict):
         return ()
     failures = weakness.scenario.failures
     causes = [cause for cause in weakness.verdict.causes if not _is_injected(cause, failures)]
-    # Nothing recovers without fencing, so other causes would only distract from these two.
+    # If fencing is impossible or disabled, nothing recovers, and any other cause would only distract.
     if unfenceable := [cause for cause in causes if cause.code == "unfenceable"]:
         return unfenceable
     if not baseline.fencer.setup.enabled and all(_needs_fencing(baseline, failure) for failure in failures):
@@ -39,14 +39,14 @@ def _needs_fencing(baseline: Baseline, failure: InjectedFailure) -> bool:
 
 def _is_injected(cause: Suspect, failures: Failures) -> bool:
     """Tell whether a cause is one of the scenario's failures, or only follows from them."""
-    if cause.code == "failure-timeout":  # it only qualifies a failure, and is no cause by itself
+    if cause.code == "failure-timeout":  # a note on such a failure, and not a cause by itself
         return True
     failing_nodes = {node for failure in failures for node in failure.nodes}
     is_on_failing_node = any(node in failing_nodes for node in cause.nodes)
     if cause.code == "failed":
-        is_of_target = any(failure.target in cause.resources for failure in failures)
-        only_devices_fail = not failing_nodes
-        return is_of_target and (is_on_failing_node or only_devices_fail)
+        names_failing_resource = any(failure.target in cause.resources for failure in failures)
+        only_devices_fail = not failing_nodes  # the failure of a device is not tied to a node
+        return names_failing_resource and (is_on_failing_node or only_devices_fail)
     may_be_consequence = cause.code == "offline" or cause.follows
     return is_on_failing_node and may_be_consequence
 
@@ -57,6 +57,6 @@ def cause_key(cause: Suspect) -> CauseKey:
         return cause.code, cause.id, *cause.nodes
     if cause.code in ("failed", "unmanaged", "disabled", "limit"):
         return cause.code, cause.id, *cause.resources
-    if cause.code == "diverging":  # it does not matter which of the two stays behind
+    if cause.code == "diverging":  # colocations with two resources on different nodes, in either order
         return cause.code, *sorted(cause.resources)
     return cause.code, cause.id

@@ -36,10 +36,15 @@ class AuditRun:
     def __init__(
         self, baseline: Baseline, scheduler: BatchScheduler, original: AuditRun | None = None
     ) -> None:
-        self.baseline, self.scheduler = baseline, scheduler
+        """Begin an audit of the cluster in `baseline`, without any verdicts.
+
+        original: if this audit verifies a fix, the audit before that fix. Its results are reused if possible.
+        """
+        self.baseline = baseline
+        self.scheduler = scheduler
         self.verdicts: dict[Failures, ScenarioVerdict] = {}
         self.influence = AgentInfluence(baseline)
-        self._influences = {baseline: self.influence}
+        self._influences = {baseline: self.influence}  # _placements adds those of the states after failovers
         self._original = original
         self._original_verdicts: dict[str, ScenarioVerdict] = {}
         if original:
@@ -48,11 +53,13 @@ class AuditRun:
     @cached_property
     def stopped(self) -> list[StoppedService]:
         """The enabled services that do not run even without a failure. Raises LabError."""
-        original = self._original
-        # If a service was stopped for a reason that is no error, a fix may uncover one that is.
-        had_only_errors = original and all(service.kind == "broken" for service in original.stopped)
-        if original and had_only_errors and original.baseline.services == self.baseline.services:
-            return original.stopped
+        original = self._original  # the audit before a fix, if this one verifies a fix
+        if original is not None:
+            # Its result can be reused if the same services run. But if a service was stopped for a reason
+            # that is not an error, the fix may have uncovered an error, so the search is repeated.
+            had_only_errors = all(service.kind == "broken" for service in original.stopped)
+            if had_only_errors and original.baseline.services == self.baseline.services:
+                return original.stopped
         return stopped_services(self.baseline, self.scheduler.runner)
 
     @cached_property
@@ -79,9 +86,11 @@ class AuditRun:
         return max(1, min(fitting_cibs, MOST_IN_BATCH))
 
     def examine(self, scenarios: Sequence[Failures], say: ProgressCallback) -> None:
-        """Give each scenario a verdict. Raises LabError.
+        """Simulate the scenarios, and store a verdict for each. Raises LabError.
 
-        Those after a failover and pairs come last, because they are compared with the plain single failures.
+        Plain single failures come first, because the failures after a failover and the pairs of failures are
+        compared with their verdicts.
+        say: receives the progress.
         """
         singles = [failures for failures in scenarios if len(failures) == 1]
         self._examine_in_parallel([failures for failures in singles if not failures[0].failover_node], say)
@@ -98,10 +107,10 @@ class AuditRun:
         return ScenarioJudge(played, self._influences[played.baseline], self.scheduler.runner)
 
     def down_before(self, failures: Failures) -> dict[str, ServiceVerdict]:
-        """Return, by service, the verdicts `down` that a scenario had before the fix, and that can be reused.
+        """Return, by service, the reusable "down" verdicts that a scenario had in the audit before the fix.
 
-        The causes of an auxiliary or confined service decide whether it has an error, so they must be
-        searched again.
+        A service that is meant to stay down after some failures (`designs`) is left out. Its causes decide
+        whether its outage is an error, so they must be searched again.
         """
         # A failing resource may have been on another node, so the scenario is looked up by its key.
         scenario = self._original_verdicts.get(scenario_key(failures))
@@ -115,7 +124,8 @@ class AuditRun:
 
     def _examine_in_parallel(self, scenarios: Sequence[Failures], say: ProgressCallback) -> None:
         """Divide the scenarios into batches, and examine those in several threads."""
-        workers = max(2, len(os.sched_getaffinity(0)) // 2)  # each command uses all CPUs
+        # Each batch already runs the scheduler on all CPUs, so fewer threads than CPUs are enough.
+        workers = max(2, len(os.sched_getaffinity(0)) // 2)
         scenarios_per_worker = math.ceil(len(scenarios) / workers)
         size = max(1, min(self.batch_size, scenarios_per_worker))
         batches = [scenarios[start : start + size] for start in range(0, len(scenarios), size)]
@@ -132,14 +142,15 @@ class AuditRun:
                 raise
 
     def _examine_batch(self, batch: Sequence[Failures]) -> int:
-        """Play some scenarios together, and store their verdicts. Return their number."""
+        """Simulate some scenarios together, and store their verdicts. Return the number of scenarios."""
         plays = []
         for failures in batch:
             if self._can_show_nothing_new(failures):
                 self.verdicts[failures] = ScenarioVerdict(failures, services=())
             else:
-                node = failures[0].failover_node
-                plays.append(PlayedScenario(self._placements[node] if node else self.baseline, failures))
+                failover_node = failures[0].failover_node
+                initial_state = self._placements[failover_node] if failover_node else self.baseline
+                plays.append(PlayedScenario(initial_state, failures))
         self.scheduler.drive([played.play() for played in plays])
         for played in plays:
             self.verdicts[played.failures] = ScenarioVerdict(
@@ -152,11 +163,18 @@ class AuditRun:
         return len(batch)
 
     def _can_show_nothing_new(self, failures: Failures) -> bool:
-        """Tell whether all services are already harmed by either failure of a pair, or by an even split."""
-        already_harmed = self._services_hit_by_either(failures, HARMFUL)
-        before = self._before_failover(failures)
-        if before and before.is_even_split:  # no placement gives a half quorum
-            already_harmed = {verdict.service for verdict in before.services if verdict.outcome in HARMFUL}
+        """Tell whether a scenario can be skipped, because simpler ones already harm every service.
+
+        For a pair, those are its two failures alone. For an even split after a failover, it is the same split
+        without the failover: neither half has quorum, wherever the services run.
+        """
+        without_failover = self._before_failover(failures)
+        if without_failover and without_failover.is_even_split:
+            already_harmed = {
+                verdict.service for verdict in without_failover.services if verdict.outcome in HARMFUL
+            }
+        else:
+            already_harmed = self._services_hit_by_either(failures, HARMFUL)
         return all(service.id in already_harmed for service in self.baseline.services)
 
     def _before_failover(self, failures: Failures) -> ScenarioVerdict | None:
@@ -165,35 +183,45 @@ class AuditRun:
         return self.verdicts.get((failure.without_failover,)) if failure.failover_node else None
 
     def _verdicts_after_failover(self, played: PlayedScenario) -> tuple[ServiceVerdict, ...]:
-        """Judge the services after a failover, and leave out the harm that the failure does anyway."""
-        judge, earlier = self.judge(played), self.down_before(played.failures)
-        before = self._before_failover(played.failures)
-        known_harm = {
-            verdict.service: HARM[verdict.outcome] for verdict in (before.services if before else ())
-        }
+        """Judge the services in a scenario whose failure happens after a failover.
+
+        A harmed service is left out if the same failure harms it at least as much without the failover.
+        """
+        judge = self.judge(played)
+        down_before_fix = self.down_before(played.failures)  # empty unless this audit verifies a fix
+        harm_without_failover: dict[str, int] = {}
+        if plain_scenario := self._before_failover(played.failures):
+            harm_without_failover = {plain.service: HARM[plain.outcome] for plain in plain_scenario.services}
         lost_nodes = played.powered_off | played.fenced
         verdicts = []
         for service in played.baseline.services:
-            if service.id in lost_nodes or service not in self.baseline.services:
+            is_connection_of_lost_node = service.id in lost_nodes  # a remote node's connection has its name
+            if is_connection_of_lost_node or service not in self.baseline.services:
                 continue
             verdict = judge.outcome(service)
-            limit = known_harm.get(service.id, 0)
-            if verdict.outcome == "down" and HARM["down"] > limit:  # only then are its causes needed
-                verdict = judge.verdict(service, earlier.get(service.id))
-            if verdict.outcome in SURVIVED or HARM[verdict.outcome] > limit:
+            known_harm = harm_without_failover.get(service.id, 0)
+            # The search for the causes of an outage is slow, so it is only done for a new outage.
+            if verdict.outcome == "down" and HARM["down"] > known_harm:
+                verdict = judge.verdict(service, down_before_fix.get(service.id))
+            if verdict.outcome in SURVIVED or HARM[verdict.outcome] > known_harm:
                 verdicts.append(verdict)
         return tuple(verdicts)
 
     def _service_verdicts(self, played: PlayedScenario) -> tuple[ServiceVerdict, ...]:
-        """Judge the services in a scenario. For a pair, keep only what neither failure does alone."""
+        """Judge the services in a scenario.
+
+        For a pair of failures, return only the harm that neither failure does alone.
+        """
         if played.failures[0].failover_node:
             return self._verdicts_after_failover(played)
-        judge, earlier = self.judge(played), self.down_before(played.failures)
-        # The connection to a remote node stands for that node, and is no service once the node is gone.
+        judge = self.judge(played)
+        down_before_fix = self.down_before(played.failures)  # empty unless this audit verifies a fix
+        # The connection to a remote node has that node's name, and is not judged once the node is lost.
         lost_nodes = played.powered_off | played.fenced
-        skipped = lost_nodes | self._services_hit_by_either(played.failures, HARMFUL)
+        already_harmed = self._services_hit_by_either(played.failures, HARMFUL)
+        skipped = lost_nodes | already_harmed
         services = [service for service in self.baseline.services if service.id not in skipped]
-        verdicts = [judge.verdict(service, earlier.get(service.id)) for service in services]
+        verdicts = [judge.verdict(service, down_before_fix.get(service.id)) for service in services]
         if len(played.failures) == 1:
             return tuple(verdicts)
         already_uncertain = self._services_hit_by_either(played.failures, ["uncertain"])

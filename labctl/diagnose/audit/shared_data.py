@@ -15,7 +15,10 @@ from labctl.diagnose.why.suspect import Suspect
 
 
 def lock_blockers(played: PlayedScenario, ending: ScenarioEnding, service: str) -> list[Suspect]:
-    """Return the reasons why the locks that a service needs are never recovered; none if they are."""
+    """Return the reasons why a service waits forever for cluster-wide locks; none if it does not.
+
+    The lock manager (DLM) grants no lock until the lost nodes that held locks are fenced.
+    """
     baseline = played.baseline
     holders = lost_lock_holders(played, ending, service)
     if not holders:

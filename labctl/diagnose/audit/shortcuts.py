@@ -25,10 +25,11 @@ class OutcomePlan:
     """Sorts scenarios into those that stand for each other, those that can be combined, and the rest."""
 
     def __init__(self, baseline: Baseline, scenarios: Sequence[Failures]) -> None:
-        """Group the scenarios so that few of them have to be played.
+        """Group the scenarios so that few of them have to be simulated.
 
         Failed stops that get the same node fenced have one outcome. Failures that leave their node alone can
-        share a scenario if they are on different islands: sets of primitives that do not affect each other.
+        share a simulation if they are on different islands: sets of primitives that do not affect each other.
+        All other scenarios are simulated alone.
         """
         self._scenarios = scenarios
         self._islands = _islands(baseline)
@@ -36,7 +37,8 @@ class OutcomePlan:
         self._alone: list[Failures] = []
         by_island: dict[frozenset[str], list[InjectedFailure]] = {}
         for failures in scenarios:
-            failure, is_single = failures[0], len(failures) == 1
+            failure = failures[0]
+            is_single = len(failures) == 1
             if is_single and _ends_in_fencing(baseline, failure):
                 self._by_fenced_node.setdefault(failure.nodes[0], []).append(failures)
             elif is_single and failure.target in self._islands and _is_local(baseline, failure):
@@ -53,10 +55,13 @@ class OutcomePlan:
         """Give the run a verdict for each of the scenarios. Raises LabError."""
         self._examine_combined(run)
         self._examine_failed_stops(run)
-        run.complete(self._scenarios)
+        run.complete(self._scenarios)  # simulates those that still have no verdict
 
     def _examine_combined(self, run: AuditRun) -> None:
-        """Play failures of different islands together, and store the verdicts that this settles."""
+        """Simulate failures of unrelated resources together, and store a separate verdict for each failure.
+
+        A failure whose verdict cannot be derived this way gets none, and is simulated alone later.
+        """
         plays = [PlayedScenario(run.baseline, failures) for failures in self._combined]
         for start in range(0, len(plays), run.batch_size):
             batch = plays[start : start + run.batch_size]
@@ -66,39 +71,43 @@ class OutcomePlan:
                 run.verdicts[verdict.failures] = verdict
 
     def _examine_failed_stops(self, run: AuditRun) -> None:
-        """Play one failed stop for each node, and copy its verdict to the others that fence that node."""
+        """Simulate one failed stop per node, and copy its verdict to the other failed stops on that node.
+
+        All of them get the node fenced, so they have the same outcome.
+        """
         run.complete([scenarios[0] for scenarios in self._by_fenced_node.values()])
         for examined, *others in self._by_fenced_node.values():
             for failures in others:
                 run.verdicts[failures] = replace(run.verdicts[examined], failures=failures)
 
     def _separate_verdicts(self, run: AuditRun, played: PlayedScenario) -> list[ScenarioVerdict]:
-        """Derive a verdict for each failure of a combined scenario.
+        """Derive a verdict for each of several unrelated failures that were simulated together.
 
-        A failure that may do new harm gets none, so that it is examined alone.
+        A failure only gets one if each service that it affects recovers, or was already down before the fix
+        that is being verified. The other failures must be simulated alone.
         """
         if played.fenced or played.loses_quorum:  # that affects all services, so no failure can be blamed
             return []
-        affected = self._affected_services(run, played)
-        if affected is None:
+        verdicts_by_failure = self._affected_services(run, played)
+        if verdicts_by_failure is None:  # some harm cannot be attributed to a failure
             return []
-        verdicts = []
-        for failure, services in affected.items():
-            earlier = run.down_before((failure,))
-            recoveries = [verdict for verdict in services if verdict.outcome == "recovers"]
-            harmed = [verdict for verdict in services if verdict.outcome != "recovers"]
-            if all(verdict.outcome == "down" and verdict.service in earlier for verdict in harmed):
-                unchanged = [earlier[verdict.service] for verdict in harmed]
-                verdicts.append(ScenarioVerdict((failure,), (*unchanged, *recoveries)))
-        return verdicts
+        scenario_verdicts = []
+        for failure, verdicts in verdicts_by_failure.items():
+            down_before_fix = run.down_before((failure,))
+            recoveries = [verdict for verdict in verdicts if verdict.outcome == "recovers"]
+            harmed = [verdict for verdict in verdicts if verdict.outcome != "recovers"]
+            if all(verdict.outcome == "down" and verdict.service in down_before_fix for verdict in harmed):
+                known_outages = [down_before_fix[verdict.service] for verdict in harmed]  # with their causes
+                scenario_verdicts.append(ScenarioVerdict((failure,), (*known_outages, *recoveries)))
+        return scenario_verdicts
 
     def _affected_services(
         self, run: AuditRun, played: PlayedScenario
     ) -> dict[InjectedFailure, list[ServiceVerdict]] | None:
-        """Assign each service that a combined scenario affects to the failure on its island.
+        """Return, for each of several failures that were simulated together, the verdicts that it causes.
 
-        An island is a set of linked primitives that no other resource affects. Return None if a service
-        without a failure on its island does not survive.
+        Each failure is on its own island: a set of linked primitives that no other resource affects. Return
+        None if a service is harmed although no failure is on its island.
         """
         failure_by_primitive: dict[str, InjectedFailure] = {}
         for failure in played.failures:
@@ -106,9 +115,10 @@ class OutcomePlan:
         judge = run.judge(played)
         affected: dict[InjectedFailure, list[ServiceVerdict]] = {failure: [] for failure in played.failures}
         for service in run.baseline.services:
-            verdict, cause = judge.outcome(service), failure_by_primitive.get(service.parts[0])
-            if cause and verdict.outcome != "unaffected":
-                affected[cause].append(verdict)
+            verdict = judge.outcome(service)
+            failure_on_island = failure_by_primitive.get(service.parts[0])  # all parts share one island
+            if failure_on_island and verdict.outcome != "unaffected":
+                affected[failure_on_island].append(verdict)
             elif verdict.outcome not in SURVIVED:
                 return None
         return affected
@@ -121,14 +131,16 @@ def _one_of_each(failures_by_island: Iterable[Sequence[InjectedFailure]]) -> lis
 
 
 def _islands(baseline: Baseline) -> dict[str, frozenset[str]]:
-    """Return, by primitive, its island: the linked primitives, if no other resource affects their outcomes.
+    """Return the island of each primitive that has one.
 
-    Other resources still change the nodes' load, but that only decides between nodes with equal scores
-    (Pacemaker Explained, "Utilization and Placement Strategy").
+    An island is a set of linked primitives whose outcomes do not depend on any other resource. Other
+    resources do change the nodes' load, but that only decides between nodes with equal scores (Pacemaker
+    Explained, "Utilization and Placement Strategy").
     """
-    # With influence or critical, a resource may follow another that pays no regard to it.
-    has_indifferent_resource = any(baseline.cluster.cib.find(path) is not None for path in INDIFFERENT)
-    if baseline.has_placement_strategy or has_indifferent_resource:
+    # The load matters after all with utilization, and with the options `influence` and `critical`, by which
+    # a resource may be placed without regard to those that must follow it.
+    uses_influence_options = any(baseline.cluster.cib.find(path) is not None for path in INDIFFERENT)
+    if baseline.has_placement_strategy or uses_influence_options:
         return {}
     islands: dict[str, frozenset[str]] = {}
     visited: set[str] = set()
@@ -138,28 +150,33 @@ def _islands(baseline: Baseline) -> dict[str, frozenset[str]]:
         linked = frozenset(baseline.linked([service.id]))
         visited |= linked
         if all(_is_self_contained(baseline, name) for name in linked):
-            islands.update(dict.fromkeys(linked, linked))
+            for name in linked:
+                islands[name] = linked
     return islands
 
 
 def _is_self_contained(baseline: Baseline, name: str) -> bool:
-    """Tell whether a primitive acts on others only through its links, and any of equal nodes suits it."""
+    """Tell whether a primitive is so simple that only its constraints and group connect it with others."""
     behavior = baseline.agents.behaviors.get(name)
-    if behavior is None or behavior.attributes:
+    if behavior is None:  # not a configured primitive
+        return False
+    if behavior.attributes:  # it sets node attributes, which the rules of any resource may read
         return False
     if baseline.is_in_clone(name) or baseline.is_in_bundle(name):
         return False
     if name in baseline.fencer.devices or baseline.cluster.is_connection(name):
         return False
+    # With optional or several colocations, its outcome may depend on the nodes that the others get.
     return _follows_at_most_one(baseline, baseline.cluster.top(name))
 
 
 def _follows_at_most_one(baseline: Baseline, top: str) -> bool:
-    """Tell whether a resource has no colocations other than mandatory ones with a single resource."""
+    """Tell whether all colocations of a top-level resource are mandatory, and with the same resource."""
     followed = set()
     for member in baseline.cluster.members(top):
         for step in baseline.links.primaries(member):
-            if step.link.kind != "with":
+            is_colocation = step.link.kind == "with"
+            if not is_colocation:
                 continue
             if not step.link.is_needed:
                 return False
@@ -168,11 +185,11 @@ def _follows_at_most_one(baseline: Baseline, top: str) -> bool:
 
 
 def _is_local(baseline: Baseline, failure: InjectedFailure) -> bool:
-    """Tell whether a failure is that of an operation, and the response to it leaves the node alone."""
+    """Tell whether a failure is that of an operation, and only affects the resource and its dependents."""
     if not failure.is_operation:
         return False
     if failure.kind == "start" and baseline.side.start_tries(failure.target) >= INFINITY:
-        return False  # its node is never banned, so the load decides whether it leaves
+        return False  # it is never banned from the node, so the load of other resources decides if it moves
     response = failure.on_fail(baseline, failure.kind)
     if response == "fence":  # without fencing, Pacemaker only stops or blocks the resource
         return not baseline.fencer.setup.enabled
@@ -189,7 +206,7 @@ def _ends_in_fencing(baseline: Baseline, failure: InjectedFailure) -> bool:
     node = failure.nodes[0]
     if node not in baseline.members or failure.on_fail(baseline, "stop") != "fence":
         return False
-    has_special_options = baseline.cluster.meta(failure.target, "requires", "is-managed", "maintenance")
-    if has_special_options:  # they can change the response to the failure
+    special_options = ("requires", "is-managed", "maintenance")  # each can change the response to the failure
+    if any(baseline.cluster.meta(failure.target, option) for option in special_options):
         return False
     return bool(baseline.fencer.attempt(node, baseline.members).succeeds)

@@ -27,28 +27,34 @@ class Exposure(NamedTuple):
 def new_exposures(old: AuditRun, new: AuditRun, findings: Sequence[CauseGroup]) -> list[Exposure]:
     """List the services that a single failure affects after the fix of these findings, but not before.
 
-    Failures that the original audit has skipped are simulated for the comparison. Raises LabError.
+    old, new: the audits without and with the fix. Raises LabError.
     """
     fixed_weaknesses = [weakness for finding in findings for weakness in finding.weaknesses]
-    candidates = list(_interruptions(old, new, ClusterDefects(old.baseline, fixed_weaknesses)))
-    old_failures = {failure.key: (failure,) for failure in single_failures(old.baseline)}
-    keys = dict.fromkeys(scenario.key for _, scenario in candidates)
-    old.complete([old_failures[key] for key in keys if key in old_failures])
+    interruptions = list(_interruptions(old, new, ClusterDefects(old.baseline, fixed_weaknesses)))
+    # The comparison needs the same scenarios in the old audit, so simulate those that it has skipped.
+    old_scenario_by_key = {failure.key: (failure,) for failure in single_failures(old.baseline)}
+    needed_keys = dict.fromkeys(scenario.key for _, scenario in interruptions)
+    old.complete([old_scenario_by_key[key] for key in needed_keys if key in old_scenario_by_key])
     exposures = []
-    for service, scenario in candidates:
-        if scenario.key not in old_failures:  # e.g. that of a new monitor
+    for service, after_fix in interruptions:
+        if after_fix.key not in old_scenario_by_key:  # e.g. the failure of a monitor that the fix adds
             continue
-        before = old.verdicts[old_failures[scenario.key]]
-        verdict_before = before.of(service)
-        if verdict_before and verdict_before.outcome == "unaffected":
-            exposures.append(Exposure(service, scenario, is_by_fencing=bool(scenario.fenced - before.fenced)))
+        before_fix = old.verdicts[old_scenario_by_key[after_fix.key]]
+        old_verdict = before_fix.of(service)
+        if old_verdict and old_verdict.outcome == "unaffected":
+            fences_more_nodes = bool(after_fix.fenced - before_fix.fenced)
+            exposures.append(Exposure(service, after_fix, is_by_fencing=fences_more_nodes))
     return exposures
 
 
 def _interruptions(
     old: AuditRun, new: AuditRun, fixed_defects: ClusterDefects
 ) -> Iterator[tuple[str, ScenarioVerdict]]:
-    """Yield each service with each single failure that interrupts it after the fix, if the fix may be why."""
+    """Yield a service and a single failure for each interruption that may be a side effect of a fix.
+
+    old, new: the audits without and with the fix.
+    fixed_defects: the defects that the fix removes.
+    """
     moved = _moved_services(old.baseline, new.baseline)
     for scenario in new.verdicts.values():
         if scenario.is_pair or scenario.is_after_failover:
@@ -60,9 +66,9 @@ def _interruptions(
             if verdict.outcome == "unaffected" or is_own_failure:
                 continue
             if fixed_defects.of_service(service):
-                continue  # it only seemed unaffected, because the CIB lacked the dependency that the fix adds
+                continue  # the service was defective, so it only seemed to be unaffected before the fix
             if failure.kind in MEMBERSHIP_KINDS and service in moved:
-                continue  # the loss of its new node takes the place of that of its old one
+                continue  # the service has moved, so it now depends on another node, and not on one more
             yield service, scenario
 
 

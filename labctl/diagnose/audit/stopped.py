@@ -38,7 +38,10 @@ class StoppedService:
 def stopped_services(baseline: Baseline, runner: CommandRunner) -> list[StoppedService]:
     """Find the enabled services that do not run before any failure, with their causes. Raises LabError."""
     running = {service.id: service for service in baseline.services}
-    goals = {top: goal for top in baseline.tops if (goal := _unreached_goal(baseline, top, running.get(top)))}
+    goals: dict[str, Goal] = {}  # for each top-level resource, the start or promotion that it lacks
+    for top in baseline.tops:
+        if missing := _unreached_goal(baseline, top, running.get(top)):
+            goals[top] = missing
     if not goals:
         return []
     inquiry = Inquiry(baseline.cluster, {}, runner)
@@ -46,28 +49,36 @@ def stopped_services(baseline: Baseline, runner: CommandRunner) -> list[StoppedS
     for top, goal in goals.items():
         kind, causes = _explain(baseline, inquiry, goal)
         is_partly_stopped = top in running and not goal.promoted
-        name = goal.primitives[0] if is_partly_stopped else top
+        name = goal.primitives[0] if is_partly_stopped else top  # the name that messages show
         services.append(StoppedService(top, name, goal.promoted, kind, tuple(merged(causes))))
     return services
 
 
 def _unreached_goal(baseline: Baseline, top: str, running: AuditedService | None) -> Goal | None:
-    """Return what a top-level resource lacks: the start of its first stopped member, or a promotion."""
+    """Return what a top-level resource lacks: the start of its first stopped member, or a promotion.
+
+    Return None if it lacks nothing.
+    running: the resource as a service, if any part of it runs.
+    """
     cluster = baseline.cluster
-    # The resources that Pacemaker derives from a bundle count only if it has no primitive.
+    # Ignore the implicit resources of a bundle, such as its containers, unless it has no primitive.
     configured = [name for name in cluster.members(top) if name in cluster.elements]
     for name in configured or cluster.members(top):
         is_enabled = cluster.meta(name, "target-role").lower() != "stopped"
         if is_enabled and not baseline.side.nodes(name):
             return Goal((name,))
     is_promotable = bool(cluster.most_promoted(top))
-    if running and is_promotable and not running.most_promoted:  # it runs, but no instance is promoted
+    if running and is_promotable and not running.is_promoted:
         return Goal(running.parts[:1], promoted=True)
     return None
 
 
 def _explain(baseline: Baseline, inquiry: Inquiry, goal: Goal) -> tuple[StopKind, list[Suspect]]:
-    """Find out why a goal is not reached, and whether that is a fault of the cluster."""
+    """Find out why a resource is not started or promoted, and return a classification with the causes.
+
+    The stop is "intended" if the resource is disabled, and "not-judged" if the search has failed or the
+    resource may run later. It is "uncertain" if unknown node attributes decide, and otherwise "broken".
+    """
     finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
     causes = [cause.suspect for cause in finding.causes]
     if not causes:  # the search has confirmed none, so a recorded failure is the most likely one
@@ -85,10 +96,10 @@ def _explain(baseline: Baseline, inquiry: Inquiry, goal: Goal) -> tuple[StopKind
 
 
 def _may_run_later(baseline: Baseline, obstacles: Sequence[Suspect]) -> bool:
-    """Tell whether a service with these obstacles may run at another site, or at another time."""
-    if not baseline.cluster.nodes:
+    """Tell whether a stopped service with these obstacles may run at another site, or at another time."""
+    if not baseline.cluster.nodes:  # it may run once the cluster has nodes
         return True
-    # An unmanaged agent has not been started, so it has set none of its attributes either.
+    # Maintenance and unmanaged mode (HELD) are temporary, and another site may hold a ticket.
     if any(obstacle.code in (*HELD, "ticket") for obstacle in obstacles):
         return True
     return any(rule.depends_on_date for rule in _undecidable_rules(baseline, obstacles))
@@ -100,12 +111,16 @@ def _missing_attributes(baseline: Baseline, obstacles: Sequence[Suspect]) -> lis
 
 
 def _undecidable_rules(baseline: Baseline, obstacles: Sequence[Suspect]) -> list[LocationScores]:
-    """Return the location rules behind these obstacles; none if any obstacle certainly applies."""
-    # An obstacle that only follows from others goes away with them.
-    ids = {obstacle.id for obstacle in obstacles if not obstacle.follows}
-    locations = [location for location in baseline.suspects.locations if location.id in ids]
-    rules = [location for location in locations if _is_undecidable(baseline, location)]
-    return rules if ids == {rule.id for rule in rules} else []
+    """Return the location rules behind these obstacles, if all are rules that the audit cannot evaluate.
+
+    Otherwise at least one obstacle certainly applies, and the result is empty.
+    """
+    # An obstacle that only follows from others goes away with them, so it is ignored.
+    obstacle_ids = {obstacle.id for obstacle in obstacles if not obstacle.follows}
+    locations = [location for location in baseline.suspects.locations if location.id in obstacle_ids]
+    undecidable = [location for location in locations if _is_undecidable(baseline, location)]
+    are_all_undecidable = obstacle_ids == {rule.id for rule in undecidable}
+    return undecidable if are_all_undecidable else []
 
 
 def _is_undecidable(baseline: Baseline, location: LocationScores) -> bool:

@@ -14,16 +14,17 @@ from labctl.pacemaker.cib.constraints import LocationScores
 
 
 def equal_nodes(baseline: Baseline, service: AuditedService, side: ClusterSide, chosen: str) -> list[str]:
-    """Return the nodes on which a service that has moved to the chosen node may end just as well.
+    """Return the other nodes that suit a moved service as well as the node that the scheduler has chosen.
 
     Between equal nodes, Pacemaker takes the one with the fewest resources. Sticky resources stay where they
-    once started, so without a status that load is unknown.
+    once started, so without the cluster's status that number is unknown, and any equal node is possible.
+    side: the simulated state after the failure. The baseline is the state before it.
     """
     is_load_unknown = baseline.has_stickiness and not baseline.has_status
     if not is_load_unknown or baseline.has_placement_strategy or service.is_cloned:
         return []
     home = baseline.home(service)
-    if chosen in home:
+    if chosen in home:  # the service has not moved
         return []
     linked = baseline.linked([service.id])
     locations = _locations_of(baseline, linked)

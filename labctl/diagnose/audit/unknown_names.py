@@ -44,7 +44,7 @@ OPERATIONS = frozenset({"demote", "monitor", "promote", "start", "stop"})
 
 
 def unknown_name_notes(baseline: Baseline) -> Iterator[str]:
-    """Yield a sentence for the words that seem to be misspelt, and one for the hosts that are no nodes."""
+    """Yield a note on the configuration's misspelt words, and one on fence targets that are not nodes."""
     suggestions = {}
     for word, keywords in dict.fromkeys(_words_to_check(baseline)):
         if word not in keywords and (near := closest(word, keywords)):
@@ -64,7 +64,7 @@ def unknown_name_notes(baseline: Baseline) -> Iterator[str]:
 
 
 def _words_to_check(baseline: Baseline) -> Iterator[tuple[str, frozenset[str]]]:
-    """Yield each word of the configuration that should be a keyword, with the keywords for its place."""
+    """Yield each word of the configuration that may be a keyword, with the keywords that are valid there."""
     configuration = baseline.cluster.configuration
     yield from _option_words(configuration.properties(), PROPERTIES)
     for options in configuration.element.iter(META):
@@ -77,19 +77,26 @@ def _words_to_check(baseline: Baseline) -> Iterator[tuple[str, frozenset[str]]]:
         for name in device.options:
             yield name.lower(), DEVICE_PARAMETERS
     for primitive in configuration.primitives():
-        agent, behavior = configuration.agent(primitive), baseline.agents.behavior(primitive.get("id", ""))
-        if agent.standard == "ocf" and not behavior.source:
+        agent = configuration.agent(primitive)
+        behavior = baseline.agents.behavior(primitive.get("id", ""))
+        is_unknown_agent = not behavior.source
+        if agent.standard == "ocf" and is_unknown_agent:  # its type may be a misspelling of a known one
             yield agent.type, built_in_types()
         for name in configuration.declared(primitive, PARAMETERS):
             yield name, behavior.deciding_parameters
 
 
-def _option_words(options: Mapping[str, str], names: frozenset[str]) -> Iterator[tuple[str, frozenset[str]]]:
-    """Yield the name of each option, and its value if it is one of Pacemaker's that takes a keyword."""
+def _option_words(
+    options: Mapping[str, str], known_names: frozenset[str]
+) -> Iterator[tuple[str, frozenset[str]]]:
+    """Yield the names and values of options for a spelling check, each with the words that are valid for it.
+
+    A value is only yielded if its option is known, and the value is not already a valid keyword.
+    """
     for name, value in options.items():
-        yield name, names
+        yield name, known_names
         takes_any_word = name in ("cluster-name", "remote-node", "remote-addr")
-        if name in names and not takes_any_word and value.lower() not in OPTION_VALUES:
+        if name in known_names and not takes_any_word and value.lower() not in OPTION_VALUES:
             yield value, OPTION_VALUES
 
 
@@ -98,11 +105,13 @@ def _pairs(options: ET.Element) -> dict[str, str]:
 
 
 def _unknown_hosts(baseline: Baseline) -> list[str]:
-    """Return the hosts in the fence devices' lists and delays, and in fencing levels, that are no nodes."""
+    """Return the hosts that the fencing configuration names, but that are not nodes of the cluster."""
     fencer, cluster = baseline.fencer, baseline.cluster
-    hosts = [target for target in fencer.setup.topology if "%" not in target]  # the others are patterns
+    # The target of a fencing level is a node's name, or else regexp%PATTERN or attrib%NAME=VALUE.
+    hosts = [target for target in fencer.setup.topology if "%" not in target]
     for device in fencer.devices.values():
         hosts += [*fence_hosts(device.options), *plugin_hosts(device.options)]
+        # Take the names from a delay per node, such as "node1:0s;node2:5s".
         hosts += re.findall(r"(?<![^\s;])([^\s;:]+):", device.options.get("pcmk_delay_base", ""))
     nodes = {node.lower() for node in (*cluster.nodes, *cluster.guests)}
     return [host for host in dict.fromkeys(hosts) if host.lower() not in nodes]

@@ -25,15 +25,16 @@ class Waiver(BaseModel):
     failure: str = "*"
 
     def covers(self, weakness: Weakness) -> bool:
-        """Tell whether a weakness has this waiver's id, and matches its patterns.
+        """Tell whether a weakness has this waiver's id, and matches its patterns for subject and failure.
 
-        The key of a failure also stands for that failure after a failover.
+        A waiver for a failure also covers the same failure after a failover.
         """
-        keys = {weakness.failure, weakness.scenario.key_without_failover if weakness.scenario else ""}
+        key_without_failover = weakness.scenario.key_without_failover if weakness.scenario else ""
+        failure_keys = (weakness.failure, key_without_failover)
         return (
             self.id == weakness.id
             and fnmatchcase(weakness.subject, self.subject)
-            and any(fnmatchcase(key, self.failure) for key in keys)
+            and any(fnmatchcase(key, self.failure) for key in failure_keys)
         )
 
 

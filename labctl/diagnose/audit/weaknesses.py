@@ -106,21 +106,31 @@ def scenario_weaknesses(scenarios: Iterable[ScenarioVerdict], designs: ServiceDe
 def _explaining_design(
     scenario: ScenarioVerdict, verdict: ServiceVerdict, designs: ServiceDesigns
 ) -> ServiceDesign | None:
-    """Return the design by which a service is meant to be missing in a scenario, if there is one."""
+    """Return a service's design if that explains its outage in a scenario; otherwise None.
+
+    designs: the services that are meant to stay down after some failures. Each is "auxiliary" to another
+    service, or "confined" to one node.
+    """
+    # These causes only hit a service because it has no other node to go to.
+    design_causes = {(cause.code, cause.id) for cause in verdict.causes if cause.code in DESIGN_CAUSES}
+    if not design_causes:
+        return None
     design = designs.get(verdict.service)
-    causes = {(cause.code, cause.id) for cause in verdict.causes if cause.code in DESIGN_CAUSES}
     if design == "confined":
         for other in scenario.services:
-            has_same_cause = any((cause.code, cause.id) in causes for cause in other.causes)
+            has_same_cause = any((cause.code, cause.id) in design_causes for cause in other.causes)
             if has_same_cause and other.outcome == "down" and other.service not in designs:
-                return None  # it takes down a service that could run elsewhere
-    return design if causes else None
+                return None  # the same cause takes down an ordinary service, which cannot be intended
+    return design
 
 
 def _from_scenario(
     scenario: ScenarioVerdict, verdict: ServiceVerdict, design: ServiceDesign | None
 ) -> Weakness:
-    """Create the weakness of a service that does not survive a scenario."""
+    """Create the weakness of a service that does not survive a scenario.
+
+    design: "auxiliary" or "confined" if the outage is intended, which lowers the severity.
+    """
     if verdict.outcome == "at-risk":
         finding_id = AT_RISK
     elif verdict.outcome == "uncertain":

@@ -17,25 +17,30 @@ def write_junit(result: Audit, path: Path) -> None:
     findings_by_case: dict[str, list[AuditFinding]] = {scenario.key: [] for scenario in result.scenarios}
     for finding in result.findings:
         for name in _case_names(finding):
-            findings = findings_by_case.setdefault(name, [])
-            if finding.change != "better":
-                findings.append(finding)
+            case_findings = findings_by_case.setdefault(name, [])
+            is_resolved = finding.change == "better"  # it still gets a test case, but does not count in it
+            if not is_resolved:
+                case_findings.append(finding)
     cases = [_case(name, findings) for name, findings in findings_by_case.items()]
     cases.append(_completeness_case(result))
     report.write_junit(cases, path, f"labctl audit {result.lab or result.file}", class_name="audit")
 
 
 def _case_names(finding: AuditFinding) -> list[str]:
-    """Return the test cases that a finding belongs to: a rule's for each subject, and its scenarios."""
+    """Return the names of the test cases that a finding belongs to.
+
+    Each of its scenarios is a test case. The finding of a rule also has one for each subject.
+    """
     scenario_keys = [failure.key for failure in finding.failures]
-    if finding.failure:
+    is_from_scenario = bool(finding.failure)
+    if is_from_scenario:
         return scenario_keys
     rule_cases = [f"{finding.id}:{subject}" for subject in finding.subjects] or [finding.id]
     return rule_cases + scenario_keys
 
 
 def _case(name: str, findings: Sequence[AuditFinding]) -> CheckResult:
-    """Create a test case that fails with an error, is skipped with any other finding, and else passes."""
+    """Create a test case. It fails if a finding is an error, is skipped for other findings, or passes."""
     if not findings:
         return passed(name, None, "")
     if errors := [finding for finding in findings if finding.fails]:
@@ -47,7 +52,7 @@ def _case(name: str, findings: Sequence[AuditFinding]) -> CheckResult:
     sentences = []
     for finding in findings:
         sentences.append(f"{label(finding)}: {finding.message}")
-        if finding.waived:
+        if finding.waived:  # the reason that the waiver gives
             sentences.append(finding.waived)
     return skipped(name, None, " ".join(sentences))
 

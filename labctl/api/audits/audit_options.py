@@ -48,9 +48,12 @@ class AuditOptions(TypedDict, total=False):
 
 
 def check_options(options: AuditOptions, *cluster_files: File | None) -> None:
-    """Refuse invalid options and output paths before the audit starts its work. Raises UsageError."""
-    if wrong := options.keys() - AuditOptions.__annotations__.keys():
-        raise TypeError(f"audit() got an unexpected keyword argument {min(wrong)!r}")
+    """Refuse invalid options and output paths before the audit starts its work. Raises UsageError.
+
+    cluster_files: the input files that describe the cluster; no output may overwrite them.
+    """
+    if unknown_options := options.keys() - AuditOptions.__annotations__.keys():
+        raise TypeError(f"audit() got an unexpected keyword argument {min(unknown_options)!r}")
     if options.get("depth", 1) not in (1, 2):
         raise UsageError(Text("--depth must be 1 or 2."), fix="labctl audit --help")
     if options.get("against_corosync_conf") and not options.get("against"):
@@ -100,14 +103,15 @@ def planned_scenarios(run: AuditRun, options: AuditOptions, *, is_old: bool) -> 
         )
     scenarios: list[Failures] = [(failure,) for failure in singles]
     if any(failure.kind in MEMBERSHIP_KINDS for failure in singles):
-        scenarios += [(later,) for later in run.failover_failures if later.without_failover in singles]
+        # Each selected node loss or split is also tried after a failover has moved the services.
+        scenarios += [(failure,) for failure in run.failover_failures if failure.without_failover in singles]
     if with_pairs:
         scenarios += pairs(singles)
     return scenarios
 
 
 def _is_selected(baseline: Baseline, failure: InjectedFailure, options: AuditOptions) -> bool:
-    """Tell whether --kind selects a failure, and for that of an operation also --resource."""
+    """Tell whether --kind and --resource select a failure. --resource only limits failed operations."""
     if failure.kind not in (options.get("kinds") or KINDS):
         return False
     resources = options.get("resources")

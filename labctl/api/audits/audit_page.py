@@ -88,7 +88,7 @@ class _AuditPage:
         """Render the table of the services' verdicts."""
         rows = [
             self._tag("th", listed(names, 12))
-            + self._tag("td", service.message, service.verdict)
+            + self._tag("td", service.message, style=service.verdict)
             + self._tag("td", service.failover)
             + self._tag("td", report.outage(service.outage))
             for names, service in report.verdict_rows(self._result, MOST_VERDICTS)
@@ -99,12 +99,13 @@ class _AuditPage:
         """Render a finding as a list item, with its fix, its source and its failures."""
         label = self._tag("b", report.label(finding), finding.severity if finding.is_open else "")
         parts = [label, " ", self._tag("span", finding.message)]
-        if others := report.other_failures(self._result, finding, 3):
-            parts.append(self._tag("p", others))
+        if other_failures := report.other_failures(self._result, finding, 3):
+            parts.append(self._tag("p", other_failures))
         if finding.is_open:
             parts.append(self._tag("p", Joined(" ", ["→", report.advice(finding)])))
             parts.append(_commands(finding.commands))
-        facts = (report.ids(self._result, finding), finding.source, finding.waived)
+        waiver_reason = finding.waived
+        facts = (report.ids(self._result, finding), finding.source, waiver_reason)
         parts.append(self._tag("p", Joined(" · ", filter(None, facts)), "facts"))
         if finding.failures or finding.reproduce:
             parts.append(self._failure_details(finding))
@@ -119,7 +120,7 @@ class _AuditPage:
         for failure in finding.failures:
             line = Joined(" · ", [failure.description, failure.key, ", ".join(failure.subjects)])
             parts.append(self._tag("p", line, "facts"))
-        # The page shows the twin's setup once, after all findings.
+        # Leave out the commands that create the test lab (the twin). The page shows them once, further down.
         parts.append(
             _commands([line for line in finding.reproduce if not line.startswith(report.TWIN_SETUP)])
         )
@@ -133,7 +134,7 @@ class _AuditPage:
                 cells = [
                     self._tag("td", description if index == 0 else ""),
                     self._tag("td", ", ".join(names)),
-                    self._tag("td", service.message, service.outcome),
+                    self._tag("td", service.message, style=service.outcome),
                     self._tag("td", report.outage(service.outage)),
                 ]
                 rows.append("".join(cells))

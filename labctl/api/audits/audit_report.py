@@ -24,15 +24,18 @@ Row = TypeVar("Row", ServicePrediction, ServiceSummary)
 def headline(result: Audit) -> str:
     """Return the sentence that says whether the audit has passed."""
     errors = [finding for finding in result.findings if finding.fails]
-    if errors and result.against:
+    is_comparison = bool(result.against)
+    if errors and is_comparison:
         return Text("The change adds an error.")
-    if errors and (errors[0].failure or errors[0].id.startswith("fencing.")):
-        return Text("A single failure can harm a service.")
     if errors:
+        worst_error = errors[0]
+        needs_a_failure = bool(worst_error.failure) or worst_error.id.startswith("fencing.")
+        if needs_a_failure:
+            return Text("A single failure can harm a service.")
         return Text("A service cannot run.")
-    if not result.ok:
+    if not result.ok:  # it was interrupted, or could not judge some service
         return Text("The audit has no verdict.")
-    return Text("The change adds no error.") if result.against else Text("The audit found no error.")
+    return Text("The change adds no error.") if is_comparison else Text("The audit found no error.")
 
 
 def caveat(result: Audit) -> str:
@@ -60,9 +63,10 @@ def _duration(seconds: float) -> str:
 
 
 def verdict_rows(result: Audit, most: int) -> list[tuple[list[str], ServiceSummary]]:
-    """Group the services that have the same verdict and failover into rows.
+    """Group the services that have the same verdict and the same description of their failover into rows.
 
-    If more than `most` rows would have a failover, the failovers are left out.
+    Each row has the services' ids, and one summary that stands for all of them.
+    most: if more rows than this would describe a failover, all those descriptions are dropped.
     """
     services = result.verdicts
     rows_with_failover = {(service.message, service.failover) for service in services if service.failover}
@@ -75,7 +79,10 @@ def verdict_rows(result: Audit, most: int) -> list[tuple[list[str], ServiceSumma
 
 
 def scenario_rows(result: Audit) -> dict[str, list[tuple[list[str], ServicePrediction]]]:
-    """Return rows of the affected services, by the description of each scenario that affects any."""
+    """Return the table rows for each scenario that affects a service, by the scenario's description.
+
+    Services with the same outcome share a row, which has their ids and one prediction for all of them.
+    """
     rows: dict[str, list[tuple[list[str], ServicePrediction]]] = {}
     for scenario in result.scenarios:
         alike: dict[str, list[ServicePrediction]] = {}
@@ -94,15 +101,23 @@ def _row(services: Sequence[Row]) -> tuple[list[str], Row]:
 
 
 def harmless(result: Audit, most: int | None = None) -> str:
-    """Return a sentence that lists the failures that affect no service; empty if there are none."""
-    # A scenario after a failover is listed only if it does harm.
-    failures = [scenario.failures[0] for scenario in result.scenarios]
-    harmful_later = [
-        failure.model_copy(update={"failover_node": None}) for failure in failures if failure.failover_node
+    """Return a sentence that lists the failures that affect no service; empty if there are none.
+
+    most: the number of failures to name; by default all.
+    """
+    # A failure is not harmless if it does harm after a failover. The result has a scenario after a failover
+    # only in that case.
+    first_failures = [scenario.failures[0] for scenario in result.scenarios]
+    harmful_after_failover = [
+        failure.model_copy(update={"failover_node": None})
+        for failure in first_failures
+        if failure.failover_node
     ]
-    # They are excluded by description, because with two nodes, two scenarios describe the same split.
+    # Exclude them by description, because with two nodes, two scenarios describe the same split.
     excluded = {
-        scenario.description for scenario in result.scenarios if scenario.failures[0] in harmful_later
+        scenario.description
+        for scenario in result.scenarios
+        if scenario.failures[0] in harmful_after_failover
     }
     descriptions = []
     for scenario in result.scenarios:
@@ -120,7 +135,7 @@ def leading(result: Audit) -> list[AuditFinding]:
 
 
 def decisive(findings: Sequence[AuditFinding]) -> list[AuditFinding]:
-    """Select the findings that are the answer: the errors, or else the warnings that lower a verdict."""
+    """Select the findings that matter most: the errors, or else the warnings that lower a verdict."""
     if errors := [finding for finding in findings if finding.fails]:
         return errors
     warnings = [finding for finding in findings if finding.is_open and finding.severity == "warning"]
@@ -142,32 +157,41 @@ def ids(result: Audit, finding: AuditFinding) -> str:
 
 
 def other_failures(result: Audit, finding: AuditFinding, most: int) -> str:
-    """Describe the failures that have the cause of a finding, but that its message does not mention."""
+    """Describe the failures that have the cause of a finding, but that its message does not mention.
+
+    These include the failures of the findings that are shown as part of it.
+    most: the number of further failures to name for each of those findings.
+    """
     sentences = [_further_failures(finding, most)]
     for part in _parts(result, finding):
-        if part.failure:
+        is_from_scenario = bool(part.failure)
+        if is_from_scenario:
             sentences += [part.message, _further_failures(part, most)]
     return Joined(" ", filter(None, sentences))
 
 
 def _further_failures(finding: AuditFinding, most: int) -> str:
-    """Return a sentence with a finding's failures after the first; empty if it has none, or is a rule's."""
-    if not finding.failure:
+    """Return a sentence that names up to `most` of a finding's failures after the first.
+
+    It is empty if there are no further failures, or if the finding comes from a rule.
+    """
+    is_from_scenario = bool(finding.failure)
+    if not is_from_scenario:
         return ""
-    first = finding.failures[0]
+    first = finding.failures[0]  # the finding's message already describes this one
     clauses = []
     for failure in finding.failures:
         if failure.description == first.description:
             continue
         if failure.subjects == first.subjects:
             clauses.append(failure.description)
-        else:
+        else:  # it harms other services than the first failure, so name them
             clauses.append(Joined("", [failure.description, " (", listed(failure.subjects, 3), ")"]))
     return Text("Also if {failures}.", failures=_first_clauses(clauses, most)) if clauses else ""
 
 
 def _first_clauses(clauses: Sequence[str], most: int | None) -> str:
-    """Join at most so many distinct clauses, and say how many are left out."""
+    """Join the first `most` distinct clauses, or all if it is None, and say how many are left out."""
     distinct = list(dict.fromkeys(clauses))
     shown = distinct[:most]
     if len(shown) < len(distinct):

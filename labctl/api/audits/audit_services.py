@@ -75,8 +75,14 @@ class ServiceVerdicts:
     """
 
     def __init__(self, run: AuditRun, weaknesses: Sequence[Weakness], *, is_input_whole: bool) -> None:
-        """Correct the scenarios by the defects, and collect the single failures that harm each service."""
-        self._run, baseline = run, run.baseline
+        """Combine the simulated scenarios with the rules' findings, and index the harm by service.
+
+        The simulation assumes that every part works, so its verdicts are corrected by the defects among the
+        weaknesses.
+        is_input_whole: no part of the input that may change the cluster was skipped when it was read.
+        """
+        self._run = run
+        baseline = run.baseline
         self._is_input_whole = is_input_whole
         self._defects = ClusterDefects(baseline, weaknesses)
         self.scenarios: Mapping[Failures, ScenarioVerdict] = {
@@ -95,19 +101,20 @@ class ServiceVerdicts:
     def summaries(self) -> list[ServiceSummary]:
         """Return the verdict on each service, the worst first."""
         summaries = {service.id: self._summary(service) for service in self._run.baseline.services}
-        for stopped in self._run.stopped:
+        for stopped in self._run.stopped:  # replaces the summary of a service that runs only in part
             summaries[stopped.id] = _stopped_summary(stopped, runs_in_part=stopped.id in summaries)
         return sorted(summaries.values(), key=lambda summary: VERDICTS.index(summary.verdict))
 
     def _summary(self, service: AuditedService) -> ServiceSummary:
-        """Judge a service that the scheduler starts, by the worst of its defects and single failures."""
-        rejections, weaknesses = self._defects.of_service(service.id), self._by_service.get(service.id, [])
+        """Judge a running service by the worst of its configuration defects and its simulated failures."""
+        rejections = self._defects.of_service(service.id)
+        weaknesses = self._by_service.get(service.id, [])  # the single failures that it does not survive
         if any(rejection.defect.is_certain for rejection in rejections):
             return ServiceSummary(id=service.id, verdict="stopped", message=Text("cannot work as configured"))
         if not self.scenarios or any(map(_scheduler_has_failed, weaknesses)):
             return _not_judged(service.id)
-        is_whole = self._tried_all_failures and service.id not in self._unmonitored
-        verdict, message = _worst_outcome(weaknesses, is_whole=is_whole)
+        tried_all_failures = self._tried_all_failures and service.id not in self._unmonitored
+        verdict, message = _worst_outcome(weaknesses, tried_all_failures=tried_all_failures)
         may_not_work = bool(rejections) or self._defects.may_lack_a_part(service.id)
         if may_not_work and verdict not in ("at-risk", "down"):
             verdict, message = "uncertain", Text("may not work as configured")
@@ -116,8 +123,9 @@ class ServiceVerdicts:
         elif verdict == "survives" and not self._is_input_whole:
             verdict, message = "uncertain", Text("may depend on the input that was left out")
         failover, outage = self._failover(service)
-        if outage is None and any(weakness.design for weakness in weaknesses):
-            failover = ""  # the verdict already says that it stays down
+        stays_down_by_design = any(weakness.design for weakness in weaknesses)
+        if outage is None and stays_down_by_design:
+            failover = ""  # there is no recovery to describe, and the verdict already says so
         return ServiceSummary(
             id=service.id, verdict=verdict, message=message, failover=failover, outage=outage
         )
@@ -129,7 +137,11 @@ class ServiceVerdicts:
         return bool(self._defects.of_fencing(allowed_nodes))
 
     def _failover(self, service: AuditedService) -> tuple[str, OutageRange | None]:
-        """Describe what happens if the one node of a service, or of its primary, loses power."""
+        """Describe what happens to a service if its node loses power, and return that with the outage.
+
+        For a promotable clone, that is the node of the promoted instance. The result is ("", None) if the
+        service has several such nodes, or if that failure was not simulated.
+        """
         baseline = self._run.baseline
         home = baseline.home(service)
         if len(home) != 1:
@@ -175,22 +187,29 @@ def _scheduler_has_failed(weakness: Weakness) -> bool:
     return any(cause.code == "not-examined" for cause in causes)
 
 
-def _worst_outcome(weaknesses: Sequence[Weakness], *, is_whole: bool) -> tuple[OverallVerdict, str]:
-    """Return the verdict on a service that has these weaknesses, and its words."""
-    ids = {weakness.id for weakness in weaknesses if not weakness.design}
+def _worst_outcome(weaknesses: Sequence[Weakness], *, tried_all_failures: bool) -> tuple[OverallVerdict, str]:
+    """Return the overall verdict on a service that has these weaknesses, and the message for it.
+
+    A weakness has a `design` if the outage is intended, because the service is "confined" to one node or is
+    only "auxiliary" to another service.
+    """
+    unintended_harms = {weakness.id for weakness in weaknesses if not weakness.design}
     designs = {weakness.design for weakness in weaknesses}
-    if AT_RISK in ids:
+    if AT_RISK in unintended_harms:
         return "at-risk", Text("can be active on both sides of a split")
-    if DOWN in ids:
+    if DOWN in unintended_harms:
         return "down", Text("can stay down after a single failure")
     if any(weakness.design == "confined" and weakness.id == DOWN for weakness in weaknesses):
         return "down", Text("is confined to one node, and stays down without it")
-    if UNCERTAIN in ids or "confined" in designs:
+    if UNCERTAIN in unintended_harms or "confined" in designs:
         return "uncertain", Text("has an uncertain outcome for some failures")
     if "auxiliary" in designs:
         return "auxiliary", Text("can stay down, but only supports another service")
-    survives = Text("survives every single failure") if is_whole else Text("survives the examined failures")
-    if EVEN_SPLIT in ids:
+    if tried_all_failures:
+        survives = Text("survives every single failure")
+    else:
+        survives = Text("survives the examined failures")
+    if EVEN_SPLIT in unintended_harms:
         survives = Text("{verdict}, except an even split", verdict=survives)
     return "survives", Text(
         "{verdict} (parameters and undeclared dependencies not checked)", verdict=survives

@@ -80,13 +80,21 @@ class AuditSummary:
         waivers: Sequence[Waiver],
         scheduler_version: str,
     ) -> None:
-        for run, plan in zip(runs, plans, strict=True):  # threads have finished them in any order
+        """Collect the weaknesses of the audited cluster, and group them into findings.
+
+        sources, runs, plans: the input, the audit and the planned scenarios of each cluster. The last entry
+        is for the audited cluster. With --against, it is preceded by one for the cluster to compare with.
+        """
+        # Threads have added the verdicts in any order, so restore the planned one.
+        for run, plan in zip(runs, plans, strict=True):
             run.verdicts = {failures: run.verdicts[failures] for failures in plan if failures in run.verdicts}
-        self._source, self._run = sources[-1], runs[-1]
-        self._old = runs[0]  # without --against, the audited cluster's again
+        self._source = sources[-1]
+        self._run = runs[-1]
+        self._old = runs[0]  # the same as self._run without --against
         self._against = sources[0].name if len(sources) > 1 else None
         self._left_out = _left_out(sources)
-        self._waivers, self._scheduler_version = waivers, scheduler_version
+        self._waivers = waivers
+        self._scheduler_version = scheduler_version
         self._planned = sum(len(plan) for plan in plans)
         self._examined = sum(len(run.verdicts) for run in runs)
         self._is_complete = self._examined == self._planned
@@ -103,17 +111,20 @@ class AuditSummary:
 
     def result(self, proofs: Mapping[CauseGroup, FixProof], *, interrupted: bool) -> Audit:
         """Build the audit's result, with the commands of the fixes that these proofs accept."""
-        run, source = self._run, self._source
+        run = self._run
+        source = self._source
+        is_lab = bool(source.machine)  # a file has no machine to run commands on
         verdicts = self._services.summaries()
         return Audit(
-            lab=source.name if source.machine else "",
-            file="" if source.machine else source.name,
+            lab=source.name if is_lab else "",
+            file="" if is_lab else source.name,
             against=self._against,
             interrupted=interrupted,
             planned=self._planned,
             examined=self._examined,
+            # The most important notes come first, because the terminal shows only two.
             assumptions=[
-                *unknown_name_notes(run.baseline),  # the terminal shows only the first two
+                *unknown_name_notes(run.baseline),
                 *self._unused_waivers(),
                 *self._version_note(),
                 *self._assumptions(),
@@ -130,11 +141,14 @@ class AuditSummary:
         """Return the scenarios of the result, the worst first; with --against, only the changed ones."""
         scenarios = []
         for scenario in self._services.scenarios.values():
-            if scenario.is_after_failover:
+            if scenario.is_after_failover:  # it is only listed for the services that it harms
                 harmed = tuple(verdict for verdict in scenario.services if verdict.outcome not in SURVIVED)
                 if harmed:
                     scenarios.append(replace(scenario, services=harmed))
-            elif scenario.services or not scenario.is_pair:  # else it adds nothing to its two failures
+            elif scenario.is_pair:  # it is only listed if it does more harm than its two failures alone
+                if scenario.services:
+                    scenarios.append(scenario)
+            else:
                 scenarios.append(scenario)
         if self._against:
             changed_keys = {weakness.failure for _, weakness in self._reported}
@@ -163,6 +177,7 @@ class AuditSummary:
         """Yield a note for each waiver that matches no finding. An incomplete audit cannot tell."""
         if not self._is_complete:
             return
+        # A comparison with --against can report further weaknesses, such as a service that the change stops.
         worse = [weakness for change, weakness in self._reported if change == "worse"]
         for waiver in self._waivers:
             if not any(waiver.covers(weakness) for weakness in (*self._weaknesses, *worse)):
@@ -173,8 +188,11 @@ class AuditSummary:
     def _not_judged(self, verdicts: Sequence[ServiceSummary]) -> NotJudged | None:
         """Say why the audit has no verdict on some service, or on any; None if it has judged all."""
         baseline = self._run.baseline
+        # This is set if the input is a fragment, whose nodes or fence devices had to be assumed.
         incomplete = self._source.assumed.not_judged()
-        if self._left_out:  # that may also be why the nodes or the fence devices are missing
+        if (
+            self._left_out
+        ):  # lines that were skipped come first, because they may be why the input is incomplete
             sentences = [Text("Parts of the input were left out."), *self._left_out]
             if incomplete:
                 sentences.append(incomplete.message)
@@ -207,7 +225,10 @@ class AuditSummary:
         return None
 
     def _hidden_attributes(self) -> list[str]:
-        """Return the node attributes in location rules that no agent sets, if the input omits all values."""
+        """Return the node attributes that location rules read, but whose values the audit cannot know.
+
+        There are only such attributes if the input's format cannot show any, and no known agent sets them.
+        """
         if not self._source.lacks_node_attributes:
             return []
         baseline = self._run.baseline
@@ -215,17 +236,18 @@ class AuditSummary:
 
     def _unexamined_services(self, verdicts: Sequence[ServiceSummary]) -> list[str]:
         """Return the services that are not judged, unless a waiver of resource.stopped accepts that."""
-        accepted = set()
+        waived_services = set()
         for weakness in self._weaknesses:
             if weakness.id == STOPPED and any(waiver.covers(weakness) for waiver in self._waivers):
-                accepted.add(weakness.subject)
+                waived_services.add(weakness.subject)
         unexamined = [service.id for service in verdicts if service.verdict == "not-judged"]
         unexamined += [service.id for service in self._run.stopped if service.kind == "uncertain"]
-        return [name for name in unexamined if name not in accepted]
+        return [name for name in unexamined if name not in waived_services]
 
     def _finding(self, group: CauseGroup, proofs: Mapping[CauseGroup, FixProof]) -> AuditFinding:
         """Convert a group of weaknesses into a finding of the result."""
-        first, commands = group.first, self._commands(group, proofs)
+        first = group.first  # this weakness gives the finding its id and severity
+        commands = self._commands(group, proofs)
         full_advice = _advice(group, proofs.get(group))
         return AuditFinding(
             id=first.id,
@@ -269,7 +291,10 @@ class AuditSummary:
 
 
 def _left_out(sources: Sequence[AuditInput]) -> list[str]:
-    """Collect what was left out of the audited input, and with its file's name that of --against."""
+    """Return a message for each part of the inputs that was skipped when they were read.
+
+    The last source is the audited one. The messages for an earlier one (--against) begin with its name.
+    """
     *old_sources, source = sources
     messages = list(source.left_out)
     for old in old_sources:
@@ -279,8 +304,9 @@ def _left_out(sources: Sequence[AuditInput]) -> list[str]:
 
 def _advice(group: CauseGroup, proof: FixProof | None) -> str:
     """Return a finding's advice, and what the proof of its fix has shown."""
-    sentences = [] if group.change == "better" else [group.advice]
-    if proof and proof.objection:
+    is_resolved = group.change == "better"
+    sentences = [] if is_resolved else [group.advice]
+    if proof and proof.objection:  # the reason why the fix was rejected
         sentences += [Text("The audit tried this on a copy."), proof.objection]
     if proof and proof.interrupts:
         sentences.append(Text("Applying it restarts or moves {names}.", names=listed(proof.interrupts)))
@@ -305,7 +331,11 @@ def _finding_failure(group: CauseGroup, scenario: ScenarioVerdict) -> FindingFai
 
 
 def _worst_first(scenario: ScenarioVerdict) -> tuple[int, ...]:
-    """Return the sort key of a scenario. A pair of failures is unlikely, and an even split is safe."""
+    """Return the sort key that puts the most harmful scenarios first.
+
+    Among the harmful ones, a pair of failures comes later because it is unlikely, and an even split because
+    it stops the services safely.
+    """
     counts = Counter(verdict.outcome for verdict in scenario.services)
     is_harmful = counts["at-risk"] + counts["down"] > 0
     return (

@@ -19,6 +19,7 @@ def bmc_cause(lab: LabSpec, device: FenceDevice) -> str:
     """
 
     def option(names: tuple[str, ...]) -> str | None:
+        """Return the device's value for a parameter that has a current and an obsolete name."""
         return next((device.options[name] for name in names if name in device.options), None)
 
     if option(ADDRESS) != str(lab.bmc_address):
@@ -30,6 +31,6 @@ def bmc_cause(lab: LabSpec, device: FenceDevice) -> str:
         return Text("{device} lacks lanplus=1, and the BMC answers only IPMI 2.0", device=device.id)
     if option(USER) != lab.fencing.user:
         return Text("{device} does not have the BMC's user name", device=device.id)
-    if option(PASSWORD) not in (None, lab.fencing.password):  # a script may supply it
+    if option(PASSWORD) not in (None, lab.fencing.password):  # without one, password_script may supply it
         return Text("{device} does not have the BMC's password", device=device.id)
     return ""

@@ -56,38 +56,47 @@ class Diagnostician:
     """
 
     def __init__(self, engine: Engine, roster: Roster, facts: Facts, *, fresh: bool = False) -> None:
+        """Prepare to examine a cluster as its reference node, the one with the most reliable status, sees it.
+
+        roster: the cluster's nodes.
+        fresh: run commands directly in the nodes, and do not reuse the scheduler's cached answer.
+        """
         self._is_fresh = fresh
-        self._engine, self._roster, self._facts = engine, roster, facts
+        self._engine = engine
+        self._roster = roster
+        self._facts = facts
         self._machine = roster.reference or ""
-        answer = facts.get(self._machine)
-        self._answer = answer if isinstance(answer, NodeFacts) else NodeFacts()
-        self._policy = self._answer.configuration or ClusterPolicy()
+        answer = facts.get(self._machine)  # not a NodeFacts if the node could not be probed
+        self._reference_facts = answer if isinstance(answer, NodeFacts) else NodeFacts()
+        self._policy = self._reference_facts.configuration or ClusterPolicy()
 
     # -- failed actions -----------------------------------------------------------------------------
 
     def failure_causes(self) -> FailureCauses:
-        """Return the causes of the failed actions that need a repair, by failure_key().
+        """Return the causes of the failed actions that need a repair, by the key of each action.
 
-        Besides the fence devices, at most MOST_FAILURES are examined, because each runs commands in the
-        nodes.
+        Fence devices are checked from their settings. Of the other resources' failures, at most MOST_FAILURES
+        are examined, because that runs commands in the nodes.
         """
-        view = self._answer.cluster
-        if view is None or not self._answer.configuration_xml:
+        view = self._reference_facts.cluster
+        if view is None or not self._reference_facts.configuration_xml:
             return {}
-        remotes = {node.name for node in view.nodes if node.remote}
+        remote_connections = {node.name for node in view.nodes if node.remote}
         causes: dict[FailedOperation, FailureCause | None] = {}
-        of_services: list[FailedOperation] = []
+        service_operations: list[FailedOperation] = []
         for operation in failed_operations(view):
             instances = find(view, operation.resource)
-            if not instances or not operation.needs_repair or operation.resource in remotes:
+            if not instances or not operation.needs_repair or operation.resource in remote_connections:
                 continue
             if operation.of_fence_device:
                 causes[operation] = self._cause_in_fence_settings(operation.resource, instances[0].agent)
-            elif len(of_services) < MOST_FAILURES:
-                of_services.append(operation)
-        if of_services:
-            found = in_parallel(lambda operation: self._cause_of_failure(view, operation), of_services)
-            causes.update(zip(of_services, found, strict=True))
+            elif len(service_operations) < MOST_FAILURES:
+                service_operations.append(operation)
+        if service_operations:
+            service_causes = in_parallel(
+                lambda operation: self._cause_of_failure(view, operation), service_operations
+            )
+            causes.update(zip(service_operations, service_causes, strict=True))
         return {operation.key: cause for operation, cause in causes.items() if cause}
 
     def with_causes(self, operations: Sequence[FailedOperation]) -> list[FailedOperation]:
@@ -96,8 +105,11 @@ class Diagnostician:
         return [replace(operation, cause=causes.get(operation.key)) for operation in operations]
 
     def _cause_in_fence_settings(self, name: str, agent: str) -> FailureCause | None:
-        """Look for a wrong setting of a fence_ipmilan device. A BMC that is gone has its own check."""
-        devices = self._answer.fencing.devices if self._answer.fencing else ()
+        """Look for a wrong setting of a fence_ipmilan device. Returns None for any other agent.
+
+        A BMC that is gone is reported by another check.
+        """
+        devices = self._reference_facts.fencing.devices if self._reference_facts.fencing else ()
         for device in devices:
             is_wanted = device.id == name and agent == "stonith:fence_ipmilan"
             if is_wanted and (text := bmc_cause(self._roster.lab, device)):
@@ -105,25 +117,29 @@ class Diagnostician:
         return None
 
     def _cause_of_failure(self, view: ClusterView, operation: FailedOperation) -> FailureCause | None:
-        """Examine the operation's latest failure on a node that responds. Returns None if there is none."""
-        for failure in sorted(operation.failures, key=lambda failure: -failure.at):
+        """Look for the cause of an operation's latest failure on a node that can be examined.
+
+        Returns None if none of the nodes on which it has failed can be examined.
+        """
+        latest_first = sorted(operation.failures, key=lambda failure: -failure.at)
+        for failure in latest_first:
             machine = self._roster.machine_of(failure.node) or ""
-            if isinstance(self._facts.get(machine), NodeFacts):
-                with contextlib.suppress(LabError):
-                    cause = (
-                        self._cause_in_mounted_device(view, operation, machine)
-                        if failure.task == "start"
-                        else None
-                    )
-                    return cause or self._cause_in_journal(view, failure, machine)
+            node_responds = isinstance(self._facts.get(machine), NodeFacts)
+            if not node_responds:
+                continue
+            with contextlib.suppress(LabError):  # after an error, try the next failure
+                cause = None
+                if failure.task == "start":
+                    cause = self._cause_in_mounted_device(view, operation, machine)
+                return cause or self._cause_in_journal(view, failure, machine)
         return None
 
     def _cause_in_mounted_device(
         self, view: ClusterView, operation: FailedOperation, machine: str
     ) -> FailureCause | None:
-        """Look for the cause of a Filesystem resource's failed start in its device.
+        """Inspect the device of a Filesystem resource to find out why its start has failed on a machine.
 
-        None for other resources.
+        Returns None for any other kind of resource, or if nothing is wrong with the device.
         """
         parameters = self._policy.mounts.get(operation.resource)
         if parameters is None:
@@ -131,9 +147,9 @@ class Diagnostician:
         from labctl.diagnose.mount_causes import device_cause
 
         responding = [name for name, answer in self._facts.items() if isinstance(answer, NodeFacts)]
-        owners = {self._roster.machine_of(node) or node for node in where(view, operation.resource)}
-        nodes = {name: self._runner(name) for name in responding}
-        return device_cause(parameters, machine, nodes, owners)
+        active_machines = {self._roster.machine_of(node) or node for node in where(view, operation.resource)}
+        runners = {name: self._runner(name) for name in responding}
+        return device_cause(parameters, machine, runners, active_machines)
 
     def _cause_in_journal(self, view: ClusterView, failure: ActionFailure, machine: str) -> FailureCause:
         """Look for the cause in the journal of the failure's node. A cause that was found is remembered."""
@@ -143,9 +159,9 @@ class Diagnostician:
         from labctl.diagnose.failure_causes import logged_cause  # slow to import
 
         agent = find(view, failure.resource)[0].agent
-        configuration = CibConfiguration(parse_xml(self._answer.configuration_xml))
+        configuration = CibConfiguration(parse_xml(self._reference_facts.configuration_xml))
         cause = logged_cause(self._runner(machine), machine, failure, agent, configuration)
-        if cause.text:  # otherwise the journal may not have received the lines yet
+        if cause.text:  # an empty result is not cached, because the journal may still receive the lines
             _remember(path, failure, {"text": as_json(cause.text), "argv": cause.argv})
         return cause
 
@@ -153,29 +169,33 @@ class Diagnostician:
 
     def gaps(self) -> list[PlacementGap]:
         """List the resources that do not run as they should, for reasons that only the scheduler can tell."""
-        view = self._answer.cluster
+        view = self._reference_facts.cluster
         if view is None:
             return []
         return [gap for gap in placement_gaps(view, self._policy) if not stuck(view, gap.resources[0])]
 
     def placements(self, intent: Intent) -> Diagnoses:
-        """Ask the scheduler for the reasons of each of gaps(), and return them by the gap's key.
+        """Ask the scheduler why resources do not run as they should, and return a diagnosis for each gap.
 
-        Its answer is reused as long as the configuration, the status and the intended standby stay the same.
+        A gap is a resource that is stopped, lacks an instance or is not promoted. The answer is cached as
+        long as the configuration, the status and the nodes that are meant to be in standby stay the same.
         """
-        view, gaps = self._answer.cluster, self.gaps()
+        view = self._reference_facts.cluster
+        gaps = self.gaps()
         if view is None or not gaps:
             return {}
         standby = intent.standby_nodes(self._roster)
         path = self._cache_file(f"diagnoses-{self._machine}")
-        state = self._answer.cib, _placement_state(view), sorted(standby)
+        configuration_digest = self._reference_facts.cib
+        state = configuration_digest, _placement_state(view), sorted(standby)
         if not self._is_fresh and (remembered := _recall(path, state)):
             return {key: _placement_from_json(entry) for key, entry in remembered.items()}
         try:
             diagnoses = self._ask_scheduler(view, gaps, standby)
         except LabError as error:
             return {gap.key: PlacementDiagnosis(not_examined(error.message)) for gap in gaps}
-        if self._answer.cib and all(map(_is_lasting, diagnoses.values())):
+        # Without a digest, a later change of the configuration would not invalidate the cache.
+        if configuration_digest and all(map(_is_lasting, diagnoses.values())):
             _remember(
                 path, state, {key: _placement_as_json(diagnosis) for key, diagnosis in diagnoses.items()}
             )
@@ -185,7 +205,8 @@ class Diagnostician:
         """Ask the scheduler why a running resource is not on a node; "" if it has no answer."""
         from labctl.diagnose.why.unplaced import diagnose_absence  # slow to import
 
-        runner, view = self._runner(self._machine), self._answer.cluster
+        runner = self._runner(self._machine)
+        view = self._reference_facts.cluster
         with contextlib.suppress(LabError):
             return diagnose_absence(live_cib(runner), view, primitive, node, runner) if view else ""
         return ""
@@ -193,10 +214,14 @@ class Diagnostician:
     def _ask_scheduler(
         self, view: ClusterView, gaps: Sequence[PlacementGap], standby: frozenset[str]
     ) -> Diagnoses:
+        """Run the scheduler on the reference node to find the reasons for these gaps. Raises LabError.
+
+        standby: the nodes that are meant to be in standby.
+        """
         from labctl.diagnose.why.unplaced import diagnose  # slow to import
 
-        node = self._runner(self._machine)
-        return diagnose(live_cib(node), view, gaps, node, standby)
+        runner = self._runner(self._machine)
+        return diagnose(live_cib(runner), view, gaps, runner, standby)
 
     def _runner(self, machine: str) -> CommandRunner:
         node = self._engine.node(machine)
@@ -213,12 +238,12 @@ def _placement_state(view: ClusterView) -> object:
 
 
 def _is_lasting(diagnosis: PlacementDiagnosis) -> bool:
-    """Whether a diagnosis may be remembered.
-
-    It may not if the scheduler has failed, or if it waits for an action that the status may not show.
-    """
-    has_failed = bool(diagnosis.text) and not diagnosis.reasons
-    return not has_failed and all(reason.code != "busy" for reason in diagnosis.reasons)
+    """Tell whether a diagnosis stays valid while the cluster's status does, so that it may be cached."""
+    # If the examination has failed, the diagnosis has an error message but no reasons.
+    is_error = bool(diagnosis.text) and not diagnosis.reasons
+    # An action that is in progress can end without a change in the status.
+    waits_for_action = any(reason.code == "busy" for reason in diagnosis.reasons)
+    return not is_error and not waits_for_action
 
 
 def _digest(state: object) -> str:

@@ -41,15 +41,22 @@ class Remark(NamedTuple):
 def logged_cause(
     node: CommandRunner, machine: str, failure: ActionFailure, agent: str, configuration: CibConfiguration
 ) -> FailureCause:
-    """Quote the most telling error that the resource has logged during the action. Raises LabError."""
-    resource, unit = primitive_of(failure.resource), _systemd_unit(agent)
+    """Quote the most telling error that a resource has logged during a failed action. Raises LabError.
+
+    The cause has an empty text if there is none. It always has a command that shows the relevant log.
+    node: runs commands on `machine`, where the action has failed.
+    configuration: its passwords are masked in the quotation.
+    """
+    resource = primitive_of(failure.resource)
+    unit = _systemd_unit(agent)  # empty unless the resource is a systemd service
     lines = _journal_during(node, failure, unit)
     if unit:
         remarks = _remarks_of_service(_since_last_start(lines, failure.at))
     else:
         remarks = _remarks_of_agent(lines, resource)
+    # The weight rates how well a remark explains a fault. Skip what the failure's status already says.
     informative = [remark for remark in remarks if remark.weight and remark.words not in failure.outcome]
-    # Of equal ones, max() returns the first, which is right because errors cause further errors.
+    # Of equal weights, max() takes the earliest remark, which is the most likely to have caused the others.
     best = max(informative, key=lambda remark: remark.weight, default=None)
     command = _command_showing(best, resource, unit)
     if best is None:
@@ -70,14 +77,16 @@ def logged_cause(
 
 def _journal_during(node: CommandRunner, failure: ActionFailure, unit: str) -> list[LogLine]:
     """Read a node's journal for the time of a failed action; only this unit's lines, if one is given."""
-    # A monitor only notices what has happened since the previous one.
+    # For a monitor, go back by its interval: the fault has happened at some time since the previous run.
     since = math.floor(failure.at - failure.interval)
-    if unit:  # Pacemaker polls systemd, and dates the action by its last poll
+    if unit:  # Pacemaker dates a systemd action by its last poll, so go back to when it may have begun
         since -= math.ceil(failure.seconds) + START_SECONDS
     until = math.ceil(failure.at + failure.seconds) + LATE_SECONDS
     selection = ("-u", unit) if unit else ()
     argv = [*JOURNAL, *selection, f"--since=@{since}", f"--until=@{until}"]
-    return list(filter(None, map(parse_line, node.run(argv, timeout=SECONDS).stdout.splitlines())))
+    output = node.run(argv, timeout=SECONDS).stdout
+    parsed_lines = [parse_line(line) for line in output.splitlines()]
+    return [line for line in parsed_lines if line]
 
 
 def _command_showing(remark: Remark | None, resource: str, unit: str) -> tuple[str, ...]:
@@ -96,7 +105,11 @@ def _systemd_unit(agent: str) -> str:
 
 
 def _since_last_start(lines: Sequence[LogLine], at: float) -> Sequence[LogLine]:
-    """Return a unit's lines since its last start before the time `at`. Earlier errors may be repaired."""
+    """Drop the log lines that precede a unit's last start before the time `at`.
+
+    The errors of earlier starts may have been repaired since.
+    """
+    # `at` is in whole seconds, so a start within the same second counts, too.
     starts = [
         index
         for index, line in enumerate(lines)
@@ -117,5 +130,6 @@ def _remarks_of_agent(lines: Sequence[LogLine], resource: str) -> Iterator[Remar
         event = event_of(line.program, line.message)
         if isinstance(event, Symptom) and event.code in AGENT_WORDS and event.resource == resource:
             is_error = event.code == "agent-error" or is_warning(event.words)
-            if is_error and not any(guess in event.words for guess in GUESSES):
+            is_guess_of_mount = any(guess in event.words for guess in GUESSES)  # these are misleading
+            if is_error and not is_guess_of_mount:
                 yield Remark(line.program, event.words, weight(event.words))

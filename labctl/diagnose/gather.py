@@ -51,11 +51,12 @@ def gather(
 
     A node that cannot be probed gets a ProbeFailure; its state never raises an error.
     timeout: seconds for each node's probe. Use 8 or more: the probe gives a hanging tool 5 seconds.
-    fresh: run every tool. Otherwise, the nodes' monitors reuse the results that cannot have changed.
+    fresh: run every tool. Otherwise the monitor, labctl's resident process in each node, reuses the results
+    that cannot have changed.
     surroundings: identifies the state of the lab outside of its nodes. With it, the monitors also reuse
-    successful tests of connections, as long as neither it nor any node changes.
-    machines: engine.observe(), if the caller has just called it.
-    options: see request().
+    successful connection tests, as long as neither that state nor any node changes.
+    machines: the result of engine.observe(), if the caller has just called it.
+    options: select the optional tests of the probe; they are passed on to request().
     """
     wanted = [node for node in lab.nodes if nodes is None or node.name in nodes]
     try:
@@ -63,19 +64,24 @@ def gather(
     except LabError as error:
         internal_failures.noted(error)
         return {node.name: ProbeFailure(node.name, "", error.message) for node in wanted}
-    on = [node for node in lab.nodes if states.get(node.name) is State.ON]
-    # A monitor repeats its tests of connections unless it gets the same version of the whole lab as before.
-    version = None
-    if surroundings and not fresh and len(on) == len(lab.nodes):
-        versions = in_parallel(lambda node: access_version(engine.node(node.name)), on)
-        if all(versions):
-            version = hashlib.sha256(repr([surroundings, versions]).encode()).hexdigest()
+    running_nodes = [node for node in lab.nodes if states.get(node.name) is State.ON]
+    # This digest covers the state of the whole lab. A monitor reuses its connection tests only if it gets
+    # the same digest as before, and never if it gets None.
+    lab_version = None
+    if surroundings and not fresh and len(running_nodes) == len(lab.nodes):
+        node_versions = in_parallel(lambda node: access_version(engine.node(node.name)), running_nodes)
+        if all(node_versions):
+            lab_version = hashlib.sha256(repr([surroundings, node_versions]).encode()).hexdigest()
 
     def probe(node: NodeSpec) -> NodeFacts | ProbeFailure:
         if (state := states.get(node.name, State.MISSING)) is not State.ON:
             return ProbeFailure(node.name, state.value, NOT_ON[state])
         # The probe also contacts the other nodes, so a container needs the timeouts of the lab's slowest VM.
-        argument = {**request(lab, node, on, **options), "lab": version, "pace": engine.timeout_factor}
+        argument = {
+            **request(lab, node, running_nodes, **options),
+            "lab": lab_version,
+            "pace": engine.timeout_factor,
+        }
         return probe_node(engine.node(node.name), argument, timeout=scaled(timeout, engine), fresh=fresh)
 
     at_once = PROBES_PER_CPU * len(os.sched_getaffinity(0)) if lab.is_large else len(wanted)
@@ -95,11 +101,13 @@ def request(
     since: float = 0.0,
     resources_only: bool = False,
 ) -> dict[str, Any]:
-    """The probe's argument for one node. on: the nodes that are on.
+    """Build the argument for the probe of one node, which tells the probe what to collect and to test.
 
+    on: the nodes that are switched on.
+    units: the systemd units whose state is collected.
     outside: also query an external DNS server; useful only if why_no_outside() is empty.
     hardware: also query the BMCs and read a block of each shared disk; otherwise list the block devices.
-    pcsd: also contact the others' pcsd, and corosync-qnetd if the lab has one.
+    pcsd: also contact the other nodes' pcsd, and corosync-qnetd if the lab has one.
     question: a shell fragment that the members also run; its output is in NodeFacts.answers.
     since: also collect the scheduler's scores, and this many seconds of the journals.
     resources_only: collect only Pacemaker's status and configuration, and what `since` adds.
@@ -111,10 +119,10 @@ def request(
     tests_qnetd = pcsd and node.is_member
     qnetds = [other for other in lab.others if other.role == "qnetd"] if tests_qnetd else []
     tests_bmcs = hardware and lab.fencing.enabled
-    fenced = [other for other in lab.nodes if other.role not in ARBITERS] if tests_bmcs else []
+    fenceable_nodes = [other for other in lab.nodes if other.role not in ARBITERS] if tests_bmcs else []
     bmc = {"address": str(lab.bmc_address), "user": lab.fencing.user, "password": lab.fencing.password}
     units = [*units, *(["corosync-qnetd"] if node.role == "qnetd" else [])]
-    if node.runtime.boots_slowly and "pcsd" in units:
+    if node.runtime.boots_slowly and "pcsd" in units:  # on such a node, a timer starts pcsd
         units.append(PCSD_TIMER)
     return {
         "member": node.is_member and lab.cluster.enabled,
@@ -130,7 +138,7 @@ def request(
         "disks": [disk.name for disk in lab.storage.disks if hardware and node.is_member],
         "bmcs": [
             {**bmc, "node": other.name, "port": other.bmc_port}
-            for other in fenced
+            for other in fenceable_nodes
             if _bmc_client(lab, other, on) == node.name
         ],
     }
@@ -150,22 +158,28 @@ def why_no_outside(routes: Path = Path("/proc/net/route")) -> str:
     return ""
 
 
-def _pcsd_hosts(lab: LabSpec, node: NodeSpec, on: list[NodeSpec]) -> list[str]:
-    """Return the names and addresses under which a node tests pcsd: its own, and the next running nodes'."""
-    position = next((position for position, other in enumerate(on) if other.name == node.name), 0)
-    return [
-        name
-        for other in [*on[position:], *on[:position]][:MAX_PCSD_PEERS]
-        for name in (*lab.host_names(other), *(str(nic.address) for nic in other.interfaces))
-    ]
+def _pcsd_hosts(lab: LabSpec, node: NodeSpec, running_nodes: list[NodeSpec]) -> list[str]:
+    """Return the host names and addresses at which a node tests pcsd.
+
+    They are those of the node itself and of the running nodes after it, up to MAX_PCSD_PEERS in all.
+    """
+    names = [other.name for other in running_nodes]
+    position = names.index(node.name) if node.name in names else 0
+    starting_with_node = [*running_nodes[position:], *running_nodes[:position]]
+    hosts: list[str] = []
+    for peer in starting_with_node[:MAX_PCSD_PEERS]:
+        hosts += lab.host_names(peer)
+        hosts += [str(nic.address) for nic in peer.interfaces]
+    return hosts
 
 
-def _bmc_client(lab: LabSpec, target: NodeSpec, on: list[NodeSpec]) -> str:
+def _bmc_client(lab: LabSpec, target: NodeSpec, running_nodes: list[NodeSpec]) -> str:
     """Return the node that tests the target's BMC: the next member of its cluster that is on, or "".
 
     A target outside the lab file's clusters gets any member, because a user may have added it to a cluster.
     """
     members = [node for node in lab.members if node.cluster == target.cluster] or lab.members
+    # False sorts before True, so the members after the target come first, and then those up to it.
     later_ones_first = sorted(members, key=lambda node: node.index <= target.index)
-    others_on = {node.name for node in on} - {target.name}
-    return next((node.name for node in later_ones_first if node.name in others_on), "")
+    other_running_names = {node.name for node in running_nodes} - {target.name}
+    return next((node.name for node in later_ones_first if node.name in other_running_names), "")

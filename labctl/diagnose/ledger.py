@@ -41,12 +41,13 @@ class Run:
 
 
 def parse(text: str) -> list[ServiceReply]:
-    """Parse the client's lines "NUMBER TIME LIFE NODE", ignoring an incomplete last line."""
-    found = []
-    for line in text.split("\n")[:-1]:
-        number, at, *who = line.split(" ")
-        found.append(ServiceReply(int(number), float(at), *who))
-    return found
+    """Parse the client's log, which has a line "NUMBER TIME [INSTANCE NODE]" for each reply."""
+    replies = []
+    complete_lines = text.split("\n")[:-1]  # the client may still be writing the last line
+    for line in complete_lines:
+        number, at, *instance_and_node = line.split(" ")
+        replies.append(ServiceReply(int(number), float(at), *instance_and_node))
+    return replies
 
 
 def longest_gap(answers: Iterable[ServiceReply], begin: float, end: float) -> Gap:
@@ -56,7 +57,7 @@ def longest_gap(answers: Iterable[ServiceReply], begin: float, end: float) -> Ga
 
 
 def from_fault(gap: Gap, fault_at: float) -> Gap:
-    """Return the gap as beginning at the fault, if it is an outage that began right after that fault.
+    """Let a gap between replies begin at the time of a fault, if it is an outage that began right then.
 
     A fault needs a moment to take effect, in which a last reply may still arrive.
     """
@@ -65,21 +66,29 @@ def from_fault(gap: Gap, fault_at: float) -> Gap:
 
 
 def lost(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
-    """Return the numbers that were acknowledged but are not on the disk."""
-    there: set[int] = set()
+    """Return the numbers of the requests that the service has acknowledged, but that are not on its disk.
+
+    runs: the ranges of consecutive numbers that are on the disk.
+    """
+    numbers_on_disk: set[int] = set()
     for run in runs:
-        there.update(range(run.first, run.last + 1))
-    return sorted({answer.number for answer in answers} - there)
+        numbers_on_disk.update(range(run.first, run.last + 1))
+    return sorted({answer.number for answer in answers} - numbers_on_disk)
 
 
 def interleaved(runs: Sequence[Run]) -> list[Run]:
-    """Return the runs that an instance wrote after its successor had started, so that both were active."""
-    found, replaced_instances, current_instance = [], set(), ""
+    """Return the runs that a service instance wrote after another one had taken over, so both were active.
+
+    runs: the ranges of records in their order on the disk. A run's `life` is the id of its writer.
+    """
+    late_runs = []
+    replaced_instances: set[str] = set()
+    current_instance = ""
     for run in runs:
         if run.life == current_instance:
             continue
         if run.life in replaced_instances:
-            found.append(run)
+            late_runs.append(run)
         replaced_instances.add(current_instance)
         current_instance = run.life
-    return found
+    return late_runs

@@ -43,35 +43,39 @@ def device_cause(
     nodes: a runner for each machine that responds.
     owners: the machines on which the cluster runs the resource.
     """
-    device, wanted = parameters.get("device", ""), parameters.get("fstype", "")
+    device = parameters.get("device", "")
+    configured_fstype = parameters.get("fstype", "")
 
     def inspect(name: str) -> list[str]:
+        """Return the device's file system type, then its mount points; nothing if it cannot be read."""
         argv = ["sh", "-c", INSPECT, "inspect", device]
         return nodes[name].run(argv, timeout=SECONDS).stdout.splitlines()
 
     if not (lines := inspect(machine)):
         return None
-    fstype, blkid = lines[0], ("blkid", "--probe", device)
-    if not fstype:
-        return FailureCause(Text("{device} has no file system", device=device), machine, blkid)
-    if wanted not in (fstype, "", "auto") and not {fstype, wanted} <= EXT:
+    actual_fstype = lines[0]
+    blkid_command = ("blkid", "--probe", device)  # the command with which the user can see the cause
+    if not actual_fstype:
+        return FailureCause(Text("{device} has no file system", device=device), machine, blkid_command)
+    are_both_ext = {actual_fstype, configured_fstype} <= EXT  # one driver mounts ext2, ext3 and ext4
+    if configured_fstype not in (actual_fstype, "", "auto") and not are_both_ext:
         text = Text(
             "the file system on {device} is {found}, but the resource has fstype={wanted}",
             device=device,
-            found=fstype,
-            wanted=wanted,
+            found=actual_fstype,
+            wanted=configured_fstype,
         )
-        return FailureCause(text, machine, blkid)
-    if fstype in SHARED:
+        return FailureCause(text, machine, blkid_command)
+    if actual_fstype in SHARED:  # a cluster file system may be mounted on other nodes as well
         return None
 
     others = [name for name in nodes if name != machine]
     answers = {machine: lines, **dict(zip(others, in_parallel(inspect, others), strict=True))}
     directory = parameters.get("directory", "").rstrip("/")
     for name, answer in answers.items():
-        # The lines after the first are mount points. Only the resource's directory on its own node is
-        # expected.
-        if foreign_mounts := [point for point in answer[1:] if name not in owners or point != directory]:
+        mount_points = answer[1:]
+        # The only legitimate mount is at the resource's directory, on a node where the cluster runs it.
+        if foreign_mounts := [point for point in mount_points if name not in owners or point != directory]:
             text = Text(
                 "{node} has mounted the disk at {directory} outside the cluster, so unmount it there",
                 node=name,

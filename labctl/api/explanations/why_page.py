@@ -68,54 +68,65 @@ li, h2, .lane > span { overflow-wrap: anywhere } time { font-variant-numeric: ta
 
 
 def page(overview: Overview, context: Context) -> str:
+    """Render an overview as a complete HTML document, in the language of the context."""
     with context.active():
         return html_page.document(TITLE, "\n".join(_body(overview)), context, STYLE)
 
 
 def _text(text: str) -> str:
+    """Turn a text into HTML: translated and escaped. A message names labctl as the user has called it."""
     translated = current().translate(shown(text))
     return html.escape(as_invoked(translated) if isinstance(text, Text) else translated)
 
 
 def _body(overview: Overview) -> Iterator[str]:
-    text = OverviewText.of(overview)
+    """Yield the page's HTML: the answer, the lists of incidents, a section for each, and other faults."""
+    formatter = OverviewText.of(overview)
     yield f"<h1>{_text(TITLE)}</h1>"
     for reason in overview.reasons:
         yield f"<p>{_text(reason.message)} <code>{_text(reason.hint)}</code></p>"
-    yield from (f"<p>{_text(line)}</p>" for line in text.answer(overview))
-    if stopped := stopped_line(overview):
-        yield f"<p>{_text(stopped)}</p>"
+    yield from (f"<p>{_text(line)}</p>" for line in formatter.answer(overview))
+    if stopped_resources := stopped_line(overview):
+        yield f"<p>{_text(stopped_resources)}</p>"
     if len(overview.incidents) > 1:
-        if faults := faults_of(overview):
-            heading = Text("{count} incidents, the worst first", count=len(faults))
-            yield from _incident_list(text, heading if len(faults) > 1 else Text("Incident"), faults)
+        if fault_incidents := faults_of(overview):
+            heading = Text("{count} incidents, the worst first", count=len(fault_incidents))
+            yield from _incident_list(
+                formatter, heading if len(fault_incidents) > 1 else Text("Incident"), fault_incidents
+            )
         for label, changes in change_lists(overview).items():
-            yield from _incident_list(text, label, changes)
-        yield from _timeline_of_all(text, overview.incidents)
+            yield from _incident_list(formatter, label, changes)
+        yield from _timeline_of_all(formatter, overview.incidents)
     for number, incident in enumerate(overview.incidents, 1):
         yield f'<section id="incident-{number}">'
-        yield f"<h2>{number}. <time>{text.time(incident.time)}</time> {_text(incident.summary)}</h2>"
-        yield from _timeline(text, incident) if text.time(incident.time) else ()
-        yield from (_section(section, "h3") for section in text.sections(incident))
+        yield f"<h2>{number}. <time>{formatter.time(incident.time)}</time> {_text(incident.summary)}</h2>"
+        if formatter.time(incident.time):  # it is empty for logs without times
+            yield from _timeline(formatter, incident)
+        yield from (_section(section, "h3") for section in formatter.sections(incident))
         yield "</section>"
-    yield from (_section(section, "h2") for section in text.closing_sections(overview))
+    yield from (_section(section, "h2") for section in formatter.closing_sections(overview))
 
 
 def _incident_list(
-    text: OverviewText, heading: str, incidents: Sequence[tuple[int, Incident]]
+    formatter: OverviewText, heading: str, incidents: Sequence[tuple[int, Incident]]
 ) -> Iterator[str]:
+    """Yield the HTML of a heading and a list of links to incidents. Each incident comes with its number."""
     yield f'<h2>{_text(heading)}</h2>\n<ol class="worst">'
     for number, incident in incidents:
-        link = f'<a href="#incident-{number}">{text.time(incident.time)}</a>'
+        link = f'<a href="#incident-{number}">{formatter.time(incident.time)}</a>'
         yield f'<li value="{number}">{link} {_text(incident.summary)}</li>'
     yield "</ol>"
 
 
-def _section(section: TextSection, heading: str) -> str:
-    tag = "ol" if section.label is THEN else "ul"  # the timeline's marks have these numbers
+def _section(section: TextSection, heading_tag: str) -> str:
+    """Render a section as an HTML heading and a list. heading_tag: e.g. "h2"."""
+    # The consequences ("Then") are numbered, because the timeline's marks refer to them by number.
+    list_tag = "ol" if section.label is THEN else "ul"
     style = ' class="code"' if section.is_code else ""
     items = "\n".join(f"<li>{_text(line)}</li>" for line in section.lines)
-    return f"<{heading}>{_text(section.label)}</{heading}>\n<{tag}{style}>\n{items}\n</{tag}>"
+    return (
+        f"<{heading_tag}>{_text(section.label)}</{heading_tag}>\n<{list_tag}{style}>\n{items}\n</{list_tag}>"
+    )
 
 
 class _Mark(NamedTuple):
@@ -128,24 +139,26 @@ class _Mark(NamedTuple):
 class _Scale:
     """The period of some incidents. Its ticks are whole seconds apart."""
 
-    def __init__(self, text: OverviewText, incidents: Sequence[Incident]) -> None:
+    def __init__(self, formatter: OverviewText, incidents: Sequence[Incident]) -> None:
+        """Choose a time axis that covers the incidents with all their consequences and outages."""
+        self._formatter = formatter
         times = [incident.time for incident in incidents]
         times += [step.time for incident in incidents for step in incident.consequences]
-        times += [
-            time
-            for incident in incidents
-            for outage in incident.downtime
-            for time in (outage.start, outage.end)
-            if time
-        ]
-        moments = list(map(text.moment, times))
-        self._text, self._start = text, min(moments).replace(microsecond=0)
-        self._step = timedelta(seconds=(max(moments) - self._start).total_seconds() // (TICKS - 1) + 1)
+        for incident in incidents:
+            for outage in incident.downtime:
+                times += [outage.start, outage.end] if outage.end else [outage.start]
+        moments = list(map(formatter.moment, times))
+        self._start = min(moments).replace(microsecond=0)
+        total_seconds = (max(moments) - self._start).total_seconds()
+        # Rounded up to whole seconds, so that the last tick is after the last moment.
+        self._tick_interval = timedelta(seconds=total_seconds // (TICKS - 1) + 1)
 
     def _percent(self, time: str) -> float:
-        return 100 * ((self._text.moment(time) - self._start) / self._step) / (TICKS - 1)
+        """Return the position of a time on the axis, in percent of its width."""
+        return 100 * ((self._formatter.moment(time) - self._start) / self._tick_interval) / (TICKS - 1)
 
     def marks(self, marks: Sequence[_Mark]) -> Iterator[str]:
+        """Yield the HTML of the marks on a lane. Marks that would overlap are drawn as one."""
         groups: list[list[_Mark]] = []
         for mark in sorted(marks, key=lambda mark: self._percent(mark.time)):
             if not groups or self._percent(mark.time) - self._percent(groups[-1][0].time) > MARK_PERCENT:
@@ -154,18 +167,23 @@ class _Scale:
         for group in groups:
             labels = [mark.label for mark in group]
             label = ",".join(labels) if len(labels) <= 3 else f"{labels[0]}…{labels[-1]}"
-            kind = min((f"mark {mark.kind}" for mark in group), key=list(LEGEND).index)
-            title = "&#10;".join(_text(self._text.timed(mark.time, mark.message)) for mark in group)
+            # The group gets the style of its most important mark, which is the first in LEGEND.
+            css_class = min((f"mark {mark.kind}" for mark in group), key=list(LEGEND).index)
+            tooltip_lines = [_text(self._formatter.timed(mark.time, mark.message)) for mark in group]
+            title = "&#10;".join(tooltip_lines)  # a line break within an attribute
             left = self._percent(group[0].time)
-            yield f'<span class="{kind}" style="left:{left:.2f}%" title="{title}">{label}</span>'
+            yield f'<span class="{css_class}" style="left:{left:.2f}%" title="{title}">{label}</span>'
 
     def bar(self, outage: Downtime) -> str:
-        left, right = self._percent(outage.start), self._percent(outage.end) if outage.end else 100
+        """Return the HTML of an outage's bar. An outage without an end lasts until the end of the axis."""
+        left = self._percent(outage.start)
+        right = self._percent(outage.end) if outage.end else 100
         style = f"left:{left:.2f}%;width:{right - left:.2f}%"
         return f'<span class="bar" style="{style}" title="{_text(outage.message)}"></span>'
 
     def axis(self) -> str:
-        ticks = [self._start + self._step * number for number in range(TICKS)]
+        """Return the HTML of the time axis. Its labels include the date if it spans more than one day."""
+        ticks = [self._start + self._tick_interval * number for number in range(TICKS)]
         pattern = "%H:%M:%S" if ticks[0].date() == ticks[-1].date() else "%H:%M:%S\n%Y-%m-%d"
         labels = "".join(
             f'<time style="left:{100 * number // (TICKS - 1)}%">{tick:{pattern}}</time>'
@@ -175,38 +193,52 @@ class _Scale:
 
 
 def _lane(kind: str, name: str, label: str, content: Iterable[str]) -> str:
-    """label, content: HTML."""
+    """Return the HTML of one row of a timeline. `label` and `content` are HTML already.
+
+    kind, name: what the row shows, e.g. "node" and its name. They become a data attribute.
+    """
     track = f'<div class="track">{"".join(content)}</div>'
     return f'<div class="lane" data-{kind}="{_text(name)}"><span>{label}</span>{track}</div>'
 
 
-def _timeline_of_all(text: OverviewText, incidents: Sequence[Incident]) -> Iterator[str]:
-    """A lane for each incident, with its longest downtime."""
-    timed = {number: incident for number, incident in enumerate(incidents, 1) if text.time(incident.time)}
-    if not timed:
+def _timeline_of_all(formatter: OverviewText, incidents: Sequence[Incident]) -> Iterator[str]:
+    """Yield the HTML of a timeline with a lane for each incident, which shows its longest outage."""
+    # Incidents from logs without times cannot be drawn.
+    incident_by_number = {
+        number: incident for number, incident in enumerate(incidents, 1) if formatter.time(incident.time)
+    }
+    if not incident_by_number:
         return
-    scale = _Scale(text, list(timed.values()))
+    scale = _Scale(formatter, list(incident_by_number.values()))
     heading = Text("Timeline")
     yield f'<h2>{_text(heading)}</h2>\n<div class="all">'
-    for number, incident in timed.items():
-        longest = sorted(incident.downtime, key=lambda outage: (outage.end is None, outage.seconds or 0))[-1:]
+    for number, incident in incident_by_number.items():
+        # An outage without an end counts as the longest.
+        shortest_first = sorted(
+            incident.downtime, key=lambda outage: (outage.end is None, outage.seconds or 0)
+        )
+        bars = [scale.bar(shortest_first[-1])] if shortest_first else []
         mark = _Mark(incident.time, "plain" if incident.intended else "bad", str(number), incident.summary)
         label = f'<a href="#incident-{number}">{number}.</a> {_text(incident.cause.message)}'
-        yield _lane("incident", str(number), label, [*map(scale.bar, longest), *scale.marks([mark])])
+        yield _lane("incident", str(number), label, [*bars, *scale.marks([mark])])
     yield f"{scale.axis()}{_legend(['mark bad', 'mark plain', 'bar'])}</div>"
 
 
-def _timeline(text: OverviewText, incident: Incident) -> Iterator[str]:
-    """A lane for each node with its events, and one for each resource with its downtime."""
-    scale = _Scale(text, [incident])
-    lanes: dict[str, list[_Mark]] = {node: [] for node in sorted(incident.nodes)}
-    for node in [incident.cause.node] if incident.cause.node else incident.nodes:
-        lanes[node].append(_Mark(incident.time, "cause", "!", incident.cause.message))
+def _timeline(formatter: OverviewText, incident: Incident) -> Iterator[str]:
+    """Yield the HTML of an incident's timeline: each node with its events, each resource with its outages."""
+    scale = _Scale(formatter, [incident])
+    marks_by_node: dict[str, list[_Mark]] = {node: [] for node in sorted(incident.nodes)}
+    # A cause that is about no single node is marked on all of them.
+    cause_nodes = [incident.cause.node] if incident.cause.node else incident.nodes
+    for node in cause_nodes:
+        marks_by_node[node].append(_Mark(incident.time, "cause", "!", incident.cause.message))
     for number, step in enumerate(incident.consequences, 1):
-        lanes.setdefault(step.node, []).append(
+        marks_by_node.setdefault(step.node, []).append(
             _Mark(step.time, KINDS.get(step.kind, "bad"), str(number), step.message)
         )
-    yield from (_lane("node", node, _text(short(node)), scale.marks(marks)) for node, marks in lanes.items())
+    yield from (
+        _lane("node", node, _text(short(node)), scale.marks(marks)) for node, marks in marks_by_node.items()
+    )
     for resource in dict.fromkeys(outage.resource for outage in incident.downtime):
         bars = (scale.bar(outage) for outage in incident.downtime if outage.resource == resource)
         yield _lane("resource", resource, _text(resource), bars)

@@ -79,7 +79,10 @@ class Explanation(Result):
 
 
 def account_fields(account: ResourceAccount, hint: Hint = shlex.join) -> dict[str, Any]:
-    """The fields of an Explanation that an account fills."""
+    """Convert a resource's explanation to keyword arguments for the result model Explanation.
+
+    hint: turns a command that must run in a node into one that the user can type.
+    """
     return {
         "runs": list(account.runs),
         "promoted": list(account.promoted),
@@ -96,6 +99,11 @@ def account_fields(account: ResourceAccount, hint: Hint = shlex.join) -> dict[st
 
 
 def _causes(finding: GoalFinding, hint: Hint) -> Iterator[Cause]:
+    """Convert the causes of a finding to result models.
+
+    A finding without causes gives one Cause that says so: "not-examined" after an error, or else "unknown".
+    hint: turns a command that must run in a node into one that the user can type.
+    """
     if not finding.causes:
         text = not_examined(finding.error) if finding.error else Text("The cause is unknown.")
         yield Cause(
@@ -109,14 +117,18 @@ def _causes(finding: GoalFinding, hint: Hint) -> Iterator[Cause]:
             hint="",
         )
     for cause in finding.causes:
-        yield _cause(
-            finding.effect, cause.suspect, hint, cause.resource, [step.target for step in cause.path]
-        )
+        resources_on_path = [step.target for step in cause.path]
+        yield _cause(finding.effect, cause.suspect, hint, cause.resource, through=resources_on_path)
 
 
 def _cause(
     effect: Effect, suspect: Suspect, hint: Hint, resource: str = "", through: Sequence[str] = ()
 ) -> Cause:
+    """Convert a suspect that has this effect on the explained resource to the result model of a cause.
+
+    hint: turns a command that must run in a node into one that the user can type.
+    resource: the one to which the suspect applies.  through: the resources on the dependency path to it.
+    """
     return Cause(
         effect=effect,
         code=suspect.code,
@@ -177,6 +189,7 @@ class Overview(Result):
 
 
 def lines_read(logs: MergedLogs) -> list[LinesRead]:
+    """Report for each log file how many lines it has, and how many of them could not be read."""
     return [
         LinesRead(
             file=log.file, lines=log.lines, unreadable=log.unreadable, first_unreadable=log.first_unreadable
@@ -186,6 +199,7 @@ def lines_read(logs: MergedLogs) -> list[LinesRead]:
 
 
 def node_logs(logs: MergedLogs) -> list[NodeLog]:
+    """Report for each node the period that its logs cover, and the skew of its clock."""
     from labctl.diagnose.incidents.formatter import stamp  # slow to import
 
     zones = {record.host: record.zone for record in logs.records}
@@ -197,5 +211,5 @@ def node_logs(logs: MergedLogs) -> list[NodeLog]:
             skew=round(logs.skews.get(node, 0.0), 1),
         )
         for node, (start, end) in sorted(logs.spans.items())
-        if node
+        if node  # lines without a host name are filed under ""
     ]

@@ -29,12 +29,15 @@ class TextSection(NamedTuple):
 
 
 def shown(text: str) -> str:
-    """Names, values and log lines can contain control characters."""
+    """Escape the control characters that names, values and log lines can contain, also after translation."""
     return MappedText(text, printable) if isinstance(text, Text) else printable(text)
 
 
 class OverviewText:
-    """is_lab: times are shown in the host's zone, and not as they were logged.  files: all that are cited."""
+    """Formats the times, quotations and sections of an overview.
+
+    files: all that are cited.  is_lab: times are shown in the host's zone, and not as they were logged.
+    """
 
     def __init__(self, files: Sequence[str] = (), *, is_lab: bool) -> None:
         self._is_lab, self._short_names = is_lab, short_names(files) | {"-": "stdin"}
@@ -48,11 +51,15 @@ class OverviewText:
         return parsed.astimezone() if self._is_lab else parsed
 
     def time(self, time: str, pattern: str = "%Y-%m-%d %H:%M:%S %z") -> str:
+        """Format an ISO 8601 time; empty if it only stands in for the time of a log without times."""
         moment = self.moment(time)
         return "" if moment.year < NO_TIME else moment.strftime(pattern).rstrip()
 
     def timed(self, time: str, message: str, since: str = "") -> str:
-        """since: a time that the reader knows. On another day than that, the date is shown, too."""
+        """Put the time of day before a message.
+
+        since: a time that the reader already knows. If `time` is on another day, its date is shown, too.
+        """
         is_same_day = not since or self.moment(time).date() == self.moment(since).date()
         pattern = "%H:%M:%S" if is_same_day else "%Y-%m-%d %H:%M:%S"
         return Joined(" ", filter(None, [self.time(time, pattern), message]))
@@ -61,16 +68,19 @@ class OverviewText:
         return Joined(" ", filter(None, [self.time(time), message]))
 
     def quoted(self, line: Evidence) -> str:
+        """Quote a log line. A report's line gets its file and line number, and a lab's a readable time."""
         text = line.text.expandtabs(1)
-        if self._is_lab:
+        if self._is_lab:  # the lines of a lab's journal begin with a Unix time
             return re.sub(
                 r"^\d{10}\.\d+",
-                lambda epoch: f"{datetime.fromtimestamp(float(epoch[0])).astimezone():%H:%M:%S}",
+                lambda match: f"{datetime.fromtimestamp(float(match[0])).astimezone():%H:%M:%S}",
                 text,
             )
         return f"{self._short_names.get(line.file, line.file)}:{line.line}: {text}"
 
     def sections(self, incident: Incident) -> list[TextSection]:
+        """Arrange the details of an incident in labelled sections. Empty sections are left out."""
+
         def reasons(*, proven: bool) -> list[str]:
             return [
                 self.timed(reason.time, reason.message, incident.time)
@@ -78,9 +88,10 @@ class OverviewText:
                 if reason.proven == proven
             ]
 
-        of_reasons = [reason.evidence for reason in incident.reasons]
-        warnings = [line for line in incident.evidence if line.context and line not in of_reasons]
-        unconfirmed = (
+        # A line that was only logged nearby (`context`) is shown as a warning, unless it supports a reason.
+        evidence_of_reasons = [reason.evidence for reason in incident.reasons]
+        warnings = [line for line in incident.evidence if line.context and line not in evidence_of_reasons]
+        unconfirmed_note = (
             [Text("The cause is read from the logs only.")]
             if incident.transitions and not incident.confirmed
             else []
@@ -94,7 +105,7 @@ class OverviewText:
             TextSection(Text("Downtime"), [outage.message for outage in incident.downtime]),
             TextSection(Text("Prevention"), incident.prevention),
             TextSection(Text("To remove the cause"), incident.hints, is_code=True),
-            TextSection(Text("Scheduler"), [*unconfirmed, *incident.findings]),
+            TextSection(Text("Scheduler"), [*unconfirmed_note, *incident.findings]),
             TextSection(Text("Not known"), incident.unknown),
             TextSection(NEARBY, list(map(self.quoted, warnings)), is_code=True),
             TextSection(
@@ -111,23 +122,29 @@ class OverviewText:
         return [section for section in sections if section.lines]
 
     def answer(self, overview: Overview) -> Iterator[str]:
-        """The opening lines, if there is no incident with a fault: that, the main fault, and what to do."""
+        """Yield the opening lines for an overview in which no incident has a fault; otherwise nothing.
+
+        They say that no incident was found, name the main fault outside the incidents with its advice, and
+        say which files could not be judged or read.
+        """
         if faults_of(overview):
             return
-        main = _main_fault(overview)
-        is_at_work = overview.cluster_at_work or bool(overview.incidents)
+        main_fault = _main_fault(overview)
+        shows_working_cluster = overview.cluster_at_work or bool(overview.incidents)
         has_bad_state = any(fault.code == "status" for fault in overview.other_faults)
-        may_have_incident = has_bad_state or overview.left_out or _skipped_files(overview)
-        if main is None and overview.files and not overview.not_judged:
+        # "No incident" is not claimed if a status shows a problem, or if lines or files were not understood.
+        may_have_incident = has_bad_state or bool(overview.left_out) or bool(_skipped_files(overview))
+        if main_fault is None and overview.files and not overview.not_judged:
             yield self._no_incident(overview)
-        elif main and is_at_work and not may_have_incident:
+        elif main_fault and shows_working_cluster and not may_have_incident:
             yield Text("No incident was found, only faults to which the logs show no reaction.")
-        if main:
+        if main_fault:
             yield Text(
-                "Main fault (its effects are not proven): {fault}", fault=self.dated(main.time, main.message)
+                "Main fault (its effects are not proven): {fault}",
+                fault=self.dated(main_fault.time, main_fault.message),
             )
-            if main.advice:
-                yield Text("  → {advice}", advice=main.advice)
+            if main_fault.advice:
+                yield Text("  → {advice}", advice=main_fault.advice)
         if overview.not_judged:
             yield from (overview.not_judged.message, overview.not_judged.fix)
         if skipped := _skipped_files(overview):
@@ -135,10 +152,10 @@ class OverviewText:
             yield Text("These files were not read: {names}.", names=listed(names, 3))
 
     def _no_incident(self, overview: Overview) -> str:
-        times = sorted(
-            (time for log in overview.logs for time in (log.start, log.end) if self.time(time)),
-            key=self.moment,
-        )
+        """Say that no incident was found, with the period that the logs cover if they have times."""
+        limits = [time for log in overview.logs for time in (log.start, log.end)]
+        # self.time() is empty for the placeholder of a log without times.
+        times = sorted((time for time in limits if self.time(time)), key=self.moment)
         if not times:
             return Text("No incident was found in the lines that were read.")
         return Text(
@@ -148,25 +165,14 @@ class OverviewText:
         )
 
     def closing_sections(self, overview: Overview) -> list[TextSection]:
+        """Make the sections after the incidents: other faults, other warnings, and the answer's limits."""
         faults = overview.other_faults
         cited = {(fault.evidence.file, fault.evidence.line) for fault in faults}
         warnings = [self.quoted(line) for line in overview.warnings if (line.file, line.line) not in cited]
-        messages = [
-            self.dated(
-                fault.time,
-                fault.message
-                if fault.time[:19] == fault.last[:19]
-                else Text(
-                    "{event} ({count} times, until {time})",
-                    event=fault.message,
-                    count=fault.count,
-                    time=self.time(fault.last),
-                ),
-            )
-            for fault in faults
-        ]
+        has_incident_with_fault = bool(faults_of(overview))
+        faults_label = Text("Other faults") if has_incident_with_fault else Text("Faults")
         sections = [
-            TextSection(Text("Other faults") if faults_of(overview) else Text("Faults"), messages),
+            TextSection(faults_label, [self._fault_line(fault) for fault in faults]),
             TextSection(
                 Text("Advice"), list(dict.fromkeys(fault.advice for fault in faults if fault.advice))
             ),
@@ -177,7 +183,21 @@ class OverviewText:
         ]
         return [section for section in sections if section.lines]
 
+    def _fault_line(self, fault: LoggedFault) -> str:
+        """Describe a fault with its time, and with its repeats unless all of them were in the same second."""
+        whole_seconds = len("YYYY-MM-DDThh:mm:ss")
+        if fault.time[:whole_seconds] == fault.last[:whole_seconds]:
+            return self.dated(fault.time, fault.message)
+        with_repeats = Text(
+            "{event} ({count} times, until {time})",
+            event=fault.message,
+            count=fault.count,
+            time=self.time(fault.last),
+        )
+        return self.dated(fault.time, with_repeats)
+
     def _limits(self, overview: Overview) -> Iterator[str]:
+        """Say what limits the answer: unreadable lines, missing files, and the assumptions that were made."""
         for log in overview.files:
             if log.unreadable:
                 yield Text(
@@ -191,26 +211,45 @@ class OverviewText:
             yield Text("Files that could not be read in full: {count}.", count=len(unread))
         yield from (gap.message for gap in overview.missing)
         yield from overview.notes
-        yield from overview.cib.notes if overview.cib else ()
+        if overview.cib:
+            yield from overview.cib.notes
 
 
 def short_names(files: Sequence[str]) -> dict[str, str]:
-    """Each file's base name, after the nearest directory that tells it from the others of that name."""
-    alike: dict[str, list[list[str]]] = {}
+    """Map each file to a short name: its base name, with a directory if other files have that name, too."""
+    paths_by_base_name: dict[str, list[list[str]]] = {}
     for file in dict.fromkeys(files):
-        alike.setdefault(file.rpartition("/")[2], []).append(file.split("/"))
+        path = file.split("/")
+        paths_by_base_name.setdefault(path[-1], []).append(path)
     names = {}
-    for base, paths in alike.items():
-        depths = range(1, min(map(len, paths)) + 1)
-        depth = next((depth for depth in depths if len({path[-depth] for path in paths}) == len(paths)), 0)
+    for base_name, paths in paths_by_base_name.items():
+        depth = _distinguishing_depth(paths)
         for path in paths:
-            parts = [path[-depth], "…", base] if depth > 2 else path[-depth:]
-            names["/".join(path)] = "/".join(parts)
+            if depth is None:
+                shown_parts = path
+            elif depth <= 2:  # the base name, alone or with its own directory
+                shown_parts = path[-depth:]
+            else:
+                shown_parts = [path[-depth], "…", base_name]
+            names["/".join(path)] = "/".join(shown_parts)
     return names
 
 
+def _distinguishing_depth(paths: Sequence[Sequence[str]]) -> int | None:
+    """Find the depth, counted from the end, at which all these paths first differ; None if there is none.
+
+    Each path is a list of components. The depth 1 is the base name, and 2 is its directory.
+    """
+    shortest_length = min(len(path) for path in paths)
+    for depth in range(1, shortest_length + 1):
+        components = {path[-depth] for path in paths}
+        if len(components) == len(paths):
+            return depth
+    return None
+
+
 def by_impact(overview: Overview) -> list[tuple[int, Incident]]:
-    """Each with its number, which follows the time."""
+    """List the incidents, the worst first, each with its number in the order of time."""
     return sorted(enumerate(overview.incidents, 1), key=lambda numbered: numbered[1].rank)
 
 
@@ -230,7 +269,10 @@ def faults_of(overview: Overview) -> list[tuple[int, Incident]]:
 
 
 def change_lists(overview: Overview) -> dict[str, list[tuple[int, Incident]]]:
-    """The stops, moves and shutdowns without a fault, oldest first, under their headings."""
+    """Group the incidents without a fault (stops, moves and shutdowns) under their headings.
+
+    Each group is oldest first, and each incident comes with its number.
+    """
     lists: dict[str, list[tuple[int, Incident]]] = {}
     for number, incident in enumerate(overview.incidents, 1):
         if is_change(incident):
@@ -245,16 +287,18 @@ def next_step(incident: Incident) -> str:
 
 
 def stopped_line(overview: Overview) -> str:
-    """Names the resources that run nowhere at present; empty if there are none."""
+    """Name the resources that run nowhere at present; empty if there are none."""
     if not overview.stopped:
         return ""
     return Text("These run nowhere; name one to see why: {names}.", names=", ".join(overview.stopped))
 
 
 def _main_fault(overview: Overview) -> LoggedFault | None:
-    """The most basic fault of a report. Beside a working cluster, an error of unknown meaning is none."""
-    faults = [] if overview.lab else overview.other_faults
-    if overview.cluster_at_work:
+    """Find the most basic of a report's faults outside the incidents; None if it has none, and for a lab."""
+    if overview.lab:
+        return None
+    faults = overview.other_faults
+    if overview.cluster_at_work:  # a working cluster also logs errors of unknown meaning
         faults = [fault for fault in faults if fault.code not in UNKNOWN_ERRORS]
     return min(faults, key=lambda fault: fault.rank, default=None)
 

@@ -26,51 +26,51 @@ class Aftermath:
         """Note when the cluster, each node and each resource was last seen working."""
         self._index, self._drafts = index, drafts
         self._faults = {draft for draft in drafts if not draft.is_faultless_change}
-        self._resource_active: dict[str, float] = {}
-        self._node_joined: dict[str, float] = {}
+        self._resource_active_at: dict[str, float] = {}
+        self._node_joined_at: dict[str, float] = {}
         for success in index.all(events.OperationSucceeded):
             if success.event.operation not in ("stop", "demote"):
-                self._resource_active[resource_of(success)] = success.at
+                self._resource_active_at[resource_of(success)] = success.at
         for record in (*index.all(events.PeerJoined), *index.all(events.CorosyncStarted)):
             node = node_of(record)
-            self._node_joined[node] = max(record.at, self._node_joined.get(node, 0))
-        self._last_start = max(self._resource_active.values(), default=0)
-        self._quorum_gained = {record.host: record.at for record in index.all(events.QuorumGained)}
-        self._last_work = max(
-            (index.all(kind)[-1].at for kind in SIGNS_OF_WORK if index.all(kind)), default=0
-        )
-        # With these two, bisection finds the incidents near a time.
-        self._starts = [draft.steps[0].at - LOOKBACK_SECONDS for draft in drafts]
-        self._latest_ends = list(accumulate((draft.last + LOOKBACK_SECONDS for draft in drafts), max))
+            self._node_joined_at[node] = max(record.at, self._node_joined_at.get(node, 0))
+        self._last_active_at = max(self._resource_active_at.values(), default=0)
+        self._quorum_gained_at = {record.host: record.at for record in index.all(events.QuorumGained)}
+        work_times = [record.at for kind in SIGNS_OF_WORK for record in index.all(kind)[-1:]]
+        self._last_work_at = max(work_times, default=0)
+        # For incidents_near(): each incident's period, widened by LOOKBACK_SECONDS on both sides.
+        self._period_starts = [draft.steps[0].at - LOOKBACK_SECONDS for draft in drafts]
+        period_ends = [draft.last + LOOKBACK_SECONDS for draft in drafts]
+        self._latest_end_so_far = list(accumulate(period_ends, max))
 
     @property
     def has_worked(self) -> bool:
         """Whether any operation has succeeded, or the DC has completed any transition."""
-        return self._last_work > 0
+        return self._last_work_at > 0
 
     def has_worked_after(self, at: float) -> bool:
         """Whether an operation has succeeded, or the DC has completed a transition, after this time."""
-        return self._last_work > at + LATE_SECONDS
+        return self._last_work_at > at + LATE_SECONDS
 
     def has_outlasted_fault(self, at: float) -> bool:
         """Whether the cluster still worked two minutes later, by when a fault's effects would have shown."""
-        return self._last_work > at + LOOKBACK_SECONDS
+        return self._last_work_at > at + LOOKBACK_SECONDS
 
     def has_run_after(self, resource: str, at: float) -> bool:
         """Whether the resource was started, or found running, after this time."""
-        return resource in self._resource_active and self._resource_active[resource] > at
+        return resource in self._resource_active_at and self._resource_active_at[resource] > at
 
     def has_started_any_after(self, at: float) -> bool:
         """Whether any resource was started, or found running, after this time."""
-        return self._last_start > at
+        return self._last_active_at > at
 
     def has_joined_after(self, node: str, at: float) -> bool:
         """Whether the node has started corosync, or joined the cluster, after this time."""
-        return node in self._node_joined and self._node_joined[node] > at
+        return node in self._node_joined_at and self._node_joined_at[node] > at
 
     def has_gained_quorum_after(self, record: LogRecord) -> bool:
         """Whether the writer of a record has gained quorum in that second or later."""
-        return self._quorum_gained.get(record.host, -math.inf) >= record.at - 1
+        return self._quorum_gained_at.get(record.host, -math.inf) >= record.at - 1
 
     def is_during_startup(self, host: str, at: float) -> bool:
         """Whether a host was starting at this time. Every start logs warnings, and lacks quorum."""
@@ -87,14 +87,17 @@ class Aftermath:
         return is_shutting_down and self.has_worked_after(at) and not self.faults_near(at)
 
     def has_started_up(self, host: str, at: float) -> bool:
-        """Whether a host was starting at this time, and the cluster then worked before any next fault."""
+        """Whether a host was starting at this time, and that start has succeeded.
+
+        It has succeeded if the cluster has shown a sign of work afterwards, and before the next fault.
+        """
         if not (self.has_worked_after(at) and self.is_during_startup(host, at)):
             return False
-        later_incidents = [draft for draft in self.faults_near(at) if draft.steps[0].at >= at]
-        if not later_incidents:
+        later_faults = [draft for draft in self.faults_near(at) if draft.steps[0].at >= at]
+        if not later_faults:
             return True
-        first_step = later_incidents[0].steps[0]
-        return any(self._index.between(at, first_step.at, kind) for kind in SIGNS_OF_WORK)
+        next_fault_at = later_faults[0].steps[0].at
+        return any(self._index.between(at, next_fault_at, kind) for kind in SIGNS_OF_WORK)
 
     def is_settled(self, host: str, at: float) -> bool:
         """Whether a host's warning has had no lasting effect: the cluster has gone on, started or stopped."""
@@ -105,11 +108,16 @@ class Aftermath:
         return [draft for draft in self.incidents_near(at) if draft in self._faults]
 
     def incidents_near(self, at: float) -> list[IncidentDraft]:
-        """List the incidents that last until this time, or begin or end within two minutes of it."""
-        near = []
-        for position in reversed(range(bisect_right(self._starts, at))):
-            if self._latest_ends[position] < at:
-                break  # this incident and all earlier ones have ended before
-            if self._drafts[position].last + LOOKBACK_SECONDS >= at:
-                near.append(self._drafts[position])
-        return near[::-1]
+        """List the incidents whose period contains this time, oldest first.
+
+        An incident's period is widened by LOOKBACK_SECONDS on both sides.
+        """
+        begun_count = bisect_right(self._period_starts, at)
+        newest_first = []
+        for position in reversed(range(begun_count)):
+            if self._latest_end_so_far[position] < at:
+                break  # the periods of this incident and of all earlier ones are over
+            draft = self._drafts[position]
+            if draft.last + LOOKBACK_SECONDS >= at:
+                newest_first.append(draft)
+        return newest_first[::-1]

@@ -22,7 +22,13 @@ QUORUM_REASONS = ("no quorum", "quorum freeze")
 def cause_of_change(
     draft: IncidentDraft, index: RecordIndex, devices: Collection[str], reasons: Sequence[StepReason]
 ) -> LoggedCause:
-    """Describe a stop or move by an unfencing, a ban, a standby, or the scheduler's own reason."""
+    """Find the cause of a stop or move that no fault precedes.
+
+    The first of these wins: an unfencing, a proven symptom such as a ban, a standby of the node, and the
+    reason that the scheduler has logged with its action.
+
+    devices: the names of the fence devices.  reasons: the symptoms that may explain the change.
+    """
     if draft.plans and draft.plans[0].awaits_unfencing:
         text = Text("resources were restarted to unfence their nodes, as for a new or changed fence device")
         return LoggedCause("unfencing", text)
@@ -33,23 +39,24 @@ def cause_of_change(
             return LoggedCause(CHANGE_CODES[symptom.code], clause(record), symptom.node, symptom.resource)
     origin = draft.origin
     node = node_of(origin.record)
-    for request in index.between(origin.at - 15, origin.at + 2, events.StandbyRequested):
-        if request.event.node == node:
-            return LoggedCause("standby", clause(request), node, proof=[request])
+    for standby in index.between(origin.at - 15, origin.at + 2, events.StandbyRequested):
+        if standby.event.node == node:
+            return LoggedCause("standby", clause(standby), node, proof=[standby])
 
     action = _most_telling_action(draft, devices)
     if isinstance(action.event, events.ActionPlanned) and action.event.verb == "Recover":
         return _of_recovery(action)
     cause = _of_stated_reason(action, index, has_other_reasons=bool(reasons))
     if cause.code in ("unknown", "quorum"):
-        cause.unknown.append(_open_question(draft))
+        cause.unknown.append(_open_question(draft))  # the log alone does not tell the first cause
     return cause
 
 
 def _most_telling_action(draft: IncidentDraft, devices: Collection[str]) -> LogRecord:
-    """Choose the action of the first plan that explains the others; they are logged in the CIB's order.
+    """Choose the stop or move in an incident's first plan that best explains the plan's other actions.
 
-    That is a recovery, or else the first one with a reason other than another resource.
+    A recovery is best, then the first action whose logged reason is not just another resource. The fallback
+    is the incident's first cause. Actions on fence devices (`devices`) are ignored.
     """
     origin = draft.origin.record
     if not draft.plans or not isinstance(origin.event, events.ActionPlanned):
@@ -78,9 +85,10 @@ def _of_recovery(action: LogRecord) -> LoggedCause:
 
 
 def _of_stated_reason(action: LogRecord, index: RecordIndex, *, has_other_reasons: bool) -> LoggedCause:
-    """Describe a stop or move by its "due to", and by the scheduler's remark on the resource in that run.
+    """Make the cause of a stop or move from what the scheduler has logged about it.
 
-    has_other_reasons: symptoms may explain it, so the message does not call the cause unknown.
+    There are two sources: the action's own "due to ...", and a remark on the resource in the same run.
+    has_other_reasons: symptoms may explain the action, so the message does not call the cause unknown.
     """
     resource, node = resource_of(action), node_of(action)
     due_to = action.event.reason if isinstance(action.event, events.ActionPlanned) else ""

@@ -42,38 +42,51 @@ class SchedulerVerdict:
 
 
 def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
-    """Ask the scheduler what has caused a change, what a fault has caused, and why resources stay down.
+    """Check an incident by running the scheduler on the saved inputs of the incident's transitions.
 
-    Raises LabError if the scheduler cannot be run.
+    open_plan: loads the input of a transition. Raises LabError if the scheduler cannot be run.
     """
-    verdict, origin = SchedulerVerdict(), draft.origin
+    verdict = SchedulerVerdict()
+    origin = draft.origin
     # One second of tolerance, for logs with whole seconds.
-    later_plans = [plan for plan in draft.plans if plan.at >= origin.at - 1]
+    plans_since_origin = [plan for plan in draft.plans if plan.at >= origin.at - 1]
+
+    # Why has the scheduler stopped or moved resources?
     if _begins_with_planned_change(draft):
         _explain_change(verdict, draft.plans[0], open_plan, is_cause=draft.is_intended)
-    if not isinstance(origin.event, CHANGES):  # a fault or a shutdown: test the reactions without it
-        for plan in _reactions(draft, later_plans)[:MOST_INPUTS]:
+
+    # Would the scheduler have reacted in the same way without the fault or shutdown?
+    is_fault_or_shutdown = not isinstance(origin.event, CHANGES)
+    if is_fault_or_shutdown:
+        for plan in _reactions(draft, plans_since_origin)[:MOST_INPUTS]:
             if not verdict.is_confirmed and (saved := open_plan(plan)):
                 _confirm_fault(verdict, draft, plan, saved)
-    if later_plans and not draft.is_intended:
-        last_plan = later_plans[-1]
-        held_back = _still_down_after(draft, last_plan)
-        if held_back and (saved := open_plan(last_plan)):
-            for resource in held_back[:MOST_RESOURCES]:
+
+    # Why have resources stayed down after the fault?
+    if plans_since_origin and not draft.is_intended:
+        last_plan = plans_since_origin[-1]
+        still_down = _still_down_after(draft, last_plan)
+        if still_down and (saved := open_plan(last_plan)):
+            for resource in still_down[:MOST_RESOURCES]:
                 _explain_stop(verdict, resource, saved.of_resource(resource))
     return verdict
 
 
 def _begins_with_planned_change(draft: IncidentDraft) -> bool:
-    """Whether the incident's first plan is a change of its own, and not the recovery from its failure."""
+    """Whether an incident begins with a planned stop or move that is not the recovery from a failure."""
     if not draft.plans or not isinstance(draft.steps[0].event, CHANGES):
         return False
-    recovers = any(action.verb == "Recover" for action in draft.plans[0].disruptions)
-    return not (recovers and isinstance(draft.origin.event, OperationFailed))
+    plans_recovery = any(action.verb == "Recover" for action in draft.plans[0].disruptions)
+    is_caused_by_failure = isinstance(draft.origin.event, OperationFailed)
+    return not (plans_recovery and is_caused_by_failure)
 
 
 def _reactions(draft: IncidentDraft, plans: list[LoggedPlan]) -> list[LoggedPlan]:
-    """Select the plans that stop, move or fence something. After a loss, the surviving side's come first."""
+    """Select the plans that stop, move or fence something.
+
+    If nodes were lost, the plans of the surviving side come first. A node that has fenced another counts as a
+    survivor.
+    """
     reactions = [plan for plan in plans[:MOST_PLANS] if plan.disruptions or _decides_fencing(draft, plan)]
     if draft.origin.loss:
         survivors = {record.event.executor for record in draft.fencings}
@@ -104,38 +117,47 @@ def _number(plan: LoggedPlan) -> str:
 def _confirm_fault(
     verdict: SchedulerVerdict, draft: IncidentDraft, plan: LoggedPlan, saved: SavedCluster
 ) -> None:
-    """Confirm the logged fault in the verdict, if the scheduler would disrupt less without it."""
+    """Mark the verdict as confirmed if the scheduler plans fewer disruptions without the incident's fault.
+
+    saved: the cluster in the input of `plan`. The fault is looked up there as suspects, which the scheduler's
+    second run leaves out.
+    """
     inquiry, origin = saved.inquiry, draft.origin
     if isinstance(origin.event, OperationFailed):
-        suspects, contrast = _suspects_of_failure(saved, origin.event)
+        fault_suspects, contrast_sentence = _suspects_of_failure(saved, origin.event)
     else:
         nodes = origin.loss.nodes if origin.loss else [node_of(origin.record)]
-        suspects, contrast = _suspects_of_absence(saved, nodes)
-    if not suspects:
+        fault_suspects, contrast_sentence = _suspects_of_absence(saved, nodes)
+    if not fault_suspects:
         return
-    changes_without_fault = {(change.subject, change.action) for change in inquiry.changes_without(suspects)}
+    changes_without_fault = {
+        (change.subject, change.action) for change in inquiry.changes_without(fault_suspects)
+    }
     disruptions = [
         (change.subject, change.action) for change in inquiry.changes if change.action in DISRUPTIVE
     ]
-    caused = [
+    caused_by_fault = [
         f"{action} {subject}"
         for subject, action in disruptions
         if (subject, action) not in changes_without_fault
     ]
-    if caused:
+    if caused_by_fault:
         verdict.is_confirmed = True
         verdict.findings.append(
             Text(
                 "On the input of transition {number}, the scheduler decides: {actions}. {contrast}",
                 number=_number(plan),
-                actions=listed(list(dict.fromkeys(caused)), 6),
-                contrast=contrast,
+                actions=listed(list(dict.fromkeys(caused_by_fault)), 6),
+                contrast=contrast_sentence,
             )
         )
 
 
 def _suspects_of_failure(saved: SavedCluster, failure: OperationFailed) -> tuple[list[Suspect], str]:
-    """Find a failed operation in the scheduler's input. Also returns the sentence about its removal."""
+    """Find the suspects that stand for a failed operation in the scheduler's input.
+
+    The second result is the sentence to show if the scheduler decides differently without them.
+    """
     of_resource = saved.inquiry.suspects.of([failure.resource])
     suspects = [
         suspect for suspect in of_resource if suspect.code == "failed" and failure.node in suspect.nodes
@@ -144,9 +166,9 @@ def _suspects_of_failure(saved: SavedCluster, failure: OperationFailed) -> tuple
 
 
 def _suspects_of_absence(saved: SavedCluster, nodes: list[str]) -> tuple[list[Suspect], str]:
-    """Find these nodes' absence, and a lack of quorum, in the scheduler's input.
+    """Find the suspects that stand for these nodes' absence, or for lost quorum, in the scheduler's input.
 
-    Also returns the sentence about their removal.
+    The second result is the sentence to show if the scheduler decides differently without them.
     """
     suspects = []
     short_names = []
@@ -166,7 +188,7 @@ def _confirmed_causes(account: ResourceAccount | None) -> list[tuple[str, Suspec
         return []
     causes = []
     for finding in account.findings:
-        if finding.effect != "missing":
+        if finding.effect != "missing":  # a clone instance that never ran there was not stopped or moved
             causes += [(cause.resource, cause.suspect) for cause in finding.causes]
     return causes
 
@@ -176,14 +198,18 @@ def _explain_change(
 ) -> None:
     """Add to the verdict why a plan stops or moves resources.
 
-    is_cause: the change is the incident's cause; otherwise something has failed during it.
+    open_plan: loads the plan's input.
+    is_cause: True if that change is the incident's cause; False if the cause is a failure during the change.
     """
     saved = open_plan(plan)
-    cause = _cause_of_plan(plan, saved, verdict) if saved else None
-    if saved is None or cause is None:
+    if saved is None:
+        return
+    cause = _cause_of_plan(plan, saved, verdict)
+    if cause is None:
         return
     if not is_cause:
-        verdict.remedies.clear()  # undoing the change would not repair the failure
+        # _cause_of_plan() has added commands that undo the change, but those would not repair the failure.
+        verdict.remedies.clear()
         verdict.findings.append(
             Text("The operation was part of a planned change: {cause}.", cause=cause.message)
         )
@@ -213,58 +239,63 @@ def _last_change(saved: SavedCluster) -> str:
 
 
 def _cause_of_plan(plan: LoggedPlan, saved: SavedCluster, verdict: SchedulerVerdict) -> IncidentCause | None:
-    """Combine the causes of a plan's first stops and moves: one change can have several parts.
+    """Find why a plan stops or moves resources; None if the scheduler shows no cause.
 
-    The commands that would undo them are added to the verdict.
+    Only the first few actions are examined. If their causes differ, the result is the first cause with the
+    messages of all. The commands that would undo the causes are added to the verdict.
     """
     resources = saved.inquiry.cluster.view.resources
-    devices = {primitive_of(resource.id) for resource in resources if resource.fences}
-    actions = [action for action in plan.disruptions if action.resource not in devices]
+    fence_devices = {primitive_of(resource.id) for resource in resources if resource.fences}
+    actions = [action for action in plan.disruptions if action.resource not in fence_devices]
     actions.sort(key=lambda action: action.is_dependent)  # those that follow another resource come last
-    by_message: dict[str, IncidentCause] = {}
+    cause_by_message: dict[str, IncidentCause] = {}
     for action in actions[:MOST_RESOURCES]:
-        if by_message and action.is_dependent:
-            break  # the rest only follows from other resources
+        if cause_by_message and action.is_dependent:
+            break  # a cause is known, and the remaining actions only follow other resources
         if cause := _cause_of_action(action, saved, verdict):
-            by_message.setdefault(cause.message, cause)
-    causes = list(by_message.values())
+            cause_by_message.setdefault(cause.message, cause)
+    causes = list(cause_by_message.values())
     if len(causes) > 1:
-        return causes[0].model_copy(update={"message": Joined("; ", list(by_message))})
+        return causes[0].model_copy(update={"message": Joined("; ", list(cause_by_message))})
     return causes[0] if causes else None
 
 
 def _cause_of_action(
     action: ActionPlanned, saved: SavedCluster, verdict: SchedulerVerdict
 ) -> IncidentCause | None:
-    """Find why the scheduler stops or moves one resource. Its remedy is added to the verdict."""
+    """Find why the scheduler stops or moves one resource; None if it shows no cause.
+
+    This also updates the verdict: it adds the command that removes the cause, and sets `is_reaction` if no
+    administrator has asked for the action.
+    """
     resource, cluster = action.resource, saved.inquiry.cluster
-    reasons = [change.reason for change in saved.inquiry.changes if change.subject == resource]
-    if not reasons:
+    simulated_changes = [change for change in saved.inquiry.changes if change.subject == resource]
+    if not simulated_changes:
         return None  # the scheduler that runs here does not reproduce the logged action
     is_configured = cluster.top(resource) in {*cluster.elements, *cluster.guests}
     if not is_configured:
         text = Text("{resource} was removed from the configuration", resource=resource)
         return IncidentCause(code="removed", message=text, resource=resource, node="")
-    if any("definition change" in reason for reason in reasons):
+    if any("definition change" in change.reason for change in simulated_changes):
         text = Text("the parameters of {resource} were changed", resource=resource)
         return IncidentCause(code="reconfigured", message=text, resource=resource, node="")
 
     causes = _confirmed_causes(saved.of_resource(resource))
     if not causes:
         return None
-    # Prefer why it leaves its node to why the other nodes cannot take it.
-    on_its_node = [
+    # A cause on the resource's present node says more than one that only excludes another node.
+    on_present_node = [
         (name, suspect) for name, suspect in causes if not suspect.nodes or action.node in suspect.nodes
     ]
-    subject, suspect = on_its_node[0] if on_its_node else causes[0]
+    affected_resource, suspect = on_present_node[0] if on_present_node else causes[0]
     if suspect.argv:
         verdict.remedies.append(suspect.argv)
-    # A rule that protects, such as one on connectivity, has no command that removes it.
+    # A constraint lacks a removal command only if it protects the service, as a connectivity rule does.
     is_protection = suspect.code in ("constraint", "preference") and not suspect.argv
     if is_protection or suspect.code in UNPLANNED:
         verdict.is_reaction = True
     node = action.node if action.node in suspect.nodes else next(iter(suspect.nodes), "")
-    return IncidentCause(code=suspect.code, message=suspect.text, resource=subject, node=node)
+    return IncidentCause(code=suspect.code, message=suspect.text, resource=affected_resource, node=node)
 
 
 def _explain_stop(verdict: SchedulerVerdict, resource: str, account: ResourceAccount | None) -> None:
@@ -275,7 +306,8 @@ def _explain_stop(verdict: SchedulerVerdict, resource: str, account: ResourceAcc
     for finding in account.findings:
         if finding.effect in ("stopped", "unpromoted"):
             suspects += [cause.suspect for cause in finding.causes]
-    obstacles = merged(dict.fromkeys(suspects))[:MOST_OBSTACLES]
+    distinct_suspects = dict.fromkeys(suspects)
+    obstacles = merged(distinct_suspects)[:MOST_OBSTACLES]
     if obstacles:
         reasons = Joined("; ", [obstacle.text for obstacle in obstacles])
         verdict.findings.append(

@@ -38,29 +38,31 @@ class _Occurrence(NamedTuple):
 
 
 def listed_steps(draft: IncidentDraft, devices: Collection[str]) -> list[ListedStep]:
-    """List an incident's consequences, without its cause.
+    """List an incident's consequences, each with its count and the position of its cause in the list.
 
-    Steps that report the same are combined into the first of them, their original.
+    Several steps can report the same occurrence. Only the first of them, the "original", is listed.
+    devices: the fence devices, whose starts are left out.
     """
-    originals = _originals(draft, devices)
-    listed: dict[IncidentStep, ListedStep] = {}
-    for step, original in originals.items():
+    original_of = _originals(draft, devices)
+    entry_by_step: dict[IncidentStep, ListedStep] = {}
+    for step, original in original_of.items():
         if step is original:
-            listed[step] = ListedStep(step)
+            entry_by_step[step] = ListedStep(step)
         elif _is_new_attempt(step, original):
-            listed[original].count += 1
+            entry_by_step[original].count += 1
 
-    origin = draft.origin
-    # The cause's message tells the first step, except for a stop or the result of a fencing.
-    if not isinstance(origin.event, events.OperationSucceeded | events.FenceResult):
-        listed.pop(origin, None)
+    first_cause = draft.origin
+    # The first cause has a message of its own, so it is not listed. A stop or a fencing result is listed
+    # nevertheless, because that message only gives its reason.
+    if not isinstance(first_cause.event, events.OperationSucceeded | events.FenceResult):
+        entry_by_step.pop(first_cause, None)
 
-    entries = list(listed.values())[:MOST_CONSEQUENCES]
+    entries = list(entry_by_step.values())[:MOST_CONSEQUENCES]
     positions = {entry.step: position for position, entry in enumerate(entries)}
     for entry in entries:
         if link := entry.step.link:
-            # A cause that is only evidence has no original; the incident's first cause stands in for it.
-            listed_cause = originals.get(link.cause, origin)
+            # If the linked step is of a kind that is never listed, the first cause stands in for it.
+            listed_cause = original_of.get(link.cause, first_cause)
             entry.caused_by = positions.get(listed_cause)
     return entries
 
@@ -72,24 +74,28 @@ def _is_new_attempt(step: IncidentStep, original: IncidentStep) -> bool:
 
 
 def _originals(draft: IncidentDraft, devices: Collection[str]) -> dict[IncidentStep, IncidentStep]:
-    """Map each step that can be listed to the first one that reports the same, which may be itself."""
+    """Map each step that can be listed to its original: the first step that reports the same occurrence.
+
+    An original maps to itself. devices: the fence devices, whose starts are left out.
+    """
     originals: dict[IncidentStep, IncidentStep] = {}
-    latest: dict[_Occurrence, IncidentStep] = {}
+    latest_report: dict[_Occurrence, IncidentStep] = {}
     for step in draft.steps:
         kind = consequence_kind(step.event)
         if not kind or (kind == "started" and resource_of(step.record) in devices):
             continue
         occurrence = _occurrence(step, kind)
-        previous = latest.get(occurrence)
+        previous = latest_report.get(occurrence)
         if previous and (kind in LISTED_ONCE or step.at - previous.at <= COPY_SECONDS):
-            originals[step] = originals[previous]
+            originals[step] = originals[previous]  # a repeat, or another node's copy of the report
         else:
             originals[step] = step
-        latest[occurrence] = step
-        if kind == "fenced":  # any later decision about the node, or by it, is a new one
-            for earlier in list(latest):
+        latest_report[occurrence] = step
+        if kind == "fenced":
+            # Forget the fence decisions about this node or by it, so that a later one is no repeat of them.
+            for earlier in list(latest_report):
                 if earlier.kind == "to-fence" and occurrence.node in (earlier.node, earlier.decider):
-                    del latest[earlier]
+                    del latest_report[earlier]
     return originals
 
 

@@ -122,7 +122,8 @@ class IncidentDraft:
     def failed_fence_targets(self) -> list[str]:
         """The nodes whose fencing has failed at least once."""
         nodes = [record.event.target for record in self.of(events.FenceResult) if record.event.error]
-        if not self.of(events.UnfencingFailed):  # the controller gives up an unfencing in the same words
+        # The controller also logs "giving up" after a failed unfencing, which is no failed fencing.
+        if not self.of(events.UnfencingFailed):
             nodes += [record.event.target for record in self.of(events.FenceAbandoned)]
         return nodes
 
@@ -148,16 +149,18 @@ class IncidentDraft:
 
     @property
     def origin(self) -> IncidentStep:
-        """The step that is reported as the first cause.
+        """The step that is reported as the first cause. It is the first step, with three exceptions.
 
-        A fault during an intended change counts more than the change. Within a few seconds, the order of
-        different daemons' and nodes' lines is not reliable, so the more basic fault wins.
+        The last two exist because the order of lines within a few seconds is not reliable.
         """
         first = self.steps[0]
+        # A fault during an intended change counts more than the change.
         if isinstance(first.event, INTENDED):
             first = _first_of(self.steps, FAULTS) or first
+        # Of simultaneous crashes, that of corosync has caused the others.
         if isinstance(first.event, events.DaemonFailed):
             return min(self._simultaneous_with(first), key=_crash_order)
+        # A reaction of the cluster may have been logged just before its trigger.
         if isinstance(first.event, REACTIONS):
             return _first_of(self._simultaneous_with(first), TRIGGERS) or first
         return first
@@ -214,7 +217,10 @@ class IncidentGraph:
         self.last_plan: LoggedPlan | None = None
 
     def add(self, record: LogRecord, link: CauseLink | None, *, is_trigger: bool = False) -> IncidentStep:
-        """Add a step to the incident of its cause. A step without a link begins a new incident."""
+        """Add a record as a step to the incident of its cause. Without a link, it begins a new incident.
+
+        is_trigger: the cluster is expected to react to this step, so later actions can be attributed to it.
+        """
         if link:
             incident = link.cause.incident
         else:

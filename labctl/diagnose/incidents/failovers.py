@@ -75,27 +75,30 @@ def failovers(
 ) -> list[Failover]:
     """List the failovers and moves, oldest first, and then a fault that the cluster has not detected yet.
 
-    events: all of the journals and the host. They and the recoveries are in the order of time.
+    events: those of the nodes' journals and those that the host has seen. Like the recoveries, they are
+    sorted by time.
     """
-    causes = _HostCauses(events, recoveries, timeout_factor)
-    duplicates = _duplicates(recoveries, events, resources)
-    found = []
+    host_causes = _HostCauses(events, recoveries, timeout_factor)
+    started_twice_by_recovery = _resources_started_twice(recoveries, events, resources)
+    timeline = []
     is_recovering = False
-    for recovery, twice in zip(recoveries, duplicates, strict=True):
+    for recovery, started_twice in zip(recoveries, started_twice_by_recovery, strict=True):
         has_expired = now > recovery.last + scaled(MAX_GAP_SECONDS, timeout_factor)
-        done = has_expired or (recovery.settled_at is not None and not _unfenced(recovery))
-        if failover := _failover(recovery, causes, twice, resources.clones, done=done):
-            found.append(failover)
-            is_recovering |= not done and failover.outcome != "move"
-    # A node that loses power during a recovery is probably being fenced.
-    if not is_recovering and (fault := causes.undetected(now)):
-        found.append(_undetected(fault))
-    return found
+        has_settled = recovery.settled_at is not None and not _nodes_awaiting_fencing(recovery)
+        done = has_expired or has_settled
+        if failover := _failover(recovery, host_causes, started_twice, resources.clones, done=done):
+            timeline.append(failover)
+            if not done and failover.outcome != "move":
+                is_recovering = True
+    # During a recovery, a node's loss of power is probably its fencing, so it is not listed as a new fault.
+    if not is_recovering and (fault := host_causes.undetected(now)):
+        timeline.append(_undetected_failover(fault))
+    return timeline
 
 
 def describe(event: LogEvent) -> str:
-    """Like timeline.sentence(), for the host's events too."""
-    sentences = {
+    """Put an event into words, whether the host has seen it or a node has logged it."""
+    host_sentences = {
         "fault": Text("fault injected: {fault}", fault=event.task),
         "healed": Text("fault healed: {fault}", fault=event.task),
         "power-off": Text("{node} lost power", node=event.about),
@@ -104,7 +107,7 @@ def describe(event: LogEvent) -> str:
         "thawed": Text("{node} resumed", node=event.about),
         "twice": Text("{resource} runs twice, on {nodes}", resource=event.about, nodes=event.task),
     }
-    return sentences.get(event.kind) or sentence(event)
+    return host_sentences.get(event.kind) or sentence(event)
 
 
 class _HostCauses:
@@ -113,69 +116,86 @@ class _HostCauses:
     def __init__(
         self, events: Sequence[LogEvent], recoveries: Sequence[Recovery], timeout_factor: float
     ) -> None:
+        """Collect the host's faults with their ends, and the times of all reactions of the cluster."""
         self._events = [event for event in events if event.kind in (*CAUSES, "healed", "thawed")]
-        self._limit = scaled(UNDETECTED_SECONDS, timeout_factor)
+        self._max_age = scaled(UNDETECTED_SECONDS, timeout_factor)
+        reaction_kinds = DETECTIONS | RESULTS.keys()
         self._reaction_times: list[float] = []
         for recovery in recoveries:
-            self._reaction_times += [event.at for event in _of(recovery, DETECTIONS | RESULTS.keys())]
+            self._reaction_times += [event.at for event in _events_of_kinds(recovery, reaction_kinds)]
         self._reaction_times.sort()
 
     def undetected(self, at: float) -> LogEvent | None:
-        """Find the recent cause that is still in effect at this time, and has had no reaction before it."""
+        """Find the recent fault that is in effect at this time, and has had no reaction from the cluster."""
         earlier_reactions = bisect_left(self._reaction_times, at)
         last_reaction = self._reaction_times[earlier_reactions - 1] if earlier_reactions else -math.inf
+        earliest = max(last_reaction, at - self._max_age)
         cause = None
         for event in self._events:
-            if not max(last_reaction, at - self._limit) < event.at <= at:
+            if not earliest < event.at <= at:
                 continue
             if event.kind not in CAUSES:
-                cause = None
+                cause = None  # "healed" or "thawed": the fault has ended
             elif cause is None or event.at > cause.at + SAME_CAUSE_SECONDS:
-                cause = event
+                cause = event  # a new fault, and not just the loss of power that the last one has caused
         return cause
 
     def of(self, recovery: Recovery, detection: LogEvent) -> LogEvent | None:
-        """Find the fault from which `why` counts, or else a crash or freeze that only the host has seen."""
+        """Find the host's event that has caused a recovery; None if the host has seen none.
+
+        detection: the event with which the cluster has noticed the fault.
+        """
         for event in self._events:
-            if event.at == recovery.start:
+            if event.at == recovery.start:  # a recovery from an injected fault starts at that fault's time
                 return event
-        is_loss = detection.kind in ("left", "quorum-lost") and not recovery.is_intended
-        return self.undetected(detection.at) if is_loss else None
+        # An unplanned loss of a node may follow from a crash or freeze that only the host has seen.
+        is_unplanned_loss = detection.kind in ("left", "quorum-lost") and not recovery.is_intended
+        return self.undetected(detection.at) if is_unplanned_loss else None
 
 
-def _of(recovery: Recovery, kinds: Container[str]) -> list[LogEvent]:
+def _events_of_kinds(recovery: Recovery, kinds: Container[str]) -> list[LogEvent]:
     return [event for event in recovery.events if event.kind in kinds]
 
 
-def _unfenced(recovery: Recovery) -> set[str]:
-    """Find the nodes that wait for fencing. A partition without quorum only calls the others unclean."""
-    decided = {event.about for event in _of(recovery, {"to-fence"}) if event.task == "will be fenced"}
-    if any(fencing.node in decided - {fencing.about} for fencing in _of(recovery, {"fenced"})):
-        return set()  # a target has won a fencing race, so the other side's decisions are void
-    return decided - {event.about for event in _of(recovery, {"fenced", "joined"})}
+def _nodes_awaiting_fencing(recovery: Recovery) -> set[str]:
+    """Find the nodes that the scheduler has decided to fence, and that are neither fenced nor back."""
+    # A partition without quorum also logs "to-fence", but only calls the other nodes unclean.
+    decisions = _events_of_kinds(recovery, {"to-fence"})
+    targets = {decision.about for decision in decisions if decision.task == "will be fenced"}
+    for fencing in _events_of_kinds(recovery, {"fenced"}):
+        executor, fenced_node = fencing.node, fencing.about
+        if executor in targets and executor != fenced_node:
+            return set()  # a target has won a fencing race, so the other side's decisions are void
+    return targets - {event.about for event in _events_of_kinds(recovery, {"fenced", "joined"})}
 
 
-def _duplicates(
+def _resources_started_twice(
     recoveries: Sequence[Recovery], events: Sequence[LogEvent], resources: KnownResources
 ) -> list[list[str]]:
     """List for each recovery the resources that it has started while they ran elsewhere."""
+    # A sighting is an observer's report of two instances. One during a recovery belongs to that recovery.
     sightings = [event for event in events if event.kind == "twice"]
-    during_each = []
+    sightings_by_recovery = []
     for recovery in recoveries:
         end = recovery.settled_at or recovery.last + MAX_GAP_SECONDS
-        during_each.append([event for event in sightings if recovery.start <= event.at <= end])
-    seen_in_time = set().union(*during_each)
-    # An observer that came later has seen the two instances outside of any recovery.
-    others = [event for event in events if event not in seen_in_time and event.about not in resources.devices]
-    starts = second_starts(others, resources.clones)
-    duplicates = []
-    for recovery, seen in zip(recoveries, during_each, strict=True):
-        proofs = [*seen, *(event for event in recovery.events if event in starts)]
-        duplicates.append(list(dict.fromkeys(event.about for event in proofs)))
-    return duplicates
+        sightings_by_recovery.append([event for event in sightings if recovery.start <= event.at <= end])
+    assigned_sightings = set().union(*sightings_by_recovery)
+
+    # The remaining events, including later sightings, can prove that a start has made a second instance.
+    remaining_events = [
+        event for event in events if event not in assigned_sightings and event.about not in resources.devices
+    ]
+    duplicate_starts = second_starts(remaining_events, resources.clones)
+
+    resources_by_recovery = []
+    for recovery, recovery_sightings in zip(recoveries, sightings_by_recovery, strict=True):
+        proofs = [*recovery_sightings, *(event for event in recovery.events if event in duplicate_starts)]
+        resources_by_recovery.append(list(dict.fromkeys(event.about for event in proofs)))
+    return resources_by_recovery
 
 
-def _undetected(fault: LogEvent) -> Failover:
+def _undetected_failover(fault: LogEvent) -> Failover:
+    """Make the timeline's entry for a fault that the cluster has not detected yet."""
     message = Text("the cluster has not detected a failure yet")
     return Failover(
         start=fault.at,
@@ -191,23 +211,29 @@ def _undetected(fault: LogEvent) -> Failover:
 
 
 def _failover(
-    recovery: Recovery, causes: _HostCauses, twice: list[str], clones: Container[str], *, done: bool
+    recovery: Recovery, host_causes: _HostCauses, twice: list[str], clones: Container[str], *, done: bool
 ) -> Failover | None:
-    """Format a move, or a fault that the cluster has acted or is acting on. None for any other incident."""
+    """Make the timeline's entry for a move, or for a fault that the cluster has acted or is acting on.
+
+    Any other incident gives None.
+
+    twice: the resources that the recovery has started while they ran elsewhere.  done: the recovery is over.
+    """
     start, detection = recovery.start, recovery.detection
-    if recovery.is_intended and (moved := _moved(recovery)):
-        cause: str = Text("{resource} moved to {node}", resource=moved.about, node=moved.node)
+    if recovery.is_intended and (move := _last_move(recovery)):
+        cause: str = Text("{resource} moved to {node}", resource=move.about, node=move.node)
         outcome: RecoveryOutcome = "move"
-        detection = None
+        detection = None  # a planned move has no detection phase
     elif detection:
-        host_cause = causes.of(recovery, detection)
+        host_cause = host_causes.of(recovery, detection)
         start = host_cause.at if host_cause else start
-        cause, outcome = describe(host_cause or detection), outcome_of(recovery.events, clones)
+        cause = describe(host_cause or detection)
+        outcome = outcome_of(recovery.events, clones)
     else:
         return None
     phases = _phases(recovery, start, detection, done=done)
     if done and all(phase.kind == "detect" for phase in phases):
-        return None
+        return None  # the cluster has not acted on it
 
     outage = _main_outage(recovery, clones) if done and not twice else None
     if outage and outage.is_measured:
@@ -234,38 +260,46 @@ def _main_outage(recovery: Recovery, clones: Container[str]) -> EndedOutage | No
 
 
 def _until_answered(phase: Phase, answered: float) -> Phase:
-    """A start ends when the service answers. Pacemaker's report of it may come earlier or later."""
+    """Let a start or promotion phase end when the service answered, and not when Pacemaker reported it.
+
+    answered: that time, in seconds after the failover's start. Any other phase is returned unchanged.
+    """
     if phase.kind in ("start", "promote") and answered > phase.start:
         return phase.model_copy(update={"end": answered})
     return phase
 
 
 def _phases(recovery: Recovery, start: float, detection: LogEvent | None, *, done: bool) -> list[Phase]:
-    """Divide a recovery into phases, each of which ends with the last event of its kind."""
-    ends: dict[PhaseKind, LogEvent] = {}
+    """Divide a recovery into consecutive phases, each of which ends with the last event of its kind.
+
+    start: the time from which the phases' seconds count.  detection: the event with which the cluster has
+    noticed the fault.  done: the recovery is over; otherwise a phase without an end may follow.
+    """
+    last_event_by_phase: dict[PhaseKind, LogEvent] = {}
     if detection and detection.at > start and detection.kind not in RESULTS:
-        ends["detect"] = detection
-    for event in _of(recovery, RESULTS):
+        last_event_by_phase["detect"] = detection
+    for event in _events_of_kinds(recovery, RESULTS):
         if event.at >= start:
-            ends[RESULTS[event.kind]] = event
-    phases, reached = [], 0.0
-    for kind, event in sorted(ends.items(), key=lambda pair: pair[1].at):
+            last_event_by_phase[RESULTS[event.kind]] = event
+    phases = []
+    previous_end = 0.0
+    for kind, event in sorted(last_event_by_phase.items(), key=lambda pair: pair[1].at):
         end = round(event.at - start, 1)
-        phases.append(Phase(kind=kind, start=reached, end=end, message=sentence(event)))
-        reached = end
-    if not done and (unfenced := _unfenced(recovery)):
+        phases.append(Phase(kind=kind, start=previous_end, end=end, message=sentence(event)))
+        previous_end = end
+    if not done and (unfenced := _nodes_awaiting_fencing(recovery)):
         message = Text("fencing {nodes}", nodes=", ".join(sorted(unfenced)))
-        phases.append(Phase(kind="fence", start=reached, end=None, message=message))
-    elif not done and ends.keys().isdisjoint({"start", "promote"}):
-        phases.append(Phase(kind="start", start=reached, end=None, message=Text("recovering resources")))
+        phases.append(Phase(kind="fence", start=previous_end, end=None, message=message))
+    elif not done and last_event_by_phase.keys().isdisjoint({"start", "promote"}):
+        phases.append(Phase(kind="start", start=previous_end, end=None, message=Text("recovering resources")))
     return phases
 
 
-def _moved(recovery: Recovery) -> LogEvent | None:
-    """Find the last start or promotion of a resource that has left another node."""
-    departures = _of(recovery, {"stopped", "demoted"})
-    for arrival in reversed(_of(recovery, {"started", "promoted"})):
-        left = {event.node for event in departures if event.about == arrival.about}
-        if left and arrival.node not in left:
+def _last_move(recovery: Recovery) -> LogEvent | None:
+    """Find the last start or promotion of a resource that the recovery has taken off another node."""
+    departures = _events_of_kinds(recovery, {"stopped", "demoted"})
+    for arrival in reversed(_events_of_kinds(recovery, {"started", "promoted"})):
+        former_nodes = {event.node for event in departures if event.about == arrival.about}
+        if former_nodes and arrival.node not in former_nodes:
             return arrival
     return None

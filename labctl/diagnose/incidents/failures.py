@@ -34,26 +34,29 @@ def operation_key(record: FailureRecord) -> tuple[str, str, str]:
 
 
 def find_failures(index: RecordIndex) -> list[FailureRecord]:
-    """List each failed operation once, oldest first.
+    """List each failed operation once, oldest first, although several daemons report it.
 
-    The node's own report is best. Those of other daemons count if it is missing, as for monitors in 1.1.
+    The reports are read in the order of their sources' quality, the node's own first. A report from another
+    source counts only if no better one exists, as for monitors in Pacemaker 1.1.
     """
     report_times: dict[tuple[str, str, str], list[float]] = {}  # sorted, by operation_key()
     failures: list[FailureRecord] = []
     reports = sorted(index.all(OperationFailed), key=lambda record: BEST_SOURCES.index(record.event.source))
     for record in reports:
         key = operation_key(record)
-        delay = _report_delay(index, record)
-        if delay is None:
+        max_delay = _max_report_delay(index, record)
+        if max_delay is None:
             continue  # it only repeats an old failure
         if record.event.operation == UNNAMED_OPERATION and _has_same_resource_and_node(key, report_times):
             continue  # another report names the operation that has failed there
         times = report_times.setdefault(key, [])
-        # It is a copy if another report of the operation lies in the period in which it can have failed.
-        is_copy = bisect(times, record.at - delay) < bisect(times, record.at + SAME_FAILURE_SECONDS)
+        # The record is a copy if a report that was read before it lies in the period of its failure.
+        period_start, period_end = record.at - max_delay, record.at + SAME_FAILURE_SECONDS
+        is_copy = bisect(times, period_start) < bisect(times, period_end)
         insort(times, record.at)
+        # The node itself reports each failure only once, so its reports are always kept.
         if is_copy and record.event.source != "node":
-            continue  # the node itself reports each failure once, so its repeats are new failures
+            continue
         failure = _with_details(index, record)
         if not is_copy:
             failure.position = _position_before_reaction(index, record)
@@ -68,18 +71,22 @@ def _has_same_resource_and_node(key: tuple[str, str, str], others: Iterable[tupl
 
 
 def _position_before_reaction(index: RecordIndex, failure: FailureRecord) -> int:
-    """Place a failure before the DC's reaction, which logs with whole seconds can merge ahead of it."""
+    """Return the position among the merged records at which a failure precedes the DC's reaction to it.
+
+    If the DC's log has only whole seconds, its decisions of the same second are sorted before the failure.
+    """
     decisions = _decisions(index, math.floor(failure.at), failure.at)
     if not _is_acted_on(failure, decisions):
         return failure.position
-    first_decision = min(decision.position for decision in decisions)
-    return min(failure.position, first_decision)  # of equal positions, the linker takes a failure first
+    first_decision_position = min(decision.position for decision in decisions)
+    # An equal position is early enough: the linker then takes the failure first.
+    return min(failure.position, first_decision_position)
 
 
-def _report_delay(index: RecordIndex, record: FailureRecord) -> float | None:
-    """Estimate how many seconds before this report its failure can have happened.
+def _max_report_delay(index: RecordIndex, record: FailureRecord) -> float | None:
+    """Estimate by how many seconds a failure can precede this report of it.
 
-    None: the report only repeats an old failure.  Infinity: any earlier report can be of the same failure.
+    The result is infinity if there is no limit, and None if the report only repeats an old failure.
     """
     event, at = record.event, record.at
     if event.epoch is not None:
@@ -88,27 +95,30 @@ def _report_delay(index: RecordIndex, record: FailureRecord) -> float | None:
     if event.source != "scheduler":
         return SAME_FAILURE_SECONDS
 
-    # The scheduler repeats a failure in every run, until it is cleared.
+    # The scheduler repeats a failure in every run, until it is cleared. If it acts, the failure is recent.
     end_of_run = at + 2
     if _is_acted_on(record, _decisions(index, at, end_of_run)):
         return RECOVERY_SECONDS
-    # It did not act. A stated time of day that differs from the report's belongs to an old failure.
-    if clock := re.search(r"(\d\d):(\d\d):(\d\d)", event.local_time):
-        hours, minutes, seconds = map(int, clock.groups())
-        wall_clock = at + record.skew + (record.zone or 0)
-        age = math.remainder(wall_clock - (hours * 3600 + minutes * 60 + seconds), DAY)
+    # It did not act. If it states a time of day for the failure, that shows whether the failure is old.
+    if stated_time := re.search(r"(\d\d):(\d\d):(\d\d)", event.local_time):
+        hours, minutes, seconds = map(int, stated_time.groups())
+        failed_at_time_of_day = hours * 3600 + minutes * 60 + seconds
+        logged_at_local_time = at + record.skew + (record.zone or 0)
+        age = math.remainder(logged_at_local_time - failed_at_time_of_day, DAY)  # without whole days
         return math.inf if abs(age) <= SAME_FAILURE_SECONDS else None
-    # Only a complete transition shows that the scheduler had nothing to do about it.
-    is_transition_complete = index.between(at, end_of_run, TransitionSaved, record.host)
-    return None if is_transition_complete else math.inf
+    # If the whole run is logged without an action, the failure is old. Otherwise the action may be missing.
+    is_whole_run_logged = bool(index.between(at, end_of_run, TransitionSaved, record.host))
+    return None if is_whole_run_logged else math.inf
 
 
 def _is_logged_at(record: FailureRecord, epoch: int) -> bool:
-    """Whether a record was logged at about this time in UTC, by its writer's clock or by the merged one."""
-    age = record.at + record.skew - epoch
-    if record.zone is None and abs(age) <= MAX_ZONE:
-        age = math.remainder(age, ZONE_STEP)  # in whichever zone it was logged
-    return abs(age) <= SAME_FAILURE_SECONDS or abs(record.at - epoch) <= SAME_FAILURE_SECONDS
+    """Whether a record was logged at about this Unix time, by its writer's clock or by the corrected one."""
+    writer_difference = record.at + record.skew - epoch
+    if record.zone is None and abs(writer_difference) <= MAX_ZONE:
+        # The log's time zone is unknown, so any part of the difference that can be a zone offset is removed.
+        writer_difference = math.remainder(writer_difference, ZONE_STEP)
+    corrected_difference = record.at - epoch
+    return abs(writer_difference) <= SAME_FAILURE_SECONDS or abs(corrected_difference) <= SAME_FAILURE_SECONDS
 
 
 def _decisions(index: RecordIndex, start: float, end: float) -> list[LogRecord]:
@@ -134,26 +144,34 @@ def _is_acted_on(failure: FailureRecord, decisions: list[LogRecord]) -> bool:
 
 
 def _with_details(index: RecordIndex, report: FailureRecord) -> FailureRecord:
-    """Copy a failure's record, and add the details that only the scheduler's report or a status has."""
+    """Copy a failure's record, and fill in a missing exit reason from another report of the same failure.
+
+    Only the scheduler's reports and a cluster status are searched. The copy names the resource without an
+    instance number, and keeps the other report as its `supplement`.
+    """
     event = replace(report.event, resource=resource_of(report))
     if event.exit_reason:
         return with_event(report, event)
-    # A status gives the time in whole seconds.
+    # The period begins at the full second, because a status has no fractions of a second.
     for other in index.between(math.floor(report.at), report.at + 5, OperationFailed):
         if other.event.source not in ("scheduler", "status") or operation_key(other) != operation_key(report):
             continue
         if other.event.source == "scheduler" and other.at < report.at:
             continue  # that is about an earlier failure
+        # The other report also has the better result, unless this one comes from the node itself.
         result = event.result if event.source == "node" else other.event.result
         completed = with_event(report, replace(event, result=result, exit_reason=other.event.exit_reason))
-        if completed.event != event:
+        if completed.event != event:  # the other report has added something
             completed.supplement = other
             return completed
     return with_event(report, event)
 
 
 def has_failed_probe(index: RecordIndex, record: LogRecord) -> bool:
-    """Whether a probe of the record's resource has failed shortly before; it then counts as active there."""
+    """Whether a probe of the record's resource has failed shortly before the record.
+
+    Pacemaker then counts the resource as active on that node, although it may not run there.
+    """
     for failure in index.between(record.at - RECOVERY_SECONDS, record.at + 2, OperationFailed):
         if failure.event.operation == "probe" and resource_of(failure) == resource_of(record):
             return True

@@ -30,7 +30,10 @@ class FenceLinker:
         self._graph, self._tracker, self._nodes = graph, tracker, nodes
 
     def on_fencing(self, record: LogRecord) -> None:
-        """Add any message about a fencing. Only a decision, a request or a result can begin an incident."""
+        """Add a message about a fencing as a step to the incident of its cause.
+
+        A decision or request is also noted as an unfinished fencing of its target, under its client.
+        """
         target, at = self._nodes[node_of(record)], record.at
         match event := record.event:
             case events.FenceDecided():
@@ -38,72 +41,96 @@ class FenceLinker:
                 target.fence_requests[CLUSTER] = self._graph.add(record, link, is_trigger=True)
             case events.FenceRequested() if events.outside_program(event.client):
                 link = target.link_to_absence(at) or target.link_to_crash(at)
-                # A request from outside changes nothing until it succeeds, unless the node has failed.
-                target.fence_requests[event.client] = self._graph.add(record, link, is_trigger=bool(link))
+                # The cluster reacts to an outside request only when it succeeds, unless the node has failed.
+                has_target_failed = link is not None
+                step = self._graph.add(record, link, is_trigger=has_target_failed)
+                target.fence_requests[event.client] = step
             case events.FenceResult():
                 self._on_result(record, event)
             case events.FenceImpossible():
-                self._on_impossible(record, event.reason)
+                self._on_fencing_impossible(record, event.reason)
             case events.FenceDelayed():
                 self._on_delay(record, event)
             case events.FenceDeviceFailed() | events.FenceAbandoned():
                 self._on_failed_attempt(record)
             case events.FenceDeviceActed():
-                self._on_device_acted(record)
+                self._on_late_device_success(record)
 
     def _cause_of_decision(self, record: LogRecord, reason: str) -> CauseLink | None:
-        """Find why the scheduler wants to fence a node. The first of these rules that applies wins."""
-        target, dc, at = self._nodes[node_of(record)], self._nodes[record.host], record.at
+        """Link a DC's decision to fence a node to the step that has led to it; None if there is none.
+
+        reason: the scheduler's words for the decision. The first rule that applies wins.
+        """
+        target = self._nodes[node_of(record)]
+        dc = self._nodes[record.host]
+        at = record.at
+        # An operation has failed on the target.
         if "fail" in reason and (failure := if_recent(target.failure, at)):
             return CauseLink(failure, "resource")
-        if reason == events.UNSEEN and (fenced := if_recent(dc.fenced, at)):
-            return CauseLink(fenced, "membership")  # a fence loop: the DC has booted, and still sees no peer
-        if dc.is_cut_off:  # a DC on the losing side of a split wants to fence the other side
+        # A fence loop: the DC has booted after its own fencing, and still sees no peer.
+        if reason == events.UNSEEN and (fencing_of_dc := if_recent(dc.fenced, at)):
+            return CauseLink(fencing_of_dc, "membership")
+        # The DC is on the losing side of a split, and wants to fence the other side.
+        if dc.is_cut_off:
             return link_by("membership", dc.loss)
+        # The target is lost, shuts down, or is already being fenced.
         if link := target.link_to_absence(at):
             return link
+        # The other nodes have just lost or fenced this DC, whose own report of the split is missing.
         if link := link_by_time(dc.fenced or dc.loss, at, SAME_LOSS_SECONDS):
-            return link  # the other nodes have lost this DC, whose own report of that is missing
+            return link
+        # The target or the DC has only just rejoined.
         if former_loss := if_recent(target.former_loss or dc.former_loss, at, NOTICE_SECONDS):
-            return CauseLink(former_loss, "membership")  # one of the two has only just rejoined
+            return CauseLink(former_loss, "membership")
+        # The target, or a daemon on it, has crashed.
         if link := link_by_time(target.crash, at, NOTICE_SECONDS):
             return link
-        if _will_be_retried(target.fence_result) and (
-            attempt := if_recent(target.fence_result, at, SHUTDOWN_SECONDS)
-        ):
-            return CauseLink(attempt, "fencing")
+        # The scheduler retries a fencing that has failed.
+        last_result = if_recent(target.fence_result, at, SHUTDOWN_SECONDS)
+        if last_result and _will_be_retried(last_result):
+            return CauseLink(last_result, "fencing")
         # A fence race, in logs that lack the loss: the target has decided to fence this DC.
         rival_decision = dc.fence_requests.get(CLUSTER)
         if rival_decision and rival_decision.record.host == node_of(record):
             return link_by_time(rival_decision, at, NOTICE_SECONDS)
         return None
 
-    def _on_impossible(self, record: LogRecord, reason: str) -> None:
-        """Add a DC's finding that a node is unclean to its cause, unless that DC is on the losing side."""
-        if self._nodes[record.host].is_cut_off:
-            return
+    def _on_fencing_impossible(self, record: LogRecord, reason: str) -> None:
+        """Add a DC's report that it cannot fence an unclean node to the incident that made the node unclean.
+
+        reason: the scheduler's words for why the node is unclean.
+        """
+        dc = self._nodes[record.host]
+        if dc.is_cut_off:
+            return  # on the losing side of a split, its view of the other nodes is not reliable
         if link := self._cause_of_decision(record, reason):
             self._graph.add(record, link)
 
     def _on_delay(self, record: LogRecord, delay: events.FenceDelayed) -> None:
         """Add the delay of a fencing to the incident of its target."""
-        name = delay.target
-        if not name:  # up to Pacemaker 2.0.1, the message does not name it
+        target_name = delay.target
+        if not target_name:
+            # Up to Pacemaker 2.0.1, the message names no target. It is another node that awaits its fencing.
             possible_targets = [
-                other for other, node in self._nodes.items() if node.fence_requests and other != record.host
+                name for name, node in self._nodes.items() if node.fence_requests and name != record.host
             ]
             if len(possible_targets) != 1:
                 return  # the target is ambiguous
-            name = possible_targets[0]
-            record = with_event(record, events.FenceDelayed(name, delay.seconds))
-        target = self._nodes[name]
+            target_name = possible_targets[0]
+            record = with_event(record, events.FenceDelayed(target_name, delay.seconds))
+        target = self._nodes[target_name]
         if link := target.link_to_absence(record.at):
             step = self._graph.add(record, link)
             if not target.fence_requests:
-                target.fence_requests[CLUSTER] = step  # stands in for a decision that no log has
+                # No log has the scheduler's decision, so this step marks the fencing as unfinished.
+                target.fence_requests[CLUSTER] = step
 
     def _on_failed_attempt(self, record: LogRecord) -> None:
-        """Add a failed device, or the controller's giving up, to the target's fencing or unfencing."""
+        """Add a report that a fence device has failed, or that the controller has given up, to its incident.
+
+        That is the incident of the target's absence, else of its last fencing result, else of its failed
+        unfencing. Without any of these, the report is dropped.
+        """
         target, at = self._nodes[node_of(record)], record.at
         link = target.link_to_absence(at)
         if link is None:
@@ -113,35 +140,44 @@ class FenceLinker:
         if link:
             self._graph.add(record, link)
 
-    def _on_device_acted(self, record: LogRecord) -> None:
-        """Add a device's success after its fencing has timed out; the fencer does not stop the agent."""
+    def _on_late_device_success(self, record: LogRecord) -> None:
+        """Add a device's success that comes after its fencing was reported as failed, as after a timeout.
+
+        The fencer does not stop the agent, so the device can still take the node down.
+        """
         target, at = self._nodes[node_of(record)], record.at
-        if target.link_to_absence(at) or not _failed_result(target.fence_result):
+        if target.link_to_absence(at):
+            return  # the node's absence is already explained
+        if not _failed_result(target.fence_result):
             return
         if link := link_by_time(target.fence_result, at, NOTICE_SECONDS):
+            # Noted as a crash, so that the coming loss of the node is linked to this step.
             target.crash = self._graph.add(record, link)
 
     def _on_result(self, record: LogRecord, result: events.FenceResult) -> None:
         """Add the result of a fencing, which ends its request."""
         target = self._nodes[result.target]
+        # Pacemaker's own requests are all noted under the one client CLUSTER.
         client = result.client if events.outside_program(result.client) else CLUSTER
         request = target.fence_requests.pop(client, None)
         link = link_by("fencing", request) or self._cause_of_unrequested_result(result, record.at)
-        # Neither a further report of a fenced node nor a failed request from outside changes the cluster.
-        is_without_effect = target.fenced or (client != CLUSTER and result.error)
-        target.fence_result = self._graph.add(record, link, is_trigger=not is_without_effect)
+        # The cluster reacts neither to a further result for a fenced node nor to a failed outside request.
+        was_already_fenced = target.fenced is not None
+        is_failed_outside_request = client != CLUSTER and bool(result.error)
+        is_trigger = not (was_already_fenced or is_failed_outside_request)
+        target.fence_result = self._graph.add(record, link, is_trigger=is_trigger)
         if not result.error:
-            self._on_fenced(result.target, target.fence_result)
+            self._mark_fenced(result.target, target.fence_result)
 
     def _cause_of_unrequested_result(self, result: events.FenceResult, at: float) -> CauseLink | None:
         """Find the cause of a fencing whose request is not in the logs, or already has a result."""
         target = self._nodes[result.target]
-        # After the same client's earlier result, a failure can be a retry, but a success only a copy.
-        limit = NOTICE_SECONDS if result.error else COPY_SECONDS
-        if _has_client(target.fence_result, result.client) and (
-            earlier := if_recent(target.fence_result, at, limit)
-        ):
-            return CauseLink(earlier, "fencing")
+        # The result may repeat the same client's last one. A failure can be a retry, which takes a while.
+        # A success can only be another node's copy of the report, which comes at once.
+        max_seconds = NOTICE_SECONDS if result.error else COPY_SECONDS
+        last_result = if_recent(target.fence_result, at, max_seconds)
+        if last_result and _is_result_for_client(last_result, result.client):
+            return CauseLink(last_result, "fencing")
         if link := target.link_to_absence(at) or target.link_to_local_fault(at):
             return link
         # Only Pacemaker itself fences a node for an earlier loss or for a failed operation.
@@ -153,18 +189,23 @@ class FenceLinker:
         return link_by("fencing", self._result_under_other_name(result, at))
 
     def _result_under_other_name(self, result: events.FenceResult, at: float) -> IncidentStep | None:
-        """Find the same client's result for another spelling of the target, as with masked domains."""
+        """Find a copy of a fencing result that spells the target's name differently; None if there is none.
+
+        The copy has the same client and the same short host name. Names differ if a report masks the domain.
+        """
         for name, node in self._nodes.items():
             if short(name) != short(result.target):
                 continue
-            if if_recent(node.fence_result, at, COPY_SECONDS) and _has_client(
-                node.fence_result, result.client
-            ):
-                return node.fence_result
+            recent_result = if_recent(node.fence_result, at, COPY_SECONDS)
+            if _is_result_for_client(recent_result, result.client):
+                return recent_result
         return None
 
-    def _on_fenced(self, name: str, step: IncidentStep) -> None:
-        """Note that a node is off: its resources, its failures and its own fence decisions have ended."""
+    def _mark_fenced(self, name: str, step: IncidentStep) -> None:
+        """Note that a node was fenced: its resources, its failure and its own fence decisions have ended.
+
+        step: the successful result of the fencing.
+        """
         node = self._nodes[name]
         node.fenced = step
         node.is_running = False
@@ -174,14 +215,15 @@ class FenceLinker:
             other.drop_decision_of(name)
         self._tracker.node_died(name, step.at, step)
 
+        # The fencing decides a split: the nodes on the other side have won, and no longer count as lost.
         loss = node.loss_reports
         if loss and loss.kind == "split":
             for other_name in loss.affected:
-                if loss.has_reported_loss(other_name, name):  # it is on the other side, which has won
+                if loss.has_reported_loss(other_name, name):
                     self._nodes[other_name].loss = None
 
 
-def _has_client(step: IncidentStep | None, client: str) -> bool:
+def _is_result_for_client(step: IncidentStep | None, client: str) -> bool:
     """Whether the step is the result of a fencing that this client has asked for."""
     return step is not None and isinstance(step.event, events.FenceResult) and step.event.client == client
 

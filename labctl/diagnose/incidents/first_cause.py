@@ -46,14 +46,15 @@ class CauseReader:
     nodes_with_warnings: frozenset[str]
 
     def cause(self) -> LoggedCause:
-        """Name the cause, by the kind of the incident's first step."""
+        """Describe the incident's first cause, by the kind of event that it is."""
         origin = self.draft.origin
         record, event = origin.record, origin.event
         if origin.loss:
             return self._of_loss(origin.loss)
-        if type(event) in PLAIN_CODES:
-            plain = LoggedCause(PLAIN_CODES[type(event)], clause(record), node_of(record))
-            return self._of_corosync_stop() or plain
+        if orderly_stop := self._of_corosync_stop():
+            return orderly_stop
+        if type(event) in PLAIN_CODES:  # the event's own words are the whole cause
+            return LoggedCause(PLAIN_CODES[type(event)], clause(record), node_of(record))
         match event:
             case events.OperationFailed():
                 return self._of_failure(record, event)
@@ -71,7 +72,10 @@ class CauseReader:
         return cause_of_change(self.draft, self.index, self.devices, self.reasons)
 
     def _unless_explained(self, *questions: str) -> list[str]:
-        """Return the open questions, or none if a major reason with a known meaning answers them."""
+        """Return the open questions about the cause, or none if one of the logged reasons answers them.
+
+        A reason does so if its meaning is known, and it is not a minor one that healthy clusters log, too.
+        """
         for reason in self.reasons:
             code = reason.record.event.code
             if code not in UNKNOWN_ERRORS and not MEANINGS[code].is_minor:
@@ -81,7 +85,7 @@ class CauseReader:
     def _of_quorum_loss(self, record: LogRecord) -> LoggedCause:
         """Describe a loss of quorum that no loss of a node precedes."""
         question = Text("No leaving node was read for that time. Check the quorum device and expected_votes.")
-        # All members of a partition lose it together, and log that in any order.
+        # All members of a partition lose quorum together, so the cause names all that log it at this time.
         losses = [other for other in self.draft.of(events.QuorumLost) if other.at - record.at <= SKEW_SECONDS]
         nodes = sorted({other.host for other in losses})
         text = Text("{node} lost quorum", node=names(nodes))
@@ -90,12 +94,19 @@ class CauseReader:
     def _of_failed_unfencing(self, record: LogRecord) -> LoggedCause:
         """Describe a failed unfencing, with the device's last failure as proof."""
         node = node_of(record)
-        attempts = self.index.between(record.at - 60, record.at + 1, events.FenceDeviceFailed)
-        attempts = [other for other in attempts if other.event.action == "on" and other.event.target == node]
-        return LoggedCause("unfencing-failed", clause(record), node, proof=attempts[-1:])
+        device_failures = self.index.between(record.at - 60, record.at + 1, events.FenceDeviceFailed)
+        unfencing_failures = [
+            failure
+            for failure in device_failures
+            if failure.event.action == "on" and failure.event.target == node
+        ]
+        return LoggedCause("unfencing-failed", clause(record), node, proof=unfencing_failures[-1:])
 
     def _of_corosync_stop(self) -> LoggedCause | None:
-        """Describe a shutdown, if Pacemaker has lost corosync only because that was stopped in order."""
+        """Describe the cause as a shutdown, if Pacemaker lost corosync because corosync was stopped cleanly.
+
+        Any other cause gives None.
+        """
         record = self.draft.origin.record
         if not isinstance(record.event, events.CorosyncDisconnected):
             return None
@@ -117,30 +128,39 @@ class CauseReader:
 
     def _of_restart(self) -> LoggedCause:
         """Describe the restart of nodes whose loss or fencing no node has logged."""
-        nodes = sorted({record.host for record in self.draft.of(events.NodeStarted)})
-        text = Text("{node} restarted without a clean shutdown of the cluster software", node=names(nodes))
-        if missing := self.index.without_log(self.draft.origin.at):
-            question = Text("The log of {nodes} would tell whether it was a fencing.", nodes=names(missing))
-        elif len(nodes) > 1 and nodes == self.index.nodes:
+        restarted_nodes = sorted({record.host for record in self.draft.of(events.NodeStarted)})
+        text = Text(
+            "{node} restarted without a clean shutdown of the cluster software", node=names(restarted_nodes)
+        )
+        if nodes_without_log := self.index.without_log(self.draft.origin.at):
+            question = Text(
+                "The log of {nodes} would tell whether it was a fencing.", nodes=names(nodes_without_log)
+            )
+        elif len(restarted_nodes) > 1 and restarted_nodes == self.index.nodes:
             question = Text(
                 "No node outlived the others. That fits a power loss of all machines, or a restored snapshot"
                 " of them; the logs cannot tell these apart."
             )
         else:
             question = Text("No fencing was read. The console, crash dump or BMC would tell why.")
-        return LoggedCause("node-restarted", text, _single(nodes), unknown=self._unless_explained(question))
+        return LoggedCause(
+            "node-restarted", text, _single(restarted_nodes), unknown=self._unless_explained(question)
+        )
 
     def _of_loss(self, loss: NodeLoss) -> LoggedCause:
-        """Describe the loss of nodes, by its kind."""
+        """Describe the loss of nodes as a pause, split, isolation, shutdown, fencing or silence."""
         lost_nodes = names(loss.nodes)
-        node = _single(loss.affected)  # empty if several nodes are affected
+        only_affected_node = _single(loss.affected)  # empty if there are several
         lost_contact = Text("{node} lost contact with {nodes}", node=names(loss.observers), nodes=lost_nodes)
         if loss.pause:
             question = Text(
                 "Corosync cannot tell why: e.g. a paused or migrated virtual machine, swapping, or CPU load."
             )
             return LoggedCause(
-                "node-paused", clause(loss.pause), node, unknown=self._unless_explained(question)
+                "node-paused",
+                clause(loss.pause),
+                only_affected_node,
+                unknown=self._unless_explained(question),
             )
         if loss.kind == "split":
             return self._of_split(loss)
@@ -148,22 +168,25 @@ class CauseReader:
             question = Text(
                 "The logs of {nodes} would tell whether they failed or the network did.", nodes=lost_nodes
             )
-            return LoggedCause("isolated", lost_contact, node, unknown=[question])
-        if node:  # a node also leaves when its corosync is stopped in order
-            stops = self.index.between(loss.at - 30, loss.at + 2, events.CorosyncStopped, node)
+            return LoggedCause("isolated", lost_contact, only_affected_node, unknown=[question])
+        if only_affected_node:  # a single node may have left because its corosync was stopped cleanly
+            stops = self.index.between(loss.at - 30, loss.at + 2, events.CorosyncStopped, only_affected_node)
             if stops:
-                return LoggedCause("shutdown", clause(stops[0]), node, proof=stops[:1])
+                return LoggedCause("shutdown", clause(stops[0]), only_affected_node, proof=stops[:1])
         if cause := self._of_fencing_without_request(loss):
             return cause
         if loss.kind == "node-left":
             return self._of_leave(loss)
         questions = [self._question_about_silence(loss, name) for name in loss.nodes]
-        return LoggedCause("node-lost", lost_contact, node, unknown=self._unless_explained(*questions))
+        return LoggedCause(
+            "node-lost", lost_contact, only_affected_node, unknown=self._unless_explained(*questions)
+        )
 
     def _of_leave(self, loss: NodeLoss) -> LoggedCause:
-        """Describe a node's leaving for which no log reports a token timeout.
+        """Describe the cause when a node has left the cluster and no log reports a token timeout.
 
-        It still counts as lost if the scheduler's reason to fence it says that it left without a shutdown.
+        The code is "node-left". It is "node-lost" if the scheduler's reason to fence the node is VANISHED,
+        which means that the node has left without a shutdown.
         """
         lost_nodes, node = names(loss.nodes), _single(loss.affected)
         text = Text("{node} left the cluster", node=lost_nodes)
@@ -177,9 +200,9 @@ class CauseReader:
         return LoggedCause("node-left", text, node, unknown=[question])
 
     def _of_fencing_without_request(self, loss: NodeLoss) -> LoggedCause | None:
-        """Describe a fencing of the lost node as the cause of its loss; None if it was a reaction to that.
+        """Describe the lost node's fencing as the cause of the loss; None if the fencing is not the cause.
 
-        This applies only if no log has an earlier decision or request, which would show what came first.
+        This is for logs that have the result of the fencing, but no decision or request before it.
         """
         fencings = [record for record in self.draft.fencings if loss.nodes == [record.event.target]]
         if not fencings:
@@ -190,13 +213,13 @@ class CauseReader:
             *self.draft.of(events.FenceRequested),
         ]
         if any(request.at <= fencing.at for request in requests):
-            return None
+            return None  # the logs show what came first, so nothing needs to be inferred
         # The difference is negative if the result was logged before the loss.
         is_too_early_for_reaction = fencing.at - loss.at < MIN_FENCING_SECONDS
         if is_too_early_for_reaction:  # the fencing came first, so its client is the cause
             cause = _of_fencing(fencing)
         elif events.outside_program(fencing.event.client):
-            # A program outside Pacemaker may have caused the loss or reacted to it, so it is not blamed.
+            # A program outside Pacemaker may have caused the loss or reacted to it, so the cause is unknown.
             cause = _of_unexplained_fencing(fencing)
         else:
             return None  # Pacemaker's own fencing after a loss is the usual reaction
@@ -238,7 +261,8 @@ class CauseReader:
     def _of_split(self, loss: NodeLoss) -> LoggedCause:
         """Describe a network split, as seen from the node that has reported it first.
 
-        The cause names a node if only one has lost: by losing quorum, or else by being fenced first.
+        The losers of the split are the nodes that have lost quorum, or else the node that was fenced first.
+        The cause has a `node` only if there is exactly one loser.
         """
         observer = self.draft.origin.record.host
         far_side = [node for node in loss.nodes if loss.has_reported_loss(observer, node)]
@@ -261,7 +285,10 @@ def _single(nodes: Sequence[str]) -> str:
 
 
 def _of_fencing(record: LogRecord) -> LoggedCause:
-    """Describe a fence decision or result that nothing precedes, by its stated reason or its client."""
+    """Describe a fence decision or result with which an incident begins.
+
+    A decision is explained by the scheduler's stated reason, and a result by the program that asked for it.
+    """
     event, node = record.event, node_of(record)
     if isinstance(event, events.FenceDecided):
         if "was requested" in event.reason:

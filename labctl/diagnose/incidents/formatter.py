@@ -60,19 +60,25 @@ class IncidentFormatter:
         context: Sequence[ContextLine],
         verdict: SchedulerVerdict,
     ) -> Incident:
-        """Put an incident into words. context: the warnings at that time.  verdict: the scheduler's."""
+        """Put an incident into words.
+
+        reasons: the symptoms that may explain its steps.  context: the warnings that were logged at that
+        time.
+        verdict: what the scheduler says about it. A cause in the verdict replaces the one from the logs.
+        """
         zone = draft.origin.record.zone
         warnings = _without_reasons(context, reasons)
         logged_cause = self._logged_cause(draft, reasons, warnings)
         cause = verdict.cause or logged_cause
         is_intended = draft.is_restore or _is_orderly(draft, cause.code, reasons, verdict)
-        if is_intended and cause.code != "unknown":  # it needs no further explanation
+        if is_intended and cause.code != "unknown":  # an intended change with a known cause needs neither
             reasons, warnings = [], []
         message = with_reason(cause.message, draft, reasons)
         steps = listed_steps(draft, self.devices)
         consequences = [self._consequence(entry, zone) for entry in steps]
-        # If the scheduler has run, it says more than its log does.
-        obstacles = [] if verdict.findings or draft.is_intended else lasting_obstacles(draft, self.index)
+        # The scheduler's log is searched for why resources stayed down only if the verdict has no findings.
+        needs_logged_obstacles = not verdict.findings and not draft.is_intended
+        obstacles = lasting_obstacles(draft, self.index) if needs_logged_obstacles else []
         findings = [*verdict.findings, *map(_stayed_down, obstacles)]
         proof = [*logged_cause.proof, *obstacles, *last_agent_lines(draft, reasons, self.index)]
         advice = prevention(draft, cause.code, reasons, self.corosync, self.devices)
@@ -151,7 +157,10 @@ class IncidentFormatter:
     def _all_evidence(
         self, records: Sequence[LogRecord], reasons: Sequence[StepReason], warnings: Sequence[ContextLine]
     ) -> list[Evidence]:
-        """Quote the lines of the records, and then the warnings; each line once."""
+        """Quote the lines of the records, and then the warnings; each line once.
+
+        reasons: only used to mark the records of unproven reasons as mere context.
+        """
         unproven = {reason.record for reason in reasons if not reason.is_proven}
         by_line = {(record.file, record.line): record for record in records}
         evidence = [self._evidence(record, is_context=record in unproven) for record in by_line.values()]
@@ -175,7 +184,10 @@ class IncidentFormatter:
         return shlex.join(["labctl", "import", input_name]) if input_name else ""
 
     def fault(self, repeats: Sequence[LogRecord], rank: int) -> LoggedFault:
-        """Put a fault outside the incidents into words. repeats: all its records, oldest first."""
+        """Put a fault that belongs to no incident into words.
+
+        repeats: all its records, oldest first.  rank: 1 for the fault that would best explain the others.
+        """
         first, most_telling = repeats[0], _most_telling(repeats)
         return LoggedFault(
             time=stamp(first.at, first.zone),
@@ -205,15 +217,16 @@ class IncidentFormatter:
 def _is_orderly(
     draft: IncidentDraft, code: str, reasons: Sequence[StepReason], verdict: SchedulerVerdict
 ) -> bool:
-    """Whether an incident whose cause has this code is a stop, move or shutdown without any fault."""
+    """Whether an incident is a stop, move or shutdown without any fault. code: the code of its cause."""
     if draft.has_fault or verdict.is_reaction or code in UNPLANNED:
         return False
     losses = [step.loss for step in draft.steps if step.loss]
     if any(loss.kind != "node-left" for loss in losses):
-        return False
-    if code == "shutdown":  # also if only corosync has logged it
-        return True
-    return draft.is_intended and not reasons  # a symptom shows that nobody has asked for the change
+        return False  # a node has gone silent or was cut off, and has not left cleanly
+    if code == "shutdown":
+        return True  # `draft.is_intended` would miss a shutdown that only corosync has logged
+    # A reason is a logged symptom, such as lost connectivity. A change that has one was not requested.
+    return draft.is_intended and not reasons
 
 
 def _without_reasons(context: Sequence[ContextLine], reasons: Sequence[StepReason]) -> list[ContextLine]:
@@ -253,7 +266,11 @@ def _cited_records(
     steps: Sequence[ListedStep],
     reasons: Sequence[StepReason],
 ) -> list[LogRecord]:
-    """List the records that an incident's statements rest on: that of its cause, and then all by time."""
+    """List the records that an incident's statements rest on: that of its cause, and then all by time.
+
+    proof: the records that the caller has already found for the cause and the findings. The result may
+    contain a record several times.
+    """
     records = [*proof, draft.origin.record]
     losses = [step.loss for step in draft.steps if step.loss]
     for loss in losses[:MOST_PROVEN_LOSSES]:
@@ -267,6 +284,7 @@ def _cited_records(
     records += draft.of(events.SelfReset)
     if fence_failure := telling_fence_failure(draft):
         records.append(fence_failure)
+    # A supplement is another line from which a record has taken details.
     records += [record.supplement for record in records if record.supplement]
     return [draft.origin.record, *sorted(records, key=ORDER)]
 
@@ -280,7 +298,10 @@ def _most_telling(repeats: Sequence[LogRecord]) -> LogRecord:
 
 
 def _fault_message(record: LogRecord) -> str:
-    """Put a fault outside the incidents into words. A failed operation among them is an old one."""
+    """Put a fault that belongs to no incident into words.
+
+    A new failure of an operation always has an incident, so one without is shown as an old failure.
+    """
     event = record.event
     if not isinstance(event, events.OperationFailed):
         return clause(record)

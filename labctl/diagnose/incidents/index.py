@@ -30,7 +30,7 @@ def reports(record: LogRecord, kind: type[E]) -> TypeGuard[EventRecord[E]]:
 
 
 def with_event(record: LogRecord, event: E) -> EventRecord[E]:
-    """Copy a record, as the source of another event."""
+    """Copy a record, with another event in place of its own."""
     return EventRecord(
         event,
         record.at,
@@ -72,7 +72,11 @@ class RecordIndex:
     """The merged records by type and time. nodes: the cluster's members, including those without a log."""
 
     def __init__(self, logs: MergedLogs, nodes: Iterable[str]) -> None:
-        """Index the records. nodes: the configured members; without any, those that have joined count."""
+        """Index the records by the types of their events, and list the cluster's members.
+
+        nodes: the configured members. If there are none, the nodes that the logs show joining are used
+        instead. Every host that has logged a cluster message is a member, too.
+        """
         self.logs = logs
         self._by_type: dict[type, list[EventRecord[Any]]] = {}
         self._cluster_writers: set[str] = set()

@@ -45,20 +45,24 @@ class SchedulerInputs:
     """The scheduler's inputs. Their numbers are reused, so each must have the time of its transition."""
 
     def __init__(self, files: ClusterFiles) -> None:
-        self._files, self._load = files, files.load
+        self._files = files
+        self._has_scheduler_failed = False
         self._header = cache(self._read_header)
         self._last_opened: dict[str, SavedCluster] = {}  # at most one, by its name
         self.has_zone = True
         self.notes: list[str] = []
 
     def _read_header(self, host: str, path: str) -> tuple[str, float | None]:
-        """Read an input's name in the report, and its time. They are empty and None if it is missing."""
+        """Read a scheduler input's name in the report, and the Unix time at which the scheduler ran on it.
+
+        The result is ("", None) if the input is missing. The time alone is None if the input states none.
+        """
         named_input = self._files.read_input(host, path) if path else None
         if named_input is None:
             return "", None
         name, cib = named_input
-        executed = cib.get("execution-date", "")
-        return name, float(executed) if re.fullmatch("[0-9]{1,11}", executed) else None
+        execution_date = cib.get("execution-date", "")
+        return name, float(execution_date) if re.fullmatch("[0-9]{1,11}", execution_date) else None
 
     def time(self, host: str, path: str) -> float | None:
         """Return when the scheduler ran on a node's input, in UTC; None if that is unknown."""
@@ -66,17 +70,22 @@ class SchedulerInputs:
         return executed
 
     def name(self, plan: LoggedPlan) -> str:
-        """Return the name of a plan's input in the report; empty if it is missing or of another time."""
+        """Return the name of a plan's input in the report; empty if the report does not have that input.
+
+        Pacemaker reuses the file names, so the file counts only if its time fits that of the plan.
+        """
         if plan.saved is None:
             return ""
-        name, executed = self._header(plan.host, plan.saved.event.path)
-        if executed is None or not self.has_zone:
-            return ""
-        return name if -10 <= plan.written - executed <= SAME_INPUT_SECONDS else ""
+        name, executed_at = self._header(plan.host, plan.saved.event.path)
+        if executed_at is None or not self.has_zone:
+            return ""  # the two times cannot be compared
+        is_of_this_plan = -10 <= plan.written - executed_at <= SAME_INPUT_SECONDS
+        return name if is_of_this_plan else ""
 
     def _open(self, plan: LoggedPlan) -> SavedCluster | None:
         """Load a plan's input for the scheduler; None if the input or the scheduler is not available."""
-        if self._load is None or plan.saved is None:
+        load = self._files.load  # None if there is no scheduler to run
+        if load is None or self._has_scheduler_failed or plan.saved is None:
             return None
         name = self.name(plan)
         if not name:
@@ -86,13 +95,17 @@ class SchedulerInputs:
             if named_input is None:
                 return None
             _, cib = named_input
-            saved = self._load(cib, name)
-            self._last_opened = {name: saved}
+            saved = load(cib, name)
+            self._last_opened = {name: saved}  # only the last input is cached
             self.notes += [note for note in saved.notes if note not in self.notes]
         return self._last_opened[name]
 
     def verdict(self, draft: IncidentDraft) -> SchedulerVerdict:
-        """Ask the scheduler about an incident. If it cannot run, that becomes a note, and no error."""
+        """Ask the scheduler about an incident.
+
+        A rejected input becomes a finding of the verdict. If the scheduler cannot run at all, the verdict is
+        empty, and the error is added to `notes`.
+        """
         try:
             return confirm(draft, self._open)
         except Cancelled:
@@ -100,7 +113,7 @@ class SchedulerInputs:
         except BadFile as error:
             return SchedulerVerdict(findings=[error.message])
         except LabError as error:
-            self._load = None  # it would fail again
+            self._has_scheduler_failed = True  # so that _open() does not try it for further incidents
             self.notes.append(
                 Text("The scheduler could not confirm the causes: {error}", error=error.message)
             )

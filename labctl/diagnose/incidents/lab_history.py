@@ -14,27 +14,35 @@ UNDETECTED_SECONDS = 70.0  # longer than the usual monitor intervals
 
 
 def apply_history(drafts: Sequence[IncidentDraft], history: FaultHistory) -> None:
-    """drafts: oldest first."""
-    previous = -math.inf
+    """Give each incident the time at which labctl injected its fault, and correct its outages.
+
+    drafts: the incidents, oldest first.  history: the lab's injected faults and measured outages.
+    """
+    previous_noticed_at = -math.inf
     for draft in drafts:
-        noticed = draft.origin.since
+        noticed_at = draft.origin.since
         if not draft.is_intended:
-            draft.fault_at = _fault_time(history, max(previous, noticed - UNDETECTED_SECONDS), noticed)
-            previous = noticed
+            # The fault precedes its first sign in the logs, but follows that of the previous incident.
+            earliest = max(previous_noticed_at, noticed_at - UNDETECTED_SECONDS)
+            draft.fault_at = _fault_time(history, earliest, noticed_at)
+            previous_noticed_at = noticed_at
         _apply_lab_times(draft.outages, draft.fault_at, history.outages)
 
 
 def mark_restores(drafts: Sequence[IncidentDraft], nodes: Sequence[str]) -> None:
-    """In a lab, a restart of all nodes that no fault has caused is a restore, as at an exercise's start."""
+    """Mark the incidents of a lab that are only the restore of a snapshot, as at an exercise's start.
+
+    A restore shows in the logs as a restart of all nodes without an injected fault or a failure.
+    """
     for draft in drafts:
         restarted = {record.host for record in draft.of(NodeStarted)}
         has_failure = draft.is_unrecovered or any(isinstance(step.event, FAULTS) for step in draft.steps)
-        is_restart = isinstance(draft.origin.event, NodeStarted) and restarted == set(nodes)
-        draft.is_restore = is_restart and draft.fault_at is None and not has_failure
+        is_restart_of_all_nodes = isinstance(draft.origin.event, NodeStarted) and restarted == set(nodes)
+        draft.is_restore = is_restart_of_all_nodes and draft.fault_at is None and not has_failure
 
 
 def _fault_time(history: FaultHistory, begin: float, end: float) -> float | None:
-    """The time of the last fault in this period that was not healed in it."""
+    """Find the time of the last fault in this period that was not healed in it; None if there is none."""
     events = [event for event in history.events if begin < event.at <= end]
     healed = {event.about for event in events if event.kind == "healed"}
     return max(
@@ -50,14 +58,15 @@ def _apply_lab_times(
     The logs begin an outage when the cluster notices it, which is some seconds after the fault.
     """
     for outage in outages:
-        if measured := _measurement(outage, measurements):
+        if measured := _overlapping_measurement(outage, measurements):
             outage.start, outage.end = measured.begin, measured.end
             outage.is_exact = outage.is_timed = outage.is_measured = True
-        elif fault_at is not None and _is_first(outage, outages):
+        elif fault_at is not None and _is_first_outage(outage, outages):
             outage.start, outage.is_timed = fault_at, True
 
 
-def _measurement(outage: Outage, measurements: Sequence[MeasuredOutage]) -> MeasuredOutage | None:
+def _overlapping_measurement(outage: Outage, measurements: Sequence[MeasuredOutage]) -> MeasuredOutage | None:
+    """Find the measured outage of the same resource that overlaps an outage from the logs, if any."""
     end = outage.start if outage.end is None else outage.end
     for measured in measurements:
         if measured.resource == outage.resource and measured.overlaps(outage.start, end):
@@ -65,8 +74,11 @@ def _measurement(outage: Outage, measurements: Sequence[MeasuredOutage]) -> Meas
     return None
 
 
-def _is_first(outage: Outage, outages: Sequence[Outage]) -> bool:
-    """A resource that has recovered can go down again, e.g. to return to its node."""
+def _is_first_outage(outage: Outage, outages: Sequence[Outage]) -> bool:
+    """Whether no other outage of the same resource has ended before this one began.
+
+    A resource that has recovered can go down again, e.g. to return to its node.
+    """
     return not any(
         other.resource == outage.resource and other.end is not None and other.end <= outage.start
         for other in outages

@@ -30,7 +30,11 @@ def find_incidents(
     devices: Collection[str],
     clones: Collection[str],
 ) -> list[IncidentDraft]:
-    """Link the logs' occurrences into incidents, oldest first. ids: the nodes' names by corosync's id."""
+    """Link the logs' occurrences into incidents, oldest first.
+
+    ids: the nodes' names by corosync's id.  devices: the fence devices.  clones: the primitives that are
+    known to be cloned; the logs may show more.
+    """
     all_clones = set(clones)
     for record in index.all(events.ActionPlanned):
         if ":" in record.event.instance:  # only a clone's instances have numbers
@@ -39,7 +43,7 @@ def find_incidents(
     for occurrence in _occurrences(index, ids):
         linker.add(occurrence)
     incidents = linker.finish()
-    return [draft for draft in incidents if _matters(draft) or _is_unfinished_change(draft, index)]
+    return [draft for draft in incidents if _is_worth_reporting(draft) or _is_unfinished_change(draft, index)]
 
 
 class _Linker:
@@ -54,7 +58,7 @@ class _Linker:
         self._resources = ResourceLinker(self._graph, tracker, index, conditions, devices)
 
     def add(self, occurrence: Occurrence) -> None:
-        """Link the next occurrence."""
+        """Pass the next occurrence to the linker for its kind: that of nodes, of resources or of fencing."""
         if isinstance(occurrence, NodeLoss):
             self._nodes.on_loss(occurrence)
         elif isinstance(occurrence, LoggedPlan):
@@ -62,7 +66,7 @@ class _Linker:
         elif reports(occurrence, events.OperationFailed):
             self._resources.on_failure(occurrence)
         elif reports(occurrence, events.OperationSucceeded):
-            if occurrence.event.operation == "start":
+            if occurrence.event.operation == "start":  # it also shows that its node is in the cluster
                 self._nodes.on_resource_start(occurrence)
             self._resources.on_success(occurrence)
         elif reports(occurrence, events.StatusRunning):
@@ -76,7 +80,7 @@ class _Linker:
         return self._graph.incidents
 
     def _add_other_record(self, record: LogRecord) -> None:
-        """Link a record about nodes, fencing or the DC. Other events are no steps."""
+        """Pass a record about nodes, fencing or the DC to the linker for its kind. Ignore any other."""
         match record.event:
             case events.ControllerIdle():
                 self._resources.on_idle(record)
@@ -102,10 +106,14 @@ class _Linker:
 
 
 def _occurrences(index: RecordIndex, ids: Mapping[int, str]) -> list[Occurrence]:
-    """List what has happened, in order: each failure, loss and plan once, and all other records."""
-    changes = membership_changes(index, ids)
-    occurrences: list[Occurrence] = [*find_failures(index), *find_losses(index, changes)]
-    occurrences += [record for record in changes if reports(record, events.PeerJoined)]
+    """List what has happened, in the order of the logs. ids: the nodes' names by corosync's id.
+
+    The many records of one failure, loss of nodes or plan are combined into one occurrence. Any other record
+    is an occurrence by itself.
+    """
+    joins_and_losses = membership_changes(index, ids)
+    occurrences: list[Occurrence] = [*find_failures(index), *find_losses(index, joins_and_losses)]
+    occurrences += [record for record in joins_and_losses if reports(record, events.PeerJoined)]
     occurrences += [record for record in index.logs.records if not isinstance(record.event, COMBINED)]
     occurrences += find_plans(index)
     return with_plans_before_stops(sorted(occurrences, key=ORDER))
@@ -113,13 +121,13 @@ def _occurrences(index: RecordIndex, ids: Mapping[int, str]) -> list[Occurrence]
 
 def _is_unfinished_change(draft: IncidentDraft, index: RecordIndex) -> bool:
     """Whether a stop or move was planned, and the logs end before they could show its effects."""
-    idle = index.all(events.ControllerIdle)
-    is_complete = idle and idle[-1].at >= draft.origin.at
+    idle_reports = index.all(events.ControllerIdle)
+    is_complete = bool(idle_reports) and idle_reports[-1].at >= draft.origin.at
     return not is_complete and any(plan.disruptions for plan in draft.plans)
 
 
-def _matters(draft: IncidentDraft) -> bool:
-    """Whether a draft is an incident. A shutdown or another change that touches no service is none."""
+def _is_worth_reporting(draft: IncidentDraft) -> bool:
+    """Whether an incident has a fault or an outage, or has stopped or demoted a resource."""
     if not draft.is_faultless_change or draft.outages:
         return True
     return any(record.event.operation in ("stop", "demote") for record in draft.of(events.OperationSucceeded))

@@ -40,7 +40,8 @@ def live_files(
 ) -> ClusterFiles:
     """Describe a running cluster's files; its scheduler inputs are fetched when they are needed.
 
-    nodes: those that respond, by their names in the cluster.  scheduler: the node that runs it.
+    nodes: those that respond, by their names in the cluster.  scheduler: the node on which to run the
+    scheduler; None for an answer from the logs alone.
     """
 
     def read_input(host: str, path: str) -> NamedInput | None:
@@ -56,10 +57,11 @@ def live_files(
         return None if root is None else (f"{host}:{path}", root)
 
     if scheduler is None:
-        return ClusterFiles(logs, read_input, None, cib, is_live=True)
+        return ClusterFiles(logs, read_input, load=None, cib=cib, is_live=True)
 
     def load(root: ET.Element, name: str) -> SavedCluster:
-        """Prepare an input for the cluster's own scheduler, which accepts any of its feature sets."""
-        return SavedCluster(root, name, scheduler, (sys.maxsize,))
+        """Run the cluster's own scheduler on an input."""
+        # The same Pacemaker has written the input, so no feature set counts as too new.
+        return SavedCluster(root, name, scheduler, feature_set=(sys.maxsize,))
 
     return ClusterFiles(logs, read_input, load, cib, is_live=True)

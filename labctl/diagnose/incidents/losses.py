@@ -66,31 +66,38 @@ class NodeLoss:
 
 
 def find_losses(index: RecordIndex, changes: list[LogRecord]) -> list[NodeLoss]:
-    """Combine the reports of lost nodes into losses, and classify these. changes: of membership_changes()."""
+    """Combine the nodes' reports of lost peers into losses, and decide the kind of each loss.
+
+    changes: all PeerLost and PeerJoined records, oldest first.
+    """
     sightings = [record for record in changes if reports(record, PeerLost)]
     losses: list[NodeLoss] = []
-    for batch in _batches(sightings):
-        for loss in reversed(losses[-MOST_RECENT:]):
-            if _is_same_loss(index, loss, batch):
-                loss.sightings += batch
-                break
-        else:
+    for batch in _batches(sightings):  # a batch has the peers that one node has lost at once
+        newest_first = reversed(losses[-MOST_RECENT:])
+        same_loss = next((loss for loss in newest_first if _is_same_loss(index, loss, batch)), None)
+        if same_loss is None:
             losses.append(NodeLoss(batch))
+        else:
+            same_loss.sightings += batch
     for loss in losses:
         _classify(index, loss)
     return losses
 
 
 def _batches(sightings: LossReports) -> list[LossReports]:
-    """Group the reports by the nodes that one observer has lost at once, with one report for each node."""
+    """Group the reports of lost nodes into batches: each has the nodes that one host has lost at once.
+
+    Corosync and Pacemaker both report a lost node, but a batch keeps only the first report.
+    """
     batches: list[LossReports] = []
-    latest: dict[str, LossReports] = {}
+    latest_batch_by_host: dict[str, LossReports] = {}
     for record in sightings:
         if record.event.node == record.host:
             continue  # a node's report of its own leaving observes no other node
-        batch = latest.get(record.host)
+        batch = latest_batch_by_host.get(record.host)
         if batch is None or record.at - batch[0].at > SAME_RING_SECONDS:
-            batch = latest[record.host] = []
+            batch = []
+            latest_batch_by_host[record.host] = batch
             batches.append(batch)
         if all(record.event.node != other.event.node for other in batch):
             batch.append(record)
@@ -98,11 +105,14 @@ def _batches(sightings: LossReports) -> list[LossReports]:
 
 
 def _is_same_loss(index: RecordIndex, loss: NodeLoss, batch: LossReports) -> bool:
-    """Whether one observer's later reports of lost nodes (`batch`) describe this same loss.
+    """Whether one observer's later reports of lost nodes (`batch`) describe a loss that is already known.
 
-    They may name the same nodes, or be the view of the other side, which can come much later.
+    They do if they have its corosync ring id, if they name one of its nodes soon afterwards, or if they are
+    the view of the other side. That view can come much later, as after a pause.
     """
-    observer, at, ring = batch[0].host, batch[0].at, batch[0].event.ring
+    observer = batch[0].host
+    at = batch[0].at
+    ring = batch[0].event.ring
     if at - loss.at > LONGEST_PAUSE_SECONDS:
         return False
     if index.between(loss.at, at, events.CorosyncStarted, observer):
@@ -119,16 +129,18 @@ def _is_same_loss(index: RecordIndex, loss: NodeLoss, batch: LossReports) -> boo
     if names_same_node and at - loss.at <= QUORUM_SECONDS:
         return rejoined.isdisjoint(lost)
 
-    # Otherwise it must be the first report of a lost node, which has lost its observers in turn.
+    # The other side's view: the observer is itself a lost node, and now reports the nodes that have lost it.
+    # A node that is only known by its id (UNNAMED) is assumed to be one of those.
     is_other_side = observer in loss.nodes and observer not in loss.observers
     is_mutual = any(loss.has_reported_loss(node, observer) or node.startswith(UNNAMED) for node in lost)
     return is_other_side and is_mutual and rejoined.isdisjoint(loss.observers)
 
 
 def _first_lost_tokens(index: RecordIndex, hosts: list[str], at: float) -> list[LogRecord]:
-    """Find each host's first report of a lost token, in the membership that ends at this time."""
+    """Find each host's first report of a lost token since its last change of membership before this time."""
     tokens: list[LogRecord] = []
     for host in hosts:
+        # Move the start of the period forward to the host's last change of membership, if it has had one.
         membership_start = at - DETECTION_SECONDS
         for kind in (events.RingFormed, events.CorosyncStarted, PeerLost):
             changes = index.between(membership_start, at - SAME_RING_SECONDS, kind, host)
@@ -139,21 +151,24 @@ def _first_lost_tokens(index: RecordIndex, hosts: list[str], at: float) -> list[
 
 
 def _classify(index: RecordIndex, loss: NodeLoss) -> None:
-    """Set the kind of a loss, its start, its proof and the affected nodes."""
-    at, nodes, observers = loss.at, loss.nodes, loss.observers
-    tokens = sorted(_first_lost_tokens(index, observers, at), key=ORDER)
-    unannounced = index.between(at - 1, at + SAME_RING_SECONDS, events.LeaveMessageMissed)
-    loss.since = tokens[0].at if tokens else at
-    loss.proof = [*tokens[:1], *unannounced[:1]]
-    loss.affected = nodes
+    """Set the kind of a loss, its start, its proof and the affected nodes.
 
-    has_timed_out = bool(loss.proof)
+    The kind remains the default, "node-lost", if none of the more specific ones applies.
+    """
+    at, lost_nodes, observers = loss.at, loss.nodes, loss.observers
+    lost_tokens = sorted(_first_lost_tokens(index, observers, at), key=ORDER)
+    missed_leaves = index.between(at - 1, at + SAME_RING_SECONDS, events.LeaveMessageMissed)
+    loss.since = lost_tokens[0].at if lost_tokens else at
+    loss.proof = [*lost_tokens[:1], *missed_leaves[:1]]
+    loss.affected = lost_nodes
+
+    has_timed_out = bool(lost_tokens or missed_leaves)
     pause = _longest_pause(index, loss) if has_timed_out else None
     # A lost node that has missed the token itself was still running.
-    with_log = [node for node in nodes if index.has_cluster_log(node, at)]
-    signs_of_life = _first_lost_tokens(index, with_log, at + SAME_RING_SECONDS)
-    were_all_running = bool(with_log) and len(signs_of_life) == len(with_log)
-    is_mutual = not set(nodes).isdisjoint(observers)
+    lost_with_log = [node for node in lost_nodes if index.has_cluster_log(node, at)]
+    signs_of_life = _first_lost_tokens(index, lost_with_log, at + SAME_RING_SECONDS)
+    were_all_running = bool(lost_with_log) and len(signs_of_life) == len(lost_with_log)
+    is_mutual = not set(lost_nodes).isdisjoint(observers)  # a lost node has also reported a loss
     inquorate = {record.host for record in index.between(at - 1, at + QUORUM_SECONDS, events.QuorumLost)}
 
     if pause:
@@ -164,10 +179,10 @@ def _classify(index: RecordIndex, loss: NodeLoss) -> None:
     elif is_mutual or were_all_running:
         loss.kind = "split"
         loss.proof = list(dict.fromkeys([*loss.proof, *signs_of_life]))
-        loss.affected = _losing_side(nodes, observers, inquorate)
+        loss.affected = _losing_side(lost_nodes, observers, inquorate)
     elif not has_timed_out:
         loss.kind = "node-left"
-    elif not with_log and len(nodes) > 1 and inquorate.issuperset(observers):
+    elif not lost_with_log and len(lost_nodes) > 1 and inquorate.issuperset(observers):
         # Only the side without quorum has logs, and it has lost several nodes at once: it was cut off.
         loss.kind = "isolated"
         loss.affected = observers
@@ -178,18 +193,22 @@ def _longest_pause(index: RecordIndex, loss: NodeLoss) -> EventRecord[CorosyncPa
     involved = {*loss.nodes, *loss.observers}
     pauses = []
     for pause in index.between(loss.since - 2, loss.at + LONGEST_PAUSE_SECONDS, CorosyncPaused):
-        began = pause.at - pause.event.seconds
+        began = pause.at - pause.event.seconds  # corosync logs a pause at its end
         if pause.host in involved and began <= loss.since - 0.5:
             pauses.append(pause)
     return max(pauses, key=lambda pause: pause.event.seconds, default=None)
 
 
 def _losing_side(lost: list[str], observers: list[str], inquorate: set[str]) -> list[str]:
-    """List the nodes that a split has put out of the cluster; all of them if the logs show no loser."""
+    """List the nodes that a split has put out of the cluster; all of them if the logs show no loser.
+
+    lost: the nodes that were reported as lost.  observers: the nodes that have reported that.
+    inquorate: the nodes that have logged a loss of quorum.
+    """
     both_sides = {*lost, *observers}
     if without_quorum := inquorate & both_sides:
         return sorted(without_quorum)
-    # The smaller side may be fenced before it logs a membership.
+    # A smaller side that has reported nothing has lost: it may have been fenced before it could log.
     if set(lost).isdisjoint(observers) and len(lost) < len(observers):
         return lost
     return sorted(both_sides)

@@ -36,19 +36,26 @@ class PasswordMask:
         self._masked = lru_cache(maxsize=4096)(self._without_passwords)
 
     def __call__(self, text: str) -> str:
-        """Mask a text. Of a message, only the values are changed, so that it stays translatable."""
+        """Remove the passwords from a text.
+
+        A Text keeps its template, and only its values are masked, so that it can still be translated.
+        """
         if isinstance(text, Joined):
             return Joined(text.between, [self(part) for part in text.parts], text.end)
-        if type(text) is Text:
-            values = {name: self(value) for name, value in text.values.items() if isinstance(value, str)}
-            is_unchanged = all(value is text.values[name] for name, value in values.items())
-            return text if is_unchanged else text.with_values(**values)
+        if type(text) is Text:  # its other subclasses have no template, and are masked like plain strings
+            masked_values = {
+                name: self(value) for name, value in text.values.items() if isinstance(value, str)
+            }
+            is_unchanged = all(value is text.values[name] for name, value in masked_values.items())
+            return text if is_unchanged else text.with_values(**masked_values)
         masked = self._masked(text)
         return text if masked == text else masked  # an unchanged text keeps its type
 
     def _without_passwords(self, text: str) -> str:
         """Replace each password in a plain string by REMOVED."""
-        masked = self._without_configured(UNCLOSED.sub(rf"\g<1>{REMOVED}", text))
+        replacement = rf"\g<1>{REMOVED}"  # each pattern's first group is the text before the password
+        masked = UNCLOSED.sub(replacement, text)
+        masked = self._without_configured(masked)
         for pattern in IN_LOGS:
-            masked = pattern.sub(rf"\g<1>{REMOVED}", masked)
+            masked = pattern.sub(replacement, masked)
         return masked

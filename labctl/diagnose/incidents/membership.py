@@ -27,6 +27,7 @@ def membership_changes(index: RecordIndex, configured: Mapping[int, str]) -> lis
 
     configured: the names of node ids in the CIB or corosync.conf.
     """
+    # Corosync logs only node ids. The two calls add to `names` those that can be inferred from the logs.
     names = _names_from_pacemaker(index) | dict(configured)
     _name_ids_by_log_hosts(index, names)
     _name_ids_by_fence_targets(index, names)
@@ -46,7 +47,13 @@ def _node_names(
     kind: type[NodeEvent],
     names: Mapping[int, str],
 ) -> list[str]:
-    """Name the ids that have left or joined a ring. An unknown one is omitted if Pacemaker names it."""
+    """Translate the ids of the nodes that have left or joined a corosync ring into names.
+
+    kind: PeerLost if they have left, PeerJoined if they have joined.  names: the known names, by id.
+
+    An id without a known name becomes "node ID". It is omitted if Pacemaker has logged the same change,
+    because Pacemaker's record already has the real name.
+    """
     nodes = []
     for node_id in ids:
         if node_id in names:
@@ -77,17 +84,18 @@ def _names_from_pacemaker(index: RecordIndex) -> dict[int, str]:
 
     for ring in index.all(RingFormed):
         learn(ring, ring.event.left, PeerLost)
-        # A node that starts sees itself join, and Pacemaker then lists all members.
-        is_starting = index.between(ring.at - 30, ring.at, CorosyncStarted, ring.host)
+        # On a node that starts, Pacemaker reports all members as joined, so its names do not match the ids.
+        is_starting = bool(index.between(ring.at - 30, ring.at, CorosyncStarted, ring.host))
         if not is_starting:
             learn(ring, ring.event.joined, PeerJoined)
     return names
 
 
 def _name_ids_by_fence_targets(index: RecordIndex, names: dict[int, str]) -> None:
-    """Name a lost id after the only unknown node that was to be fenced at that time.
+    """Add to `names` (by node id) the lost nodes that can be recognised by their fencing.
 
-    An excerpt may lack the controller's report of a loss, but have a part of the fencing.
+    If exactly one id without a name leaves a ring, and exactly one node without an id is to be fenced at that
+    time, they are the same node. This helps with excerpts that lack Pacemaker's report of the loss.
     """
     for ring in index.all(RingFormed):
         unnamed_ids = set(ring.event.left) - names.keys()
@@ -105,7 +113,8 @@ def _name_ids_by_fence_targets(index: RecordIndex, names: dict[int, str]) -> Non
 def _name_ids_by_log_hosts(index: RecordIndex, names: dict[int, str]) -> None:
     """Add to `names` the node id of each host that has written a log, if only one id can be that host's."""
     possible_ids = _possible_ids(index)
-    for _ in possible_ids:  # each result may settle another host in the next round
+    # Naming one id can leave a single id for another host, so there are as many rounds as hosts.
+    for _round in range(len(possible_ids)):
         for host, ids in possible_ids.items():
             unnamed_ids = ids - names.keys()
             if host and host not in names.values() and len(unnamed_ids) == 1:
@@ -113,7 +122,10 @@ def _name_ids_by_log_hosts(index: RecordIndex, names: dict[int, str]) -> None:
 
 
 def _possible_ids(index: RecordIndex) -> dict[str, set[int]]:
-    """Narrow down each writer's id: it is in each of its lists of members, and never among its losses."""
+    """Find, for each host that logs corosync's members, the node ids that can be its own.
+
+    A host's own id is in every list of members that it logs, and never among the ids that it sees leave.
+    """
     possible_ids: dict[str, set[int]] = {}
     for members in index.all(MembersListed):
         ids = set(members.event.ids)

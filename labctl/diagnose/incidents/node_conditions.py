@@ -65,7 +65,10 @@ class NodeConditions:
         return self.link_to_fence_request(at) or link_by("fencing", if_recent(self.fenced, at))
 
     def link_to_fence_request(self, at: float) -> CauseLink | None:
-        """Link to the first request to fence the node that may still be in progress."""
+        """Link to the first request to fence the node that may still be in progress.
+
+        A decision of the scheduler (the client CLUSTER) lasts longer than another program's request.
+        """
         for client, step in self.fence_requests.items():
             limit = STALE_SECONDS if client == CLUSTER else REQUEST_SECONDS
             if if_recent(step, at, limit):
@@ -109,18 +112,23 @@ class NodeConditions:
 
     @property
     def has_left_in_order(self) -> bool:
-        """Whether it is out of the cluster only because it was told to shut down."""
+        """Whether the node is out of the cluster only because it was told to shut down."""
         if self.loss is None or self.loss.link is None or self.fenced:
             return False
-        has_announced_leave = self.loss.loss is not None and self.loss.loss.kind == "node-left"
-        return has_announced_leave and self.loss.link.cause is self.shutdown
+        reports = self.loss_reports
+        has_announced_leave = reports is not None and reports.kind == "node-left"
+        is_caused_by_shutdown = self.loss.link.cause is self.shutdown
+        return has_announced_leave and is_caused_by_shutdown
 
     @property
     def is_cut_off(self) -> bool:
-        """Whether it is on the losing side, whose view of the other nodes is not reliable."""
+        """Whether the node is on the losing side of a split, whose view of the others is not reliable."""
         loss = self.loss_reports
-        # That side has "lost" nodes that are still in the cluster.
-        return loss is not None and not set(loss.nodes).issubset(loss.affected)
+        if loss is None:
+            return False
+        # `affected` are the nodes that are really out. Only the losing side reports any others as lost.
+        wrongly_reported = set(loss.nodes) - set(loss.affected)
+        return bool(wrongly_reported)
 
     def drop_decision_of(self, dc: str) -> None:
         """Forget the cluster's unfinished fencing of this node, if that DC has decided it."""

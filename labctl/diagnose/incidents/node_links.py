@@ -38,9 +38,12 @@ class NodeLinker:
         self._last_restart: IncidentStep | None = None
 
     def on_loss(self, loss: NodeLoss) -> None:
-        """Add the loss of nodes. Their resources end with it, unless it is a partition or a shutdown."""
+        """Add the loss of nodes as a step, and tell the outage tracker about these nodes.
+
+        Their resources end with the loss, except after a clean shutdown or in a network partition.
+        """
         if loss.kind == "node-left":
-            self._add_simultaneous_shutdowns(loss)
+            self._add_simultaneous_shutdowns(loss)  # first, so that the loss can be linked to them
         link = self._cause_of_loss(loss)
         # An orderly leave is the end of a known shutdown or fault, and no new event to react to.
         is_orderly = loss.kind == "node-left" and link is not None
@@ -56,9 +59,9 @@ class NodeLinker:
                 self._tracker.node_died(name, loss.since, step)
 
     def _add_simultaneous_shutdowns(self, loss: NodeLoss) -> None:
-        """Add the requests to shut down that are only sorted after their node's leaving.
+        """Add the lost nodes' shutdown requests that the merged logs show just after the loss.
 
-        An idle node stops within a second, and corosync's log has no fractions of a second.
+        They really came first: an idle node stops within a second, and corosync's log has only whole seconds.
         """
         for request in self._index.between(loss.at, loss.at + SKEW_SECONDS, events.ShutdownRequested):
             if node_of(request) in loss.affected:
@@ -70,8 +73,8 @@ class NodeLinker:
             for name in loss.affected:
                 if link := _reason_to_leave(self._nodes[name], loss):
                     return link
+        # The loss of quorum can be logged just before the loss of nodes. Both belong to one incident.
         if self._last_loss and isinstance(self._last_loss.event, events.QuorumLost):
-            # Corosync logs the loss of quorum before Pacemaker.
             return link_by_time(self._last_loss, loss.at, 1)
         return None
 
@@ -80,7 +83,7 @@ class NodeLinker:
         name = node_of(record)
         node = self._nodes[name]
         if name == record.host and not node.shutdown:
-            return  # a node that starts alone has not joined another
+            return  # a node's report of its own join does not show that the others see it again
         self._tracker.node_returned(name)
         absence = node.fenced or node.loss or node.shutdown
         if absence:
@@ -89,19 +92,23 @@ class NodeLinker:
             node.former_loss = None if node.fenced or node.shutdown else node.loss
             node.loss = node.shutdown = node.fenced = node.crash = None
 
-        # If only the writer has reported that it was cut off, no other log will report its return.
-        writer = self._nodes[record.host]
-        if writer.loss_reports and writer.loss_reports.observers == [record.host]:
-            writer.former_loss, writer.loss = writer.loss, None
+        # The host that has logged this join sees a peer again. If it was cut off, and only its own log says
+        # so, no other log will report its return. So its loss ends here, too.
+        observer = self._nodes[record.host]
+        if observer.loss_reports and observer.loss_reports.observers == [record.host]:
+            observer.former_loss = observer.loss
+            observer.loss = None
 
     def on_start(self, record: LogRecord) -> None:
         """Handle the start of a node's kernel or corosync.
 
-        It joins the incident that took the node down, or begins one if the node had not stopped in order.
+        The start becomes a step of the incident that took the node down. Without such an incident, it counts
+        as a crash if the node was running and was not shutting down.
         """
         name, at = record.host, record.at
         node = self._nodes[name]
-        previous_start, node.start = node.start, record
+        previous_start = node.start
+        node.start = record
         if previous_start and previous_start.event == record.event and at - previous_start.at <= 1:
             return  # the journal has corosync's lines twice if it also logs to standard error
         was_running = node.is_running
@@ -110,7 +117,8 @@ class NodeLinker:
             other.drop_decision_of(name)
 
         if link := _reason_to_restart(node, at):
-            # If an incident begins with a restart, nothing shows when the node's resources ended.
+            # The node's resources have ended by now, with two exceptions. If the incident begins with a
+            # restart, the time of their end is unknown. And they can outlive a clean restart of corosync.
             is_end_unknown = isinstance(link.cause.incident.origin.event, events.NodeStarted)
             may_keep_resources = node.has_left_in_order and isinstance(record.event, events.CorosyncStarted)
             if not is_end_unknown and not may_keep_resources:
@@ -123,16 +131,19 @@ class NodeLinker:
             self._tracker.forget_roles(name)
 
     def on_resource_start(self, record: LogRecord) -> None:
-        """End the absence of a node that starts a resource: it is back, although no log may say so."""
-        writer = self._nodes[record.host]
-        # Another file's line of the same second can be sorted after corosync's last one.
-        if record.at - writer.stopped_at > SKEW_SECONDS:
-            writer.is_running = True
+        """Conclude from the start of a resource that its node is back, even if no log shows it joining."""
+        # The host that has logged the start runs the cluster software, unless its corosync has just stopped:
+        # a line of the same second can be sorted after that stop.
+        logging_host = self._nodes[record.host]
+        if record.at - logging_host.stopped_at > SKEW_SECONDS:
+            logging_host.is_running = True
+
+        # In a partition, a lost node keeps running, so a start there does not show its return.
         node = self._nodes[node_of(record)]
         absence = node.fenced
         if absence is None and node.loss_reports and not node.loss_reports.is_partition:
             absence = node.loss
-        # A start just after the loss or fencing may be another node's late report of an earlier one.
+        # A record just after the loss or fencing may be a late report of a start before it.
         if absence and record.at - absence.at > COPY_SECONDS:
             node.loss = node.fenced = node.crash = None
         elif node.crash and isinstance(node.crash.event, events.NodeStarted | events.SelfReset):
@@ -144,21 +155,21 @@ class NodeLinker:
         node.is_running, node.stopped_at = False, record.at
 
     def on_crash(self, record: LogRecord) -> None:
-        """Add the crash of a daemon, a node's reset of itself, or its news of its own fencing."""
+        """Add the crash of a daemon, a node's reset of itself, or a node's discovery of its own fencing."""
         node, at, event = self._nodes[record.host], record.at, record.event
         if isinstance(event, events.DaemonFailed) and node.link_to_shutdown(at):
             return  # daemons are expected to exit during a shutdown
         is_reset = isinstance(event, events.SelfReset)
         link = node.link_to_absence(at) or node.link_to_local_fault(at) or node.link_to_former_loss(at)
-        has_seen_last_loss = self._last_loss and self._last_loss.record.host == record.host
+        has_seen_last_loss = self._last_loss is not None and self._last_loss.record.host == record.host
         # A node may reset itself because it has lost its peers or quorum, as with sbd.
         if link is None and is_reset and has_seen_last_loss:
             link = link_by_time(self._last_loss, at, QUORUM_SECONDS)
         step = self._graph.add(record, link, is_trigger=True)
 
-        # A crash of corosync has effects for longer, so that of a respawned daemon does not replace it.
-        effects_end = at + CRASH_SECONDS
-        has_longer_lasting_crash = is_respawned(event) and node.link_to_crash(effects_end)
+        # Later events are linked to `node.crash`. The crash of a respawned daemon explains them only for
+        # CRASH_SECONDS, so it must not replace an earlier crash that still applies then, such as corosync's.
+        has_longer_lasting_crash = is_respawned(event) and node.link_to_crash(at + CRASH_SECONDS) is not None
         if not has_longer_lasting_crash:
             node.crash = step
         if is_reset:
@@ -170,13 +181,19 @@ class NodeLinker:
         node.is_running = False
         if node.link_to_absence(at) or node.link_to_crash(at):
             return
-        link, previous = None, self._last_shutdown
-        if previous and self._nodes[node_of(previous.record)].shutdown is previous:  # it has not returned
-            link = link_by_time(previous, at, SAME_LOSS_SECONDS)  # as by `pcs cluster stop --all`
+        # Nodes that shut down together, as with `pcs cluster stop --all`, are one incident.
+        link = None
+        previous = self._last_shutdown
+        is_previous_in_effect = previous and self._nodes[node_of(previous.record)].shutdown is previous
+        if is_previous_in_effect:
+            link = link_by_time(previous, at, SAME_LOSS_SECONDS)
         node.shutdown = self._last_shutdown = self._graph.add(record, link, is_trigger=True)
 
     def on_quorum_lost(self, record: LogRecord) -> None:
-        """Add a loss of quorum to the loss of nodes before it. A node that shuts down is ignored."""
+        """Add a node's loss of quorum, linked to the loss of that node, or else to the latest loss of any.
+
+        It is ignored if the node is shutting down.
+        """
         node, at = self._nodes[record.host], record.at
         if node.link_to_shutdown(at) or self._stops_with_its_peers(record):
             return
@@ -187,26 +204,33 @@ class NodeLinker:
 
     def _stops_with_its_peers(self, quorum_loss: LogRecord) -> bool:
         """Whether a node loses quorum only because the others' corosync has stopped just before its own."""
-        at, loss = quorum_loss.at, self._last_loss.loss if self._last_loss else None
-        if loss and loss.kind != "node-left":
-            return False
-        start, end = at - SKEW_SECONDS, at + SKEW_SECONDS
-        return bool(self._index.between(start, end, events.CorosyncStopped, quorum_loss.host))
+        last_node_loss = self._last_loss.loss if self._last_loss else None
+        if last_node_loss and last_node_loss.kind != "node-left":
+            return False  # the peers have not left cleanly
+        start, end = quorum_loss.at - SKEW_SECONDS, quorum_loss.at + SKEW_SECONDS
+        corosync_stops = self._index.between(start, end, events.CorosyncStopped, quorum_loss.host)
+        return bool(corosync_stops)
 
     def on_idle(self, record: LogRecord) -> None:
-        """Forget what an idle DC has dealt with: its fencings, and the failures and returns that it knew."""
+        """Forget what a DC has dealt with once it is idle: its fence decisions, former losses and failures.
+
+        What has happened in the last second is kept, because the DC may not know of it yet.
+        """
         at = record.at
         for node in self._nodes.values():
             node.drop_decision_of(record.host)
-            # The DC may not yet know of the last second.
-            node.former_loss = if_recent(node.former_loss, at, 1)
+            node.former_loss = if_recent(node.former_loss, at, seconds=1)
             # A failed stop is kept, because it explains the fencing that follows.
             if node.failure and at - node.failure.at > 1 and not node.link_to_failed_stop(at):
                 node.failure = None
 
 
 def _report_of_affected_node(loss: NodeLoss) -> LogRecord:
-    """Choose the record that stands for a loss. If only the losing side has logs, its report is reversed."""
+    """Choose the record that stands for a loss: the first one that names a node that is really out.
+
+    If only the losing side has logs, all its reports name nodes of the other side. The first report is then
+    copied, with an affected node as the lost one.
+    """
     for record in loss.sightings:
         if record.event.node in loss.affected:
             return record
@@ -222,7 +246,7 @@ def _reason_to_leave(node: NodeConditions, loss: NodeLoss) -> CauseLink | None:
         return CauseLink(fenced, "fencing")
     if link := node.link_to_local_fault(at):
         return link
-    # A slow shutdown explains an orderly leave, but not a silence.
+    # A long shutdown can end in a clean leave ("node-left"). Any other loss must follow the shutdown soon.
     limit = SHUTDOWN_SECONDS if loss.kind == "node-left" else NOTICE_SECONDS
     return link_by("membership", if_recent(node.shutdown, at, limit))
 

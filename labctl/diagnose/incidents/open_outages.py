@@ -22,27 +22,30 @@ def add_doubts(drafts: Sequence[IncidentDraft], index: RecordIndex) -> None:
 
 
 def _shown_by_status(outage: Outage, index: RecordIndex) -> str:
-    """Say that a status shows the resource, although its time does not prove the end of the outage."""
+    """Say that an outage may have ended, if a status that can be later shows the resource in the lost role.
+
+    The result is empty if there is no such status.
+    """
     for record in reversed(index.all(events.StatusRunning)):
-        shown = record.event
-        has_role = shown.resource == outage.resource and (shown.is_promoted or not outage.promoted)
-        is_earlier = shown.is_dated and record.at < outage.start
-        if has_role and not is_earlier:
+        running = record.event
+        shows_lost_role = running.resource == outage.resource and (running.is_promoted or not outage.promoted)
+        is_before_outage = running.is_dated and record.at < outage.start
+        if shows_lost_role and not is_before_outage:
             return Text(
                 "{resource} was down for an unknown time, and a status that may be later shows it on {node}",
                 resource=outage.resource,
-                node=node_name(shown.node),
+                node=node_name(running.node),
             )
     return ""
 
 
 def _named_in_left_out_line(outage: Outage, index: RecordIndex) -> str:
-    """Say that a line about the resource was not understood."""
-    # In the key of an operation, such as web_start_0, an underscore follows the name.
-    name = re.compile(rf"(?<![\w.-]){re.escape(outage.resource)}(?![A-Za-z0-9.-])")
+    """Say that an outage may have ended, if a line that was not understood names its resource; else ""."""
+    # The name must be a whole word, except that an underscore may follow it, as in web_start_0.
+    name_pattern = re.compile(rf"(?<![\w.-]){re.escape(outage.resource)}(?![A-Za-z0-9.-])")
     for log in index.logs.files:
         for line in log.left_out:
-            if line.clone == outage.resource or name.search(line.text):
+            if line.clone == outage.resource or name_pattern.search(line.text):
                 return Text(
                     "whether {resource} came back is unknown, because line {line} was not understood",
                     resource=outage.resource,

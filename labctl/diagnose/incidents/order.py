@@ -16,57 +16,69 @@ SAME_SECOND = 1.0
 
 
 def with_plans_before_stops(occurrences: Sequence[Occurrence]) -> list[Occurrence]:
-    """Move the stops of other nodes, and what those nodes have logged next, behind the plan for them."""
-    result: list[Occurrence] = []
-    planned: set[Placement] = set()  # the last plan's stops whose result has not been logged
-    unplanned: list[LogRecord] = []  # recent results that no plan has asked for
+    """Reorder the occurrences so that each plan precedes the stops that it has caused.
+
+    In logs with whole seconds, another node's stop can be sorted before the DC's plan for it. Such an "early"
+    stop is moved behind the plan, together with what that node has logged next.
+    """
+    ordered: list[Occurrence] = []
+    awaited_stops: set[Placement] = set()  # those of the last plan that have not been logged yet
+    unplanned_stops: list[LogRecord] = []  # those that were logged without a plan for them
     for occurrence in occurrences:
-        result.append(occurrence)
+        ordered.append(occurrence)
         if isinstance(occurrence, LoggedPlan):
-            stops = {(action.resource, action.node) for action in occurrence.disruptions}
-            unplanned = [record for record in unplanned if occurrence.at - record.at < SAME_SECOND]
-            early = _early_stops(occurrence, unplanned)
-            if early:
-                _move_behind_plan(result, early)
-            # Those of earlier plans are dropped, because a fenced node never logs its stops.
-            planned = stops - {_stopped(record) for record in early}
-            unplanned = [record for record in unplanned if record not in early]  # a second has several plans
-        elif not isinstance(occurrence, NodeLoss) and (placement := _stopped(occurrence)):
-            if placement not in planned:
-                unplanned.append(occurrence)
-            planned.discard(placement)
-    return result
+            plan = occurrence
+            recent_stops = [stop for stop in unplanned_stops if plan.at - stop.at < SAME_SECOND]
+            early_stops = _early_stops(plan, recent_stops)
+            if early_stops:
+                _move_behind_plan(ordered, early_stops)
+            # The stops of earlier plans are no longer awaited, because a fenced node never logs its stops.
+            planned_stops = {(action.resource, action.node) for action in plan.disruptions}
+            awaited_stops = planned_stops - {_stopped_placement(stop) for stop in early_stops}
+            # The other recent stops may belong to a further plan in the same second.
+            unplanned_stops = [stop for stop in recent_stops if stop not in early_stops]
+        elif not isinstance(occurrence, NodeLoss) and (placement := _stopped_placement(occurrence)):
+            if placement not in awaited_stops:
+                unplanned_stops.append(occurrence)
+            awaited_stops.discard(placement)
+    return ordered
 
 
-def _stopped(record: LogRecord) -> Placement | None:
+def _stopped_placement(record: LogRecord) -> Placement | None:
     """Tell which resource a record reports as stopped or demoted, and where."""
     if reports(record, OperationSucceeded) and record.event.operation in ("stop", "demote"):
         return record.event.resource, record.event.node
     return None
 
 
-def _early_stops(plan: LoggedPlan, results: Sequence[LogRecord]) -> list[LogRecord]:
-    """Select the results that a plan asks for. The DC's log is in order by itself.
+def _early_stops(plan: LoggedPlan, stops: Sequence[LogRecord]) -> list[LogRecord]:
+    """Select, from the stops that are sorted before a plan, those that this plan has asked for.
 
-    Their node does not matter: a plan names only one node of a resource that is active on several.
+    The DC's own stops are left out, because its log is already in order. A stop is matched only by its
+    resource: a plan names only one node of a resource that is active on several.
     """
     resources = {action.resource for action in plan.disruptions}
-    return [record for record in results if record.host != plan.host and resource_of(record) in resources]
+    return [stop for stop in stops if stop.host != plan.host and resource_of(stop) in resources]
 
 
 def _move_behind_plan(occurrences: list[Occurrence], stops: Sequence[LogRecord]) -> None:
-    """Move each host's records, from its first stop on, behind the plan that ends the list."""
-    first_stops = {record.host: record.position for record in reversed(stops)}
+    """Move these stops, and the later records of their hosts, behind the plan that ends `occurrences`."""
+    first_stop_position: dict[str, int] = {}  # by host
+    for stop in stops:
+        first_stop_position.setdefault(stop.host, stop.position)
+
+    # Take everything from the earliest stop up to the plan off the list.
     tail = [occurrences.pop()]
-    missing: set[Occurrence] = set(stops)
-    while missing:
+    stops_to_take: set[Occurrence] = set(stops)
+    while stops_to_take:
         tail.append(occurrences.pop())
-        missing.discard(tail[-1])
+        stops_to_take.discard(tail[-1])
     tail.reverse()
 
     def is_moved(occurrence: Occurrence) -> bool:
-        if isinstance(occurrence, NodeLoss | LoggedPlan) or occurrence.host not in first_stops:
+        if isinstance(occurrence, NodeLoss | LoggedPlan) or occurrence.host not in first_stop_position:
             return False
-        return occurrence.position >= first_stops[occurrence.host]
+        return occurrence.position >= first_stop_position[occurrence.host]
 
-    occurrences += sorted(tail, key=is_moved)  # a stable sort
+    occurrences += [occurrence for occurrence in tail if not is_moved(occurrence)]
+    occurrences += [occurrence for occurrence in tail if is_moved(occurrence)]

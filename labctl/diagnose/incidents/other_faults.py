@@ -51,13 +51,17 @@ def fault_code(event: events.LoggedEvent) -> str:
 def other_faults(
     index: RecordIndex, drafts: Sequence[IncidentDraft], finder: ReasonFinder, aftermath: Aftermath
 ) -> list[list[LogRecord]]:
-    """List the faults that no incident tells, oldest first; each as its records, with all repeats."""
+    """List the faults that belong to no incident, oldest first. Each is the list of its repeated records.
+
+    drafts: the incidents.  finder: knows the symptoms that are their reasons.  aftermath: tells what the
+    cluster has done after a record.
+    """
     steps = [step for draft in drafts for step in draft.steps]
     left_out = _told_by_incidents(steps, finder)
     left_out.update(_unlisted_requests(index, steps, aftermath))
     left_out.update(_harmless_standbys(index))
     left_out.update(_superseded_actions(index))
-    keys_of_incidents = _lasting_faults(steps, finder)
+    incident_fault_keys = _lasting_faults(steps, finder)
     lost_nodes = _lost_or_fenced(steps)
     notability = _Notability(index, drafts, aftermath)
 
@@ -69,7 +73,7 @@ def other_faults(
             is_listed = notability.is_notable(record)
         else:
             is_listed = not _is_part_of_loss(index, record, lost_nodes)
-        if is_listed and _fault_key(record) not in keys_of_incidents:
+        if is_listed and _fault_key(record) not in incident_fault_keys:
             faults.setdefault(_fault_key(record), []).append(record)
     return sorted(faults.values(), key=lambda repeats: (repeats[0].at, repeats[0].line))
 
@@ -88,18 +92,18 @@ class _Notability:
         code = record.event.code
         if code == "cluster-notice":
             return self._is_notice_notable(record)
-        if code == "multiple-active":  # after a failed probe, the resource only counts as active there
+        if code == "multiple-active":  # a failed probe makes Pacemaker report it without a second instance
             return not has_failed_probe(self._index, record)
         if code == "fencing-unconfigured":  # a new cluster logs it until its first device is created
             return not self._aftermath.has_started_any_after(record.at)
         if code == "waiting-for-all" and self._aftermath.has_gained_quorum_after(record):
             return False
         if code == "high-load" and self._aftermath.has_worked:
-            return False  # it can explain a fault, but is none
+            return False  # load can explain a fault, but is no fault in a working cluster
         if self._is_side_effect(record):
             return False
-        if code in PEER_EFFECTS:  # no node has left, so the connection itself has failed
-            return True
+        if code in PEER_EFFECTS:
+            return True  # it is no side effect of a node's loss, so the connection itself has failed
         if MEANINGS[code].is_minor:
             return not self._was_harmless(record)
         return True
@@ -116,7 +120,7 @@ class _Notability:
         """Whether the cluster's later work shows that a minor symptom has had no effect."""
         if self._aftermath.has_outlasted_fault(record.at):
             return True
-        # Where such messages are expected, any later sign of work is enough.
+        # Near an incident or a node's start, such symptoms are expected, so any later work is enough.
         return self._is_in_noisy_period(record) and self._aftermath.has_worked_after(record.at)
 
     def _is_in_noisy_period(self, record: SymptomRecord) -> bool:
@@ -129,31 +133,32 @@ class _Notability:
         resource = record.event.resource
         if resource in self._left_down or self._aftermath.has_run_after(resource, record.at):
             return False
-        is_clone_instance = f"{resource}:" in record.event.words
-        has_ever_run = self._aftermath.has_run_after(resource, 0)
+        is_clone_instance = f"{resource}:" in record.event.words  # as in "db:2 cannot run anywhere"
+        has_ever_run = self._aftermath.has_run_after(resource, at=0)
         if is_clone_instance and has_ever_run:
             return False  # a clone has a spare instance for each absent node
         return not any(_accounts_for(draft, record) for draft in self._aftermath.incidents_near(record.at))
 
     def _is_side_effect(self, record: SymptomRecord) -> bool:
-        """Whether a symptom only accompanies the loss or the fencing of a node.
-
-        If it precedes the loss, or the logs end with it, it may be all that they say about the reason.
-        """
+        """Whether a symptom only accompanies the loss or the fencing of a node."""
         code, at = record.event.code, record.at
         has_recovered = self._aftermath.has_worked_after(at)
         if code in PEER_EFFECTS:
-            # A later loss hides the symptom only if the cluster has recovered from it.
+            # A failed connection is a side effect of a loss shortly before it. A loss shortly after it counts
+            # only if the cluster has recovered; otherwise the symptom may be the only hint at the reason.
             end = at + QUORUM_SECONDS if has_recovered else at
             return _has_lost_peer(self._index, at - QUORUM_SECONDS, end)
-        if code == "sbd-message" and has_recovered:
+        if code == "sbd-message" and has_recovered:  # sbd logs it when its node is being fenced
             fencings = self._index.between(at - DETECTION_SECONDS, at, events.FencingEvent)
             return any(fencing.event.target == record.host for fencing in fencings)
         return False
 
 
 def _accounts_for(draft: IncidentDraft, remark: SymptomRecord) -> bool:
-    """Whether an incident stops the resource of a scheduler's remark, or has cut off its writer."""
+    """Whether an incident already explains a scheduler's remark against a resource.
+
+    It does if it stops or moves that resource, or if the host that has logged the remark was lost in it.
+    """
     for plan in draft.plans:
         if any(action.resource == remark.event.resource for action in plan.disruptions):
             return True
@@ -194,7 +199,10 @@ def _lost_or_fenced(steps: Sequence[IncidentStep]) -> set[str]:
 
 
 def _superseded_actions(index: RecordIndex) -> set[LogRecord]:
-    """Collect the scheduler's actions that are no fault: all but those that are blocked in its last plan."""
+    """Collect the scheduler's actions that are not to be listed as faults.
+
+    These are all actions, except those that are still blocked in the last plan.
+    """
     actions: set[LogRecord] = set(index.all(events.ActionPlanned))
     if plans := find_plans(index):
         actions -= {record for record in plans[-1].actions if record.event.is_blocked}
@@ -202,27 +210,42 @@ def _superseded_actions(index: RecordIndex) -> set[LogRecord]:
 
 
 def fault_ranks(faults: Sequence[Sequence[LogRecord]]) -> list[int]:
-    """Give each fault its rank: 1 for the most basic one, and of equal ones for the first."""
+    """Return the rank of each fault, in the order of `faults`. Each fault is the list of its records.
+
+    Rank 1 is the most basic fault, which would best explain the others. Of equal ones, the first wins.
+    """
     first_records = [repeats[0] for repeats in faults]
     bans = [record for record in first_records if fault_code(record.event) in BANS]
-    depths = [_fault_depth(record, bans) for record in first_records]
-    most_basic_first = sorted(range(len(faults)), key=lambda position: depths[position])
-    return [most_basic_first.index(position) + 1 for position in range(len(faults))]
+    sort_keys = [_root_cause_key(record, bans) for record in first_records]
+    positions = range(len(faults))
+    most_basic_first = sorted(positions, key=lambda position: sort_keys[position])
+    return [most_basic_first.index(position) + 1 for position in positions]
 
 
-def _fault_depth(record: LogRecord, bans: Sequence[LogRecord]) -> tuple[int, int, bool]:
-    """Give the key that sorts the more basic faults first. Other events are rated as a comparable symptom."""
+def _root_cause_key(record: LogRecord, bans: Sequence[LogRecord]) -> tuple[int, int, bool]:
+    """Give the key that sorts the more basic faults first. bans: the faults that ban a resource.
+
+    Only symptoms have such an order, so any other event gets the key of a comparable symptom.
+    """
     event = record.event
     if isinstance(event, events.Symptom):
         return root_cause_order(event)
     is_old_failure = isinstance(event, events.OperationFailed) and event.source in ("scheduler", "status")
+    comparable_code: events.SymptomCode
     if is_old_failure and bans and not any(_may_cause_ban(record, ban) for ban in bans):
-        return root_cause_order(events.Symptom("operation-timeout"))  # a ban that still holds matters more
-    return root_cause_order(events.Symptom(AS_DEEP_AS.get(fault_code(event), "kernel-trace")))
+        # The bans matter more than an old failure that is unrelated to them. This code sorts just after them.
+        comparable_code = "operation-timeout"
+    else:
+        comparable_code = AS_DEEP_AS.get(fault_code(event), "kernel-trace")  # the default sorts near the end
+    return root_cause_order(events.Symptom(comparable_code))
 
 
 def _may_cause_ban(failure: LogRecord, ban: LogRecord) -> bool:
-    """Whether a failure is of the banned resource, and is fatal or on the node of the ban."""
+    """Whether a failed operation can be the reason for a ban of its resource.
+
+    A ban from all nodes ("fatal-failure") needs the result "not configured". Any other ban needs a failure on
+    the banned node.
+    """
     if resource_of(failure) != resource_of(ban):
         return False
     if fault_code(ban.event) == "fatal-failure":
@@ -235,14 +258,16 @@ def _unlisted_requests(
 ) -> set[LogRecord]:
     """Collect the shutdown and standby requests that are not to be listed as faults.
 
-    Those have been undone, are covered by an incident of their node, or repeat a request that still holds.
+    A request is not listed if it has been undone, if an incident of its node covers it, or if it repeats a
+    request that still holds. steps: those of all incidents.
     """
-    last_step_at: dict[str, float] = {}  # by node; a resource's failure says nothing about the node's state
+    # When each node last took part in an incident. Failed operations say nothing about the node's state.
+    last_step_at: dict[str, float] = {}
     for step in steps:
         if not isinstance(step.event, events.OperationFailed):
             node = node_of(step.record)
             last_step_at[node] = max(step.at, last_step_at.get(node, step.at))
-    standby_ended = {node_of(record): record.at for record in index.all(events.StandbyEnded)}
+    standby_ended_at = {node_of(record): record.at for record in index.all(events.StandbyEnded)}
 
     unlisted: set[LogRecord] = set()
     nodes_with_open_request = set()
@@ -250,23 +275,26 @@ def _unlisted_requests(
         for record in index.all(kind):
             node = node_of(record)
             if kind is events.StandbyRequested:
-                has_ended = standby_ended.get(node, -math.inf) > record.at
+                is_undone = standby_ended_at.get(node, -math.inf) > record.at
             else:
-                has_ended = aftermath.has_joined_after(node, record.at)
+                is_undone = aftermath.has_joined_after(node, record.at)
             is_in_incident = last_step_at.get(node, -math.inf) >= record.at - LOOKBACK_SECONDS
-            if has_ended or is_in_incident or node in nodes_with_open_request:
+            if is_undone or is_in_incident or node in nodes_with_open_request:
                 unlisted.add(record)
-            if not has_ended:
+            if not is_undone:
                 nodes_with_open_request.add(node)
     return unlisted
 
 
 def _harmless_standbys(index: RecordIndex) -> list[LogRecord]:
-    """List a status's nodes in standby, unless it also has a stopped resource that they could explain."""
-    states = index.all(events.StatusProblem)
-    if any(record.event.state in ("stopped", "unpromoted") for record in states):
+    """List the records in which a cluster status shows a node in standby, if that does no harm.
+
+    If the status also shows a stopped or unpromoted resource, a standby may be why, so none is harmless.
+    """
+    problems = index.all(events.StatusProblem)
+    if any(record.event.state in ("stopped", "unpromoted") for record in problems):
         return []
-    return [record for record in states if record.event.state == "standby"]
+    return [record for record in problems if record.event.state == "standby"]
 
 
 def _fault_key(record: LogRecord) -> Hashable:
@@ -291,7 +319,10 @@ def _has_lost_peer(index: RecordIndex, start: float, end: float) -> bool:
 
 
 def _is_part_of_loss(index: RecordIndex, record: LogRecord, lost_nodes: set[str]) -> bool:
-    """Whether a lost token, or a message about an unclean node, only accompanies the loss of a node."""
+    """Whether a lost token, a fence request or a report of an unclean node only accompanies a node's loss.
+
+    lost_nodes: those that were lost, or were to be fenced, in any incident.
+    """
     at, node = record.at, node_of(record)
     if isinstance(record.event, events.TokenLost | events.LeaveMessageMissed):
         # The next membership shows whether a node has left.

@@ -25,106 +25,124 @@ class OutageTracker:
     def __init__(self, index: RecordIndex, devices: Collection[str], clones: Collection[str]) -> None:
         self.open_outages: dict[Role, Outage] = {}
         self._devices, self._clones = devices, clones
-        self._active: dict[Role, dict[str, bool]] = {}  # by node, which is missing while its state is unknown
+        # By role and node. A node is missing while its state is unknown.
+        self._is_active_on: dict[Role, dict[str, bool]] = {}
         self._index = index
-        self._dead: dict[str, tuple[float, IncidentStep]] = {}  # by node: since when, and why
-        self._intended: dict[Role, Outage] = {}  # those that go on beside the open ones of a fault
+        self._dead_nodes: dict[str, tuple[float, IncidentStep]] = {}  # since when, and why
+        # The outages of intended stops that still last, while a failed start has opened another one.
+        self._set_aside: dict[Role, Outage] = {}
 
     def mark_active(self, role: Role, node: str, at: float, *, is_exact: bool = True) -> Outage | None:
-        """Note that a role is active on a node. Returns the outage that this ends, if any."""
-        self._dead.pop(node, None)
-        self._active.setdefault(role, {})[node] = True
-        if intended := self._intended.pop(role, None):  # start_failed() has set it aside
+        """Note that a role is active on a node, and end the role's outage. Returns that outage, if any.
+
+        is_exact: False if the role may have become active before `at`.
+        """
+        self._dead_nodes.pop(node, None)
+        self._is_active_on.setdefault(role, {})[node] = True
+        # A role has a second outage if it was stopped on purpose, and then failed to start.
+        if intended := self._set_aside.pop(role, None):
             _close(intended, at, is_exact=is_exact)
         if outage := self.open_outages.pop(role, None):
             _close(outage, at, is_exact=is_exact)
         return outage
 
     def seen_in_status(self, record: EventRecord[StatusRunning]) -> None:
-        """End the outages of a resource that a later status shows as running. They may have ended earlier."""
-        shown = record.event
-        if not shown.is_dated:
+        """End the outages of a resource that a later cluster status shows as running.
+
+        The time of the status becomes their end. That is not exact, because they may have ended earlier.
+        """
+        running = record.event
+        if not running.is_dated:
             return
-        for role in {(shown.resource, STARTED), (shown.resource, shown.is_promoted)}:
+        shown_roles = {(running.resource, STARTED)}
+        if running.is_promoted:
+            shown_roles.add((running.resource, PROMOTED))
+        for role in shown_roles:
             outage = self.open_outages.get(role)
             if outage is None or _may_be_stale(record, outage):
                 continue
             _close(self.open_outages.pop(role), record.at, is_exact=False)
-            if intended := self._intended.pop(role, None):
+            if intended := self._set_aside.pop(role, None):  # of a planned stop before a failed start
                 _close(intended, record.at, is_exact=False)
-        if shown.is_promoted:  # a node that was known to be demoted may be the primary again
-            states = self._active.get((shown.resource, PROMOTED), {})
-            for node in [node for node, is_active in states.items() if not is_active]:
-                del states[node]
+        if running.is_promoted:
+            # A demoted node may have been promoted again, so its state becomes unknown.
+            is_promoted_on = self._is_active_on.get((running.resource, PROMOTED), {})
+            demoted_nodes = [node for node, is_promoted in is_promoted_on.items() if not is_promoted]
+            for node in demoted_nodes:
+                del is_promoted_on[node]
 
     def mark_inactive(self, role: Role, node: str, at: float, cause: IncidentStep) -> None:
         """Note that a role has ended on a node, and open an outage if it is now active nowhere."""
         resource, is_promoted_role = role
-        states = self._active.setdefault(role, {})
-        was_known_inactive = states.get(node) is False
-        states[node] = False
+        is_active_by_node = self._is_active_on.setdefault(role, {})
+        was_known_inactive = is_active_by_node.get(node) is False
+        is_active_by_node[node] = False
         # A stopped instance is no longer promoted either.
-        if not is_promoted_role and self._active.get((resource, PROMOTED), {}).get(node):
+        if not is_promoted_role and self._is_active_on.get((resource, PROMOTED), {}).get(node):
             self.mark_inactive((resource, PROMOTED), node, at, cause)
 
-        if resource in self._devices or role in self.open_outages or any(states.values()):
+        if resource in self._devices or role in self.open_outages or any(is_active_by_node.values()):
             return
         if is_promoted_role and was_known_inactive:
             return  # this instance was not promoted, so no promoted role is lost
         if not is_promoted_role and self._may_run_elsewhere(resource):
             return
-        is_exact = not self._index.without_log(at)
-        self.open_outages[role] = Outage(resource, is_promoted_role, at, cause, is_exact)
-        cause.incident.outages.append(self.open_outages[role])
+        has_logs_of_all_nodes = not self._index.without_log(at)
+        outage = Outage(resource, is_promoted_role, at, cause, is_exact=has_logs_of_all_nodes)
+        self.open_outages[role] = outage
+        cause.incident.outages.append(outage)
 
     def _may_run_elsewhere(self, resource: str) -> bool:
         """Whether an instance may run on a node that has logged nothing about it."""
-        unknown_nodes = set(self._index.nodes).difference(self._active[resource, STARTED], self._dead)
+        unknown_nodes = set(self._index.nodes).difference(
+            self._is_active_on[resource, STARTED], self._dead_nodes
+        )
         return resource in self._clones and bool(unknown_nodes)
 
     def start_failed(self, resource: str) -> None:
         """Set an intended stop of the resource aside, so that its failed start begins a new outage."""
         role = resource, STARTED
         if role in self.open_outages and self.open_outages[role].cause.incident.is_intended:
-            self._intended[role] = self.open_outages.pop(role)
+            self._set_aside[role] = self.open_outages.pop(role)
 
     def assume_active(self, role: Role, node: str) -> None:
         """Accept the scheduler's view that a role is active on a node, unless the logs know better."""
-        states = self._active.setdefault(role, {})
+        is_active_by_node = self._is_active_on.setdefault(role, {})
         if role in self.open_outages:  # the scheduler also counts a failed instance as active
             return
         has_log_of_any_time = self._index.has_cluster_log(node, math.inf)
-        if node in states and has_log_of_any_time:  # the node's own results have set the state
+        if node in is_active_by_node and has_log_of_any_time:  # the node's own results have set the state
             return
-        states[node] = True
-        if node in self._dead:  # the role was active until the node died, so its outage began then
-            died_at, cause = self._dead[node]
+        is_active_by_node[node] = True
+        if node in self._dead_nodes:  # the role was active until the node died, so its outage began then
+            died_at, cause = self._dead_nodes[node]
             self.mark_inactive(role, node, died_at, cause)
 
     def node_left(self, node: str, at: float, cause: IncidentStep) -> None:
         """Note that a node has left. What it has not stopped keeps running, as in maintenance."""
-        self._dead.setdefault(node, (at, cause))
+        self._dead_nodes.setdefault(node, (at, cause))
 
     def node_died(self, node: str, at: float, cause: IncidentStep) -> None:
         """End all roles that are active on a node."""
         self.node_left(node, at, cause)
-        for role, states in list(self._active.items()):
+        for role, states in list(self._is_active_on.items()):
             if states.get(node):
                 self.mark_inactive(role, node, at, cause)
 
     def forget_roles(self, node: str) -> None:
         """Mark a node's roles as unknown: it has restarted, and nothing shows when they ended."""
-        for states in self._active.values():
+        for states in self._is_active_on.values():
             states.pop(node, None)
 
     def node_returned(self, node: str) -> None:
         """Stop treating a node as dead."""
-        self._dead.pop(node, None)
+        self._dead_nodes.pop(node, None)
 
 
 def _may_be_stale(status: EventRecord[StatusRunning], outage: Outage) -> bool:
-    """Whether a status may only show a resource where it was, because the cluster has not reacted yet."""
-    is_on_same_node = short(status.event.node) in ("", short(node_of(outage.cause.record)))
+    """Whether a status may still show a resource's old state, because the cluster has not reacted yet."""
+    shown_node = short(status.event.node)  # empty if the status names none
+    is_on_same_node = not shown_node or shown_node == short(node_of(outage.cause.record))
     return is_on_same_node and status.at - outage.start <= STATUS_LAG_SECONDS
 
 

@@ -46,24 +46,27 @@ class LoggedPlan:
 def find_plans(index: RecordIndex) -> list[LoggedPlan]:
     """Group the scheduler's actions into plans. A plan ends with the message that names its transition."""
     plans: list[LoggedPlan] = []
-    latest_plan: dict[str, LoggedPlan] = {}  # by DC, as are the next two
+    # For each DC: its latest plan, the path of its latest input file, and when it wrote that file.
+    latest_plan: dict[str, LoggedPlan] = {}
     input_path: dict[str, str] = {}
     input_written: dict[str, float] = {}
     records: list[LogRecord] = [*index.all(ActionPlanned), *index.all(TransitionSaved)]
     for record in sorted(records, key=ORDER):
-        host = record.host
-        plan = latest_plan.get(host)
+        dc = record.host
+        plan = latest_plan.get(dc)
+        # A new plan begins if the DC's latest one is complete (saved), or is too old for this record.
         if plan is None or plan.saved or record.at - plan.at > SAME_RUN_SECONDS:
-            plan = latest_plan[host] = LoggedPlan(record.at, record.position, host)
+            plan = latest_plan[dc] = LoggedPlan(record.at, record.position, dc)
             plans.append(plan)
         if reports(record, ActionPlanned):
             plan.actions.append(record)
         elif reports(record, TransitionSaved):
-            # An unchanged input keeps its file and its time. Transition 0 is a new controller's first.
-            is_new_input = input_path.get(host) != record.event.path or record.event.number == 0
+            # An unchanged input is not written again, so the same path means the same file and time. The
+            # exception is transition 0, the first of a restarted controller.
+            is_new_input = input_path.get(dc) != record.event.path or record.event.number == 0
             if is_new_input:
-                input_path[host] = record.event.path
-                input_written[host] = record.at + record.skew
+                input_path[dc] = record.event.path
+                input_written[dc] = record.at + record.skew
             plan.saved = record
-            plan.written = input_written[host]
+            plan.written = input_written[dc]
     return plans

@@ -30,7 +30,7 @@ BY_CAUSE = {
 def is_race(draft: IncidentDraft) -> bool:
     """Whether two nodes have decided to fence each other before either was fenced."""
     first_fencing = min((record.at for record in draft.fencings), default=draft.last)
-    decisions = set()
+    decisions = set()  # pairs of the deciding DC and its target
     for record in draft.of(events.FenceDecided):
         if record.at <= first_fencing:
             decisions.add((record.host, record.event.target))
@@ -38,12 +38,12 @@ def is_race(draft: IncidentDraft) -> bool:
 
 
 def is_loop(draft: IncidentDraft) -> bool:
-    """Whether a node has come back from its fencing, and fenced the node that it could not see."""
-    first_fenced: dict[str, float] = {}
+    """Whether a node has come back from its fencing, and decided to fence a peer that it could not see."""
+    first_fenced_at: dict[str, float] = {}
     for fencing in draft.fencings:
-        first_fenced.setdefault(fencing.event.target, fencing.at)
+        first_fenced_at.setdefault(fencing.event.target, fencing.at)
     for decision in draft.of(events.FenceDecided):
-        was_dc_fenced = decision.host in first_fenced and first_fenced[decision.host] < decision.at
+        was_dc_fenced = decision.host in first_fenced_at and first_fenced_at[decision.host] < decision.at
         if was_dc_fenced and events.UNSEEN in decision.event.reason:
             return True
     return False
@@ -56,7 +56,7 @@ def advice_for(record: LogRecord, devices: Collection[str]) -> str:
         return BY_CAUSE["node-paused"]
     if not isinstance(event, events.Symptom):
         return ""
-    if event.code == "no-fence-device" and devices:
+    if event.code == "no-fence-device" and devices:  # the usual advice, to configure a device, does not fit
         return filled(
             Text("Make sure that a fence device covers {node}, and that another node can use it."), record
         )
@@ -71,17 +71,17 @@ def prevention(
     corosync: CorosyncConf | None,
     devices: Collection[str],
 ) -> Iterator[str]:
-    """Give all advice for an incident whose cause has this code.
+    """Yield the advice on how to prevent an incident. code: the code of its cause.
 
-    General advice is given only if the logs have no better reason.
+    General advice for the cause is left out if one of the logged reasons has more specific advice.
     """
-    advised = [reason for reason in reasons if _needs_advice(reason, draft, devices)]
+    reasons_with_advice = [reason for reason in reasons if _needs_advice(reason, draft, devices)]
     # A ban only follows from a failure, and does not explain it.
-    is_explained = any(reason.code not in BANS for reason in advised)
+    is_explained = any(reason.code not in BANS for reason in reasons_with_advice)
     yield from _advice_for_failures(draft, is_explained=is_explained)
     if code in BY_CAUSE and not is_explained:
         yield BY_CAUSE[code]
-    for reason in advised:
+    for reason in reasons_with_advice:
         yield advice_for(reason.record, devices)
     if code in ("split", "isolated"):
         yield _advice_for_links(corosync)
@@ -98,7 +98,11 @@ def _needs_advice(reason: StepReason, draft: IncidentDraft, devices: Collection[
 
 
 def _advice_for_failures(draft: IncidentDraft, *, is_explained: bool) -> Iterator[str]:
-    """Advise on the failed operations. Wrong parameters explain all failures of their resource."""
+    """Yield the advice for an incident's failed operations.
+
+    A resource with wrong parameters gets only the advice to correct them. The other failures get general
+    advice, unless `is_explained` says that a logged reason already has more specific advice.
+    """
     failures = [record.event for record in draft.of(events.OperationFailed)]
     misconfigured = [failure.resource for failure in failures if is_misconfigured(failure.result)]
     yield from map(parameter_advice, dict.fromkeys(misconfigured))

@@ -56,7 +56,10 @@ class StepReason(NamedTuple):
 
 
 def symptom_key(record: SymptomRecord) -> tuple[str, ...]:
-    """Identify a symptom, so that its repeats have the same key. Its words count if they are quoted."""
+    """Identify a symptom, so that its repeats have the same key.
+
+    The logged words are part of the key only if the answer quotes them, and then without their numbers.
+    """
     event = record.event
     is_quoted = "{words}" in MEANINGS[event.code].clause
     words = NUMBERS_AND_SIGNS.sub("", event.words) if is_quoted else ""
@@ -64,12 +67,16 @@ def symptom_key(record: SymptomRecord) -> tuple[str, ...]:
 
 
 def root_cause_order(symptom: Symptom) -> tuple[int, int, bool]:
-    """Give the key that sorts the more basic symptoms first, and of one kind those that say most."""
-    if symptom.code in ("agent-output", *UNKNOWN_ERRORS):  # these can have any severity
+    """Give the key that sorts the more basic symptoms first.
+
+    Among those of one code, the more telling words come first, and then those that name a subject.
+    """
+    if symptom.code in ("agent-output", *UNKNOWN_ERRORS):  # only the words show how severe these are
         strength = weight(symptom.words)
     else:
         strength = int(names_cause(symptom.words))
-    code = "other-error" if symptom.code == "system-error" else symptom.code  # only their strength differs
+    # These two codes are equally basic, so that their strength decides between them.
+    code = "other-error" if symptom.code == "system-error" else symptom.code
     return DEPTH[code], -strength, not symptom.subject
 
 
@@ -85,43 +92,53 @@ class ReasonFinder:
         index: RecordIndex,
         devices: Collection[str],
     ) -> None:
-        """Collect the candidates of all incidents: a symptom's other occurrences decide whether it counts."""
+        """Collect each incident's candidates: the symptoms that may explain one of its steps.
+
+        This is done for all incidents at once, because a symptom that also occurs routinely outside of them
+        explains nothing.
+
+        windows: where and when to look, for each incident.  devices: the fence devices.
+        """
         self._index, self._devices = index, devices
         self._candidates: dict[IncidentDraft, list[StepReason]] = {}
-        self._proven: set[SymptomRecord] = set()
+        self._proven_symptoms: set[SymptomRecord] = set()
         self.explained: set[SymptomRecord] = set()
         for draft in windows:
             self._add_candidates(draft, windows[draft])
-        self._routine = self._routine_symptoms()
+        self._routine_keys = self._routine_symptoms()
         for draft in windows:
             self.explained.update(self._repeats_during(draft))
 
     def _add_candidates(self, draft: IncidentDraft, windows: Sequence[FaultWindow]) -> None:
-        """Collect the symptoms in an incident's windows."""
-        candidates = self._candidates[draft] = []
+        """Store the symptoms in an incident's windows as its candidate reasons, and mark them explained."""
+        candidates: list[StepReason] = []
         for window in windows:
             candidates += self._symptoms_in(window)
+        self._candidates[draft] = candidates
         for reason in candidates:
             self.explained.add(reason.record)
             if reason.is_proven:
-                self._proven.add(reason.record)
+                self._proven_symptoms.add(reason.record)
 
     def _routine_symptoms(self) -> set[tuple[str, ...]]:
-        """Find the keys of the symptoms that were logged in many hours without any incident."""
-        hours: dict[tuple[str, ...], set[float]] = defaultdict(set)
+        """Find the keys of the symptoms that were logged in many different hours outside of any incident.
+
+        Bans and the scheduler's notices never count as routine, because they are repeated while they apply.
+        """
+        hours_by_key: dict[tuple[str, ...], set[float]] = defaultdict(set)
         for record in self._index.all(Symptom):
             if record not in self.explained and record.event.code not in (*BANS, "cluster-notice"):
-                hours[symptom_key(record)].add(record.at // 3600)
-        return {key for key in hours if len(hours[key]) >= ROUTINE_HOURS}
+                hours_by_key[symptom_key(record)].add(record.at // 3600)
+        return {key for key in hours_by_key if len(hours_by_key[key]) >= ROUTINE_HOURS}
 
     def _repeats_during(self, draft: IncidentDraft) -> list[SymptomRecord]:
-        """List the records that repeat one of an incident's candidates while the incident lasts."""
+        """List the symptoms during an incident that repeat one of its candidate reasons."""
         keys = {symptom_key(reason.record) for reason in self._candidates[draft]}
         if not keys:
             return []
-        during = self._index.between(draft.steps[0].at, draft.last + LATE_SECONDS, Symptom)
+        symptoms = self._index.between(draft.steps[0].at, draft.last + LATE_SECONDS, Symptom)
         codes = {reason.code for reason in self._candidates[draft]}  # quicker to compare than the keys
-        return [record for record in during if record.event.code in codes and symptom_key(record) in keys]
+        return [record for record in symptoms if record.event.code in codes and symptom_key(record) in keys]
 
     def reasons(self, draft: IncidentDraft) -> list[StepReason]:
         """Select an incident's reasons, the more basic ones first, without those that say nothing new."""
@@ -144,27 +161,28 @@ class ReasonFinder:
         proven_first = sorted(self._candidates[draft], key=lambda reason: not reason.is_proven)
         for reason in proven_first:
             key = symptom_key(reason.record)
-            is_proven_elsewhere = not reason.is_proven and reason.record in self._proven
-            if key not in self._routine and not is_proven_elsewhere:
+            is_proven_elsewhere = not reason.is_proven and reason.record in self._proven_symptoms
+            if key not in self._routine_keys and not is_proven_elsewhere:
                 distinct.setdefault(key, reason)
         return list(distinct.values())
 
     def _symptoms_in(self, window: FaultWindow) -> Iterator[StepReason]:
-        """Find the symptoms in a window's period that can explain its step.
+        """Find the symptoms in a window's period that can explain the window's step.
 
-        A ban (the scheduler bars the resource from a node) also counts shortly after that period.
+        A ban (the scheduler bars the resource from a node) follows its failure. So it counts from the step
+        on, and for DIRECT_SECONDS beyond the period.
         """
         step = window.step
         for record in self._index.between(window.start, window.end + DIRECT_SECONDS, Symptom):
             code = record.event.code
             if code in BANS and record.at < step.at - LATE_SECONDS:
-                continue  # a ban follows its failure
+                continue
             if code not in BANS and record.at > window.end:
                 continue
             if window.kind not in MEANINGS[code].explains:
                 continue
             if code == "multiple-active" and has_failed_probe(self._index, record):
-                continue
+                continue  # a failed probe makes Pacemaker report this without a second instance
             if self._is_proven(record, window):
                 yield StepReason(record, step, is_proven=True)
             elif self._is_nearby(record, window):
@@ -175,39 +193,48 @@ class ReasonFinder:
 
         They do if it names what has failed, or comes from the program that has acted.
         """
-        symptom, step, event = record.event, window.step, window.step.event
+        symptom = record.event
+        step = window.step
+        step_event = step.event
         is_on_step_node = _is_on_window_nodes(record, window)
         age = step.since - record.at
         is_just_before = age <= DIRECT_SECONDS
-        if isinstance(event, events.OperationFailed):
-            return self._proves_failure(record, window, event)
-        if isinstance(event, events.DaemonFailed):
-            names_daemon = symptom.subject == event.daemon[:15]  # the kernel keeps 15 characters of a name
+        if isinstance(step_event, events.OperationFailed):
+            return self._proves_failure(record, window, step_event)
+        if isinstance(step_event, events.DaemonFailed):
+            names_daemon = (
+                symptom.subject == step_event.daemon[:15]
+            )  # the kernel keeps 15 characters of a name
             return is_on_step_node and is_just_before and (names_daemon or symptom.code == "corosync-killed")
-        if isinstance(event, events.SelfReset):
-            is_of_same_program = symptom.code.startswith(RESET_REASONS.get(event.program, ()))
+        if isinstance(step_event, events.SelfReset):
+            is_of_same_program = symptom.code.startswith(RESET_REASONS.get(step_event.program, ()))
             return is_on_step_node and is_just_before and is_of_same_program
-        if isinstance(event, events.FencingEvent) and window.kind is StepKind.FENCING:
-            if symptom.node == event.target:
+        if isinstance(step_event, events.FencingEvent) and window.kind is StepKind.FENCING:
+            if symptom.node == step_event.target:
                 return True
-            has_run_agent = isinstance(event, events.FenceDeviceFailed) and record.host == step.record.host
-            return has_run_agent and is_just_before and symptom.code == "fence-agent-error"
-        if isinstance(event, events.ActionPlanned):
-            planned = {action.resource for action in step.incident.plans[0].disruptions}
-            is_of_this_plan = abs(age) <= LATE_SECONDS and symptom.resource in planned
+            is_from_agent_host = (
+                isinstance(step_event, events.FenceDeviceFailed) and record.host == step.record.host
+            )
+            return is_from_agent_host and is_just_before and symptom.code == "fence-agent-error"
+        if isinstance(step_event, events.ActionPlanned):
+            disrupted_resources = {action.resource for action in step.incident.plans[0].disruptions}
+            is_of_this_plan = abs(age) <= LATE_SECONDS and symptom.resource in disrupted_resources
             return is_of_this_plan and (is_on_step_node or symptom.code == "multiple-active")
         return False
 
     def _proves_failure(
         self, record: SymptomRecord, window: FaultWindow, failure: events.OperationFailed
     ) -> bool:
-        """Whether a symptom was logged during a failed operation, and is about its resource."""
+        """Whether a symptom was logged during a failed operation, and is about the operation's resource.
+
+        record: the symptom.  failure: the event of the window's step.
+        """
         symptom, step = record.event, window.step
         longest_duration = max(DIRECT_SECONDS, stated_timeout(failure) + 1)
-        if step.since - record.at > longest_duration or self._has_recovered(record, step):
+        if step.since - record.at > longest_duration or self._has_restarted_between(record, step):
             return False
         is_on_step_node = _is_on_window_nodes(record, window)
-        if symptom.code == "fence-agent-error":
+        if symptom.code == "fence-agent-error":  # it names no resource, but fits any fence device's failure
             return is_on_step_node and failure.resource in self._devices
         is_of_all_nodes = symptom.code in ("fatal-failure", "multiple-active")
         return symptom.resource == failure.resource and (is_on_step_node or is_of_all_nodes)
@@ -218,31 +245,35 @@ class ReasonFinder:
         It must fit by its node, its resource and its time.
         """
         symptom, step = record.event, window.step
-        resource = resource_of(step.record)
+        resource = resource_of(step.record)  # empty if the step is about a node
         if symptom.code in BANS:
             return _is_ban_of_step(record, window)
         if not _is_on_window_nodes(record, window):
             return False
         if symptom.code == "no-fence-device":
             return False  # it names its target, so it is either proven or about another fencing
-        # A connectivity check is a resource of its own, but moves other resources.
+        # Another resource's symptom is unrelated, except that a failed connectivity check moves others.
         is_of_other_resource = symptom.resource not in ("", resource)
         if is_of_other_resource and symptom.code != "connectivity":
             return False
         if symptom.code == "fence-agent-error" and resource and self._devices:
             return resource in self._devices  # a fence agent cannot make a service fail
-        is_on_observer = step.loss and node_of(record) not in step.loss.affected
-        if is_on_observer and symptom.code not in NETWORK_SYMPTOMS:
-            return False  # of a surviving node, only the network can explain the loss of another
+        is_on_survivor = step.loss is not None and node_of(record) not in step.loss.affected
+        if is_on_survivor and symptom.code not in NETWORK_SYMPTOMS:
+            return False  # on a surviving node, only a network fault can explain the loss of another node
         if symptom.code in SCHEDULER_STATES:  # logged in every run, so only the step's own run counts
             return abs(step.at - record.at) <= LATE_SECONDS
         if symptom.code in PEER_EFFECTS and step.since - record.at > DIRECT_SECONDS:
             return False  # a failed link has its effect at once, or not at all
-        return not self._has_recovered(record, step)
+        return not self._has_restarted_between(record, step)
 
-    def _has_recovered(self, record: SymptomRecord, step: IncidentStep) -> bool:
-        """Whether the node, or the resource on it, has started between the symptom and the step."""
-        start, end, node = record.at + 1, step.since - 1, node_of(record)
+    def _has_restarted_between(self, record: SymptomRecord, step: IncidentStep) -> bool:
+        """Whether the symptom's node, or the step's resource on it, has started between symptom and step.
+
+        The symptom (`record`) is then over, and cannot explain the step.
+        """
+        node = node_of(record)
+        start, end = record.at + 1, step.since - 1  # the order within a second is not reliable
         if self._index.between(start, end, events.NodeStarted, node):
             return True
         resource = resource_of(step.record)
@@ -261,7 +292,10 @@ def scheduler_remarks(index: RecordIndex, resource: str, start: float, end: floa
 
 
 def lasting_obstacles(draft: IncidentDraft, index: RecordIndex) -> list[SymptomRecord]:
-    """List the scheduler's last logged reason against each of the first resources that have stayed down."""
+    """List why an incident's resources have stayed down: for each, the scheduler's last remark against it.
+
+    Only the first few resources are examined, and one without a remark is left out.
+    """
     obstacles = []
     still_down = dict.fromkeys(outage.resource for outage in draft.outages if outage.end is None)
     for resource in list(still_down)[:MOST_ALIKE]:
@@ -275,7 +309,10 @@ def lasting_obstacles(draft: IncidentDraft, index: RecordIndex) -> list[SymptomR
 def last_agent_lines(
     draft: IncidentDraft, reasons: Sequence[StepReason], index: RecordIndex
 ) -> Sequence[LogRecord]:
-    """List what an agent has logged last before its operation failed, unless a better reason is known."""
+    """List the last lines that the agent has logged before the failed operation that caused an incident.
+
+    The list is empty if the incident has another cause, or if the agent's error is already known.
+    """
     origin = draft.origin
     failure = origin.event
     if not isinstance(failure, events.OperationFailed):
@@ -287,7 +324,8 @@ def last_agent_lines(
     start = origin.at - max(DIRECT_SECONDS, stated_timeout(failure) + 1)
     remarks = index.between(start, origin.at, events.AgentRemark)
     of_resource = [remark for remark in remarks if remark.event.resource == failure.resource]
-    return [remark for remark in of_resource if remark.host in (failure.node, "")][-MOST_ALIKE:]
+    on_failed_node = [remark for remark in of_resource if not remark.host or remark.host == failure.node]
+    return on_failed_node[-MOST_ALIKE:]
 
 
 def _is_on_window_nodes(record: SymptomRecord, window: FaultWindow) -> bool:
@@ -297,13 +335,17 @@ def _is_on_window_nodes(record: SymptomRecord, window: FaultWindow) -> bool:
 
 
 def _is_ban_of_step(ban: SymptomRecord, window: FaultWindow) -> bool:
-    """Whether a ban fits a resource and node of the window's step. It may name the clone: db-clone for db."""
-    step, banned = window.step, ban.event.resource
-    if isinstance(step.event, events.ActionPlanned):
+    """Whether a ban is about a resource and a node of the window's step.
+
+    The names are compared as substrings, because the ban may name the clone: db-clone for db.
+    """
+    step = window.step
+    banned_name = ban.event.resource
+    if isinstance(step.event, events.ActionPlanned):  # the step stands for its whole plan
         actions = step.incident.plans[0].disruptions
-        return any(action.resource in banned and action.node == node_of(ban) for action in actions)
+        return any(action.resource in banned_name and action.node == node_of(ban) for action in actions)
     resource = resource_of(step.record)
-    return _is_on_window_nodes(ban, window) and bool(resource) and resource in banned
+    return _is_on_window_nodes(ban, window) and bool(resource) and resource in banned_name
 
 
 def _quotes_any(reason: StepReason, others: Sequence[StepReason]) -> bool:
@@ -313,11 +355,12 @@ def _quotes_any(reason: StepReason, others: Sequence[StepReason]) -> bool:
 
 
 def _adds_nothing(reason: StepReason) -> bool:
-    """Whether the reason's step already says the same."""
+    """Whether a reason only repeats what its step says, or only follows from that step."""
     symptom, step = reason.record.event, reason.step
     if isinstance(step.event, events.OperationFailed):
         is_its_timeout = symptom.code == "operation-timeout" and step.event.is_timeout
         return is_its_timeout or symptom.words in step.event.outcome
     if step.loss and step.loss.pause and symptom.code in PEER_EFFECTS:
         return True  # the pause itself has interrupted the links
-    return symptom.words.startswith("Token has not")  # it precedes every loss
+    # Corosync logs "Token has not been received" before every loss of a node.
+    return symptom.words.startswith("Token has not")

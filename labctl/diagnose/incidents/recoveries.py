@@ -37,6 +37,7 @@ class KnownResources:
 
     @classmethod
     def of(cls, views: Iterable[ClusterView]) -> Self:
+        """Collect the fence devices and the cloned primitives that any of these statuses shows."""
         devices: set[str] = set()
         clones: set[str] = set()
         for view in views:
@@ -80,61 +81,70 @@ def find_recoveries(
 ) -> list[Recovery]:
     """Find the incidents of one cluster, oldest first.
 
-    journals: by node, its lines with INCIDENT_MARKERS, in order and on the host's clock.
-    ids: the nodes' names by corosync's id.
+    journals: for each node, the journal lines that can report an incident, in order and on the host's clock.
+    ids: the nodes' names by corosync's id.  history: the lab's injected faults and measured outages.
     """
     index = _index(journals)
     drafts = find_incidents(index, ids, resources.devices, resources.clones)
     apply_history(drafts, history)
-    linked = {step.record for draft in drafts for step in draft.steps}
-    return [_recovery(draft, index, linked, resources) for draft in drafts]
+    step_records = {step.record for draft in drafts for step in draft.steps}
+    return [_recovery(draft, index, step_records, resources) for draft in drafts]
 
 
 def _index(journals: Mapping[str, Sequence[str]]) -> RecordIndex:
-    """Index the lines' events. Unlike the files of a report, they need no common clock or names first."""
+    """Merge the events in the nodes' journal lines into one index, sorted by time.
+
+    Unlike the files of a report, these lines already share one clock and have the nodes' real names.
+    """
     records: list[LogRecord] = []
-    spans = {}
+    spans = {}  # by node: the times of its first and last event
     for node, lines in journals.items():
-        of_node = [EventRecord(line.event, line.at, 0, node, "", 0, b"") for line in logged_events(lines)]
-        if of_node:
-            spans[node] = of_node[0].at, of_node[-1].at
-        records += of_node
+        node_records = [
+            EventRecord(entry.event, entry.at, zone=0, host=node, file="", line=0, text=b"")
+            for entry in logged_events(lines)
+        ]
+        if node_records:
+            spans[node] = node_records[0].at, node_records[-1].at
+        records += node_records
     records.sort(key=TIME)
     for position, record in enumerate(records):
         record.position = position
-    return RecordIndex(MergedLogs(records, spans=spans), journals)
+    return RecordIndex(MergedLogs(records, spans=spans), nodes=journals.keys())
 
 
 def _recovery(
-    draft: IncidentDraft, index: RecordIndex, linked: set[LogRecord], resources: KnownResources
+    draft: IncidentDraft, index: RecordIndex, step_records: set[LogRecord], resources: KnownResources
 ) -> Recovery:
-    """Summarize an incident. linked: the records that are a step of any incident."""
+    """Summarize an incident for the timeline. step_records: the records that are a step of any incident."""
     origin = draft.origin
-    steps = dict.fromkeys([origin, *(entry.step for entry in listed_steps(draft, resources.devices))])
-    listed = _as_events(step.record for step in steps)
-    detection = _detection(draft, listed)
+    consequences = [entry.step for entry in listed_steps(draft, resources.devices)]
+    steps = dict.fromkeys([origin, *consequences])
+    timeline_events = _as_events(step.record for step in steps)
+    detection = _detection(draft, timeline_events)
     noticed_at = detection.at if detection else origin.at
 
     loss = next((step.loss for step in draft.steps if step.loss), None)
-    sides = _Sides(draft, loss, index, noticed_at)
+    sides = _Sides(draft, loss, index, noticed_at)  # of the lost nodes and of the others
     if loss and detection:
+        # Add the starts that replace a lost node's resources, but are not yet steps. That happens without
+        # fencing, because no log then shows that those resources have ended.
         for record in index.between(noticed_at, noticed_at + MAX_GAP_SECONDS, events.OperationSucceeded):
-            # Without fencing, no log shows that a lost node's resources have ended, so the starts that
-            # replace them end no outage, and are no steps.
-            is_start = record.event.operation in ("start", "promote") and record not in linked
-            is_reaction = is_start and record.at <= sides.idle_at(record.event.node)
+            is_unlinked_start = record.event.operation in ("start", "promote") and record not in step_records
+            is_reaction = is_unlinked_start and record.at <= sides.idle_at(record.event.node)
             if is_reaction and resource_of(record) not in resources.devices:
-                listed += _as_events([record])
+                timeline_events += _as_events([record])
 
-    # An earlier restart of the node, as in a restore, is not the time of the fault.
+    # If the incident begins with a node's restart, as after a restore, that is not the time of the fault.
     first_sign = noticed_at if isinstance(origin.event, events.NodeStarted) else origin.since
     settled_at = max(_idle_after_last_reaction(draft, index, noticed_at), sides.all_idle_at())
-    # What a node starts when it returns can be a step, too, but has not delayed the recovery.
-    in_time = [event for event in listed if event.kind in OF_NODES or event.at <= settled_at + SKEW_SECONDS]
+    # Once the cluster has settled, only events of nodes count: a later start has not delayed the recovery.
+    kept_events = [
+        event for event in timeline_events if event.kind in OF_NODES or event.at <= settled_at + SKEW_SECONDS
+    ]
     return Recovery(
         start=draft.fault_at or first_sign,
         last=draft.last,
-        events=tuple(sorted(in_time, key=TIME)),
+        events=tuple(sorted(kept_events, key=TIME)),
         detection=detection,
         outages=tuple(
             EndedOutage(outage.resource, outage.start, outage.end, outage.is_measured)
@@ -146,34 +156,38 @@ def _recovery(
     )
 
 
-def _detection(draft: IncidentDraft, listed: Sequence[LogEvent]) -> LogEvent | None:
-    """Choose the event with which the cluster has noticed a fault. listed: the first cause comes first."""
+def _detection(draft: IncidentDraft, timeline_events: Sequence[LogEvent]) -> LogEvent | None:
+    """Choose the event with which the cluster has noticed an incident's fault; None if there is none.
+
+    timeline_events: those of the incident, beginning with its first cause.
+    """
     if draft.is_faultless_change:
         return None
-    detections = [event for event in listed if event.kind in DETECTIONS]
-    if isinstance(draft.origin.event, events.FenceRequested):  # the node's loss is only its effect
+    detections = [event for event in timeline_events if event.kind in DETECTIONS]
+    if isinstance(draft.origin.event, events.FenceRequested):
+        # Prefer the requested fencing to the loss of the node, which is only its effect.
         detections = [event for event in detections if event.kind == "fenced"] or detections
     return detections[0] if detections else None
 
 
 def _as_events(records: Iterable[LogRecord]) -> list[LogEvent]:
-    """Convert the records that the timeline has a sentence for."""
-    found = []
+    """Convert log records to the timeline's events. Records of a kind that it does not show are dropped."""
+    timeline_events = []
     for record in records:
         at, node = record.at, node_of(record)
         match record.event:
             case events.PeerLost():
-                found.append(LogEvent(at, "left", node))
+                timeline_events.append(LogEvent(at, "left", node))
             case events.PeerJoined():
-                found.append(LogEvent(at, "joined", node))
+                timeline_events.append(LogEvent(at, "joined", node))
             case events.QuorumLost():
-                found.append(LogEvent(at, "quorum-lost", node, node))
+                timeline_events.append(LogEvent(at, "quorum-lost", about=node, node=node))
             case events.OperationFailed(resource, _, operation) as failure:
-                found.append(LogEvent(at, "failed", resource, node, operation, failure.outcome))
+                timeline_events.append(LogEvent(at, "failed", resource, node, operation, failure.outcome))
             case other:
                 if event := reported_event(at, other, has_quorum=True):
-                    found.append(event)
-    return found
+                    timeline_events.append(event)
+    return timeline_events
 
 
 def _idle_after_last_reaction(draft: IncidentDraft, index: RecordIndex, noticed_at: float) -> float:
@@ -192,19 +206,27 @@ class _Sides:
         self._draft, self._loss, self._index, self._since = draft, loss, index, since
 
     def idle_at(self, node: str) -> float:
-        """Find when the DC on this node's side was first idle; infinity if not yet."""
+        """Find when the DC on this node's side of the split was first idle; infinity if not yet.
+
+        Once a node has rejoined, there is only one side, so any DC counts.
+        """
         joins = [record.at for record in self._draft.of(events.PeerJoined) if record.at > self._since]
         reunited_at = min(joins, default=math.inf)
         for idle in self._index.between(self._since, math.inf, events.ControllerIdle):
-            is_other_side = self._loss and self._loss.has_reported_loss(node, idle.host)
+            is_other_side = self._loss is not None and self._loss.has_reported_loss(node, idle.host)
             if not is_other_side or idle.at > reunited_at:
                 return idle.at
         return math.inf
 
     def all_idle_at(self) -> float:
-        """Find when the remaining side was idle; after a split without a loser, both sides."""
+        """Find when the DC of the winning side was first idle; if no side has won, when those of all were.
+
+        Without a loss of nodes there is nothing to wait for, so this is the time when the incident was
+        noticed.
+        """
         if self._loss is None:
             return self._since
-        survivors = set(self._loss.observers) - {record.event.target for record in self._draft.fencings}
+        fenced_nodes = {record.event.target for record in self._draft.fencings}
+        survivors = set(self._loss.observers) - fenced_nodes
         winners = survivors.difference(self._loss.affected)
         return max(map(self.idle_at, winners or survivors), default=self._since)

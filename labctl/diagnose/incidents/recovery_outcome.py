@@ -14,33 +14,39 @@ SKEW_SECONDS = 1.0  # by which the order of two nodes' lines may be wrong
 
 
 def second_starts(events: Sequence[LogEvent], clones: Container[str]) -> set[LogEvent]:
-    """The starts and promotions that happened while another node still had the resource.
+    """Find the starts and promotions that happened while another node still had the resource.
 
     Without fencing, a dead node and a cut-off one leave the same lines. So it takes proof: an observer has
     seen both instances (the kind "twice"), or the other node has stopped its instance later.
+    An event's `about` is a node in the first two cases below, and a resource in the others.
     """
-    found: set[LogEvent] = set()
-    starts: dict[str, dict[str, LogEvent]] = defaultdict(dict)  # by resource and node, until it stops there
-    lost: dict[str, float] = {}  # when each node was lost, unless it is known to have been off since
+    duplicates: set[LogEvent] = set()
+    # By resource and node: the start of each instance that has not stopped yet.
+    active_starts: dict[str, dict[str, LogEvent]] = defaultdict(dict)
+    lost_at: dict[str, float] = {}  # by node, unless it is known to have been off since
     for event in events:
         if event.kind in ("left", "quorum-lost"):
-            lost[event.about] = event.at
+            lost_at[event.about] = event.at
         elif event.kind in ("fenced", "power-off"):
-            lost.pop(event.about, None)
-            for by_node in starts.values():
-                by_node.pop(event.about, None)
+            lost_at.pop(event.about, None)
+            for start_by_node in active_starts.values():
+                start_by_node.pop(event.about, None)
         elif _is_arrival(event, clones):
-            starts[event.about][event.node] = event
-        elif event.kind == "twice" and starts[event.about]:
-            found.add(max(starts[event.about].values(), key=lambda start: start.at))
+            active_starts[event.about][event.node] = event
+        elif event.kind == "twice" and active_starts[event.about]:
+            latest_start = max(active_starts[event.about].values(), key=lambda start: start.at)
+            duplicates.add(latest_start)
         elif event.kind == "demoted":
-            starts[event.about].pop(event.node, None)
+            active_starts[event.about].pop(event.node, None)
         elif event.kind == "stopped" and event.about not in clones:
-            here = starts[event.about].pop(event.node, None)
-            since = max(lost.get(event.node, math.inf) - SKEW_SECONDS, here.at if here else 0.0)
-            others = starts[event.about].values()
-            found.update(start for start in others if since < start.at < event.at - SKEW_SECONDS)
-    return found
+            # If this node was lost, it has run the resource until now. Starts elsewhere were duplicates.
+            local_start = active_starts[event.about].pop(event.node, None)
+            node_lost_at = lost_at.get(event.node, math.inf)
+            overlap_begin = max(node_lost_at - SKEW_SECONDS, local_start.at if local_start else 0.0)
+            overlap_end = event.at - SKEW_SECONDS
+            starts_elsewhere = active_starts[event.about].values()
+            duplicates.update(start for start in starts_elsewhere if overlap_begin < start.at < overlap_end)
+    return duplicates
 
 
 def _is_arrival(event: LogEvent, clones: Container[str]) -> bool:
@@ -53,7 +59,10 @@ def arrivals(events: Sequence[LogEvent], clones: Container[str]) -> list[LogEven
 
 
 def outcome_of(events: Sequence[LogEvent], clones: Container[str]) -> RecoveryOutcome:
-    """events: of one recovery from a fault or failure, in which nothing ran twice."""
+    """Classify a recovery from a fault by its events. It is assumed that no resource ran twice.
+
+    It is a restart if each service has come back on the node on which it was stopped.
+    """
     stopped = {(event.about, event.node) for event in events if event.kind in ("stopped", "demoted")}
     started = {(event.about, event.node) for event in arrivals(events, clones)}
     if started:

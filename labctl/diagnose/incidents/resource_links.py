@@ -58,9 +58,10 @@ class ResourceLinker:
         self._failed_unfencing: IncidentStep | None = None  # the last failed one
 
     def _link_to_recovery(self, resource: str, at: float, *, was_running: bool = False) -> CauseLink | None:
-        """Link to the step that the resource has not yet recovered from; None if there is no recent one.
+        """Link to the step that a resource has not yet recovered from; None if there is no recent one.
 
-        was_running: it has just been found running, so its recovery may have ended unseen.
+        That is the cause of its pending stop or move, or else the fault behind its open outage.
+        was_running: the resource is known to have run just now, so its recovery may have ended unseen.
         """
         outage = self._unintended_outage(resource)
         link = self._pending_causes.get(resource)
@@ -69,10 +70,10 @@ class ResourceLinker:
         if link is None:
             return None
         has_dc_log = bool(self._index.all(events.ControllerIdle))
-        logs_would_show_end = outage and outage.is_exact and has_dc_log
+        logs_would_show_end = outage is not None and outage.is_exact and has_dc_log
         if logs_would_show_end and not was_running:
             return link  # the recovery is still open, however long it takes
-        # Its end may be missing from the logs, so it expires when its incident makes no progress.
+        # The logs may lack the end of the recovery, so the link expires if the incident makes no progress.
         limit = RECOVERY_SECONDS if was_running else STALE_SECONDS
         return link if at - link.cause.incident.last <= limit else None
 
@@ -96,7 +97,8 @@ class ResourceLinker:
         failure, at = record.event, record.at
         resource, operation = failure.resource, failure.operation
         node = self._nodes[failure.node]
-        link = self._link_to_recovery(resource, at, was_running=operation == "monitor")
+        was_running = operation == "monitor"  # only a running resource is monitored
+        link = self._link_to_recovery(resource, at, was_running=was_running)
         # After a shutdown or a fencing, a node is only asked to stop; any other failure there is a new fault.
         may_follow_node_fault = operation in ("stop", "demote") or not (node.shutdown or node.fenced)
         if link is None and may_follow_node_fault:
@@ -104,7 +106,9 @@ class ResourceLinker:
         step = self._graph.add(record, link, is_trigger=True)
 
         node.failure = step
-        self._nodes[resource].crash = step  # a remote node has the name of its connection
+        # If the resource is the connection to a remote node, that node has the same name and is now down.
+        # For any other resource, this entry has no effect.
+        self._nodes[resource].crash = step
         self._pending_causes[resource] = CauseLink(step, "resource")
         # After this failure, a start that was planned earlier must not be assumed to have succeeded.
         self._planned_starts.pop((resource, STARTED), None)
@@ -135,8 +139,7 @@ class ResourceLinker:
         if not is_start_or_promotion and self._may_be_outdated(record):
             return
         outage = self._tracker.mark_active((resource, STARTED), event.node, at)
-        # The planned start or promotion is logged after all, and need not be inferred.
-        if is_start_or_promotion:
+        if is_start_or_promotion:  # its result is now logged, so it is no longer awaited
             role = PROMOTED if event.is_promoted else STARTED
             self._planned_starts.pop((resource, role), None)
         if event.is_promoted:
@@ -151,12 +154,23 @@ class ResourceLinker:
         if link:
             self._graph.add(record, link)
 
-        # The cause stays pending for the rest of a running transition, and on_idle() then removes it.
-        # Without such a transition, remove it now, or later operations would be linked to it.
+        self._complete_cause_outside_transition(resource, at, is_start_or_promotion=is_start_or_promotion)
+
+    def _complete_cause_outside_transition(
+        self, resource: str, at: float, *, is_start_or_promotion: bool
+    ) -> None:
+        """Mark the pending cause of a resource's recovery as completed, now that the resource is active.
+
+        Otherwise later operations would be linked to that cause. A start or promotion soon after a plan is
+        the exception: its transition may have further operations, so the cause stays until the DC is idle.
+        """
         plan = self._graph.last_plan
-        is_part_of_transition = is_start_or_promotion and plan and at - plan.at <= RECOVERY_SECONDS
-        if not is_part_of_transition and resource in self._pending_causes:
-            self._completed_causes[resource] = self._pending_causes.pop(resource), at
+        has_recent_plan = plan is not None and at - plan.at <= RECOVERY_SECONDS
+        if is_start_or_promotion and has_recent_plan:
+            return
+        if resource in self._pending_causes:
+            cause = self._pending_causes.pop(resource)
+            self._completed_causes[resource] = (cause, at)
 
     def _fencing_or_cause(self, cause: IncidentStep) -> IncidentStep:
         """Find the step that a start has waited for: the fencing of the cause's node, or else the cause."""
@@ -180,18 +194,23 @@ class ResourceLinker:
         return False
 
     def _on_stop(self, record: SuccessRecord) -> None:
-        """Add a successful stop or demotion, which may begin an outage."""
+        """Add a successful stop or demotion as a step, and report the end of the role to the tracker."""
         link = self._cause_of_stop(record)
-        step = self._graph.add(record, link, is_trigger=not link)
+        # A stop without a cause begins an incident, to which the cluster's next actions are attributed.
+        step = self._graph.add(record, link, is_trigger=link is None)
         role = PROMOTED if record.event.operation == "demote" else STARTED
         self._tracker.mark_inactive((resource_of(record), role), record.event.node, record.at, step)
 
     def _cause_of_stop(self, record: SuccessRecord) -> CauseLink | None:
-        """Find why a resource was stopped: for its recovery, with its node, or in any reaction to a fault."""
+        """Link a successful stop to its cause; None if it has none.
+
+        The first of these wins: the resource's recovery, its node's absence, and the fault or request that
+        the cluster is reacting to.
+        """
         resource, at = resource_of(record), record.at
         if link := self._link_to_recovery(resource, at):
             return link
-        # By another node's clock, a stop can follow the start elsewhere, or the end of its transition.
+        # The nodes' clocks differ, so a stop can be logged just after its recovery was completed.
         if resource in self._completed_causes:
             link, completed_at = self._completed_causes[resource]
             if at - completed_at <= SKEW_SECONDS:
@@ -200,11 +219,15 @@ class ResourceLinker:
             return link
         trigger = self._current_trigger(at)
         if trigger and isinstance(trigger.event, events.DaemonFailed):
-            return None  # the daemon may have been respawned without any effect
+            return None  # a crashed daemon is often respawned without any effect, so time alone is no link
         return link_by("time", trigger)
 
     def on_unfencing_failure(self, record: LogRecord) -> None:
-        """Add a failed unfencing: to the change that needs it, to the last failed one, or on its own."""
+        """Add a failed unfencing as a step.
+
+        It joins the incident of the change that needs the unfencing, or else that of a recent failed
+        unfencing. Without either, it begins a new incident.
+        """
         link = link_by("transition", self._change_awaiting_unfencing())
         if link is None:
             link = link_by_time(self._failed_unfencing, record.at, RECOVERY_SECONDS)
@@ -222,23 +245,29 @@ class ResourceLinker:
     # -- transitions --------------------------------------------------------------------------------
 
     def on_plan(self, plan: LoggedPlan) -> None:
-        """Add a plan to the incidents that it reacts to. A disruption without any cause begins a new one."""
-        records = plan.actions
-        if self._nodes[plan.host].is_cut_off:  # a DC on the losing side of a split knows only that side
-            records = [record for record in records if self._nodes[record.event.node].is_cut_off]
-        links: dict[events.ActionPlanned, CauseLink] = {}
-        for record in records:
+        """Add a plan of the scheduler to the incidents that it reacts to.
+
+        If nothing has led to the plan, its first stop or move of a service begins a new incident.
+        """
+        action_records = plan.actions
+        if self._nodes[plan.host].is_cut_off:
+            # A DC on the losing side of a split can act only on the nodes of that side.
+            action_records = [
+                record for record in action_records if self._nodes[record.event.node].is_cut_off
+            ]
+        link_by_action: dict[events.ActionPlanned, CauseLink] = {}
+        for record in action_records:
             if link := self._cause_of_action(record.event, plan.at):
-                links[record.event] = link
-        cause_by_incident = {link.cause.incident: link.cause for link in links.values()}
+                link_by_action[record.event] = link
+        cause_by_incident = {link.cause.incident: link.cause for link in link_by_action.values()}
 
         # The actions without a cause of their own follow from whatever has led to the transition.
         main_cause = self._cause_of_transition(cause_by_incident, plan.at)
-        for record in records:
+        for record in action_records:
             action = record.event
             if main_cause is None and action.is_disruptive and action.resource not in self._devices:
                 main_cause = self._graph.add(record, None, is_trigger=True)
-            self._on_action(action, plan.at, links.get(action) or link_by("transition", main_cause))
+            self._on_action(action, plan.at, link_by_action.get(action) or link_by("transition", main_cause))
 
         incidents = set(cause_by_incident)
         if main_cause:
@@ -251,14 +280,17 @@ class ResourceLinker:
     def _cause_of_transition(
         self, cause_by_incident: Mapping[IncidentDraft, IncidentStep], at: float
     ) -> IncidentStep | None:
-        """Choose what has led to a transition, given the causes of its actions.
+        """Choose the step that has led to a transition; None if there is none.
 
-        That is the latest fault or request, unless those causes all belong to other incidents.
+        cause_by_incident: the known causes of the transition's actions, one for each incident.
+        The trigger (the latest fault or request) wins, unless the actions have causes only in other
+        incidents.
         """
         trigger = self._current_trigger(at)
         if trigger and trigger.incident in cause_by_incident:
             return trigger
-        return next(iter(cause_by_incident.values()), trigger)
+        action_causes = list(cause_by_incident.values())
+        return action_causes[0] if action_causes else trigger
 
     def _cause_of_action(self, action: events.ActionPlanned, at: float) -> CauseLink | None:
         """Link a planned action to its resource's recovery, or to the absence of the node that it leaves."""
@@ -267,7 +299,7 @@ class ResourceLinker:
         if link := self._link_to_recovery(action.resource, at):
             return link
         if action.verb == "Start":
-            return None
+            return None  # a start leaves no node
         return self._nodes[action.node].link_to_absence(at)
 
     def _on_action(self, action: events.ActionPlanned, at: float, link: CauseLink | None) -> None:
@@ -275,40 +307,49 @@ class ResourceLinker:
 
         link: the cause of the action, if it has one.
         """
-        started, promoted = (action.resource, STARTED), (action.resource, PROMOTED)
+        started_role, promoted_role = (action.resource, STARTED), (action.resource, PROMOTED)
         if action.verb != "Start":  # any other action implies that the resource is active on that node
-            self._tracker.assume_active(started, action.node)
+            self._tracker.assume_active(started_role, action.node)
             if action.was_promoted:
-                self._tracker.assume_active(promoted, action.node)
+                self._tracker.assume_active(promoted_role, action.node)
 
         if action.is_disruptive and link:
             self._pending_causes[action.resource] = link
-            if not self._is_stop_logged(action, at):  # the time of the plan stands in for that of the stop
-                ended_role = promoted if action.verb == "Demote" else started
+            if not self._will_stop_be_logged(
+                action, at
+            ):  # the time of the plan stands in for that of the stop
+                ended_role = promoted_role if action.verb == "Demote" else started_role
                 self._tracker.mark_inactive(ended_role, action.node, at, link.cause)
 
-        # A start that no log will show is inferred later, from the DC's monitor request or its idle state.
+        # Remember a planned start or promotion, so that it can be inferred later if no log shows its result.
         if action.verb not in ("Stop", "Demote") and not action.is_blocked:
-            role = promoted if action.verb == "Promote" else started
+            role = promoted_role if action.verb == "Promote" else started_role
             self._planned_starts[role] = PlannedStart(action.destination, at)
-        elif action.verb == "Stop" and self._is_planned(started, action.node):
-            del self._planned_starts[started]  # this plan replaces the one with the start
+        elif action.verb == "Stop" and self._is_planned(started_role, action.node):
+            del self._planned_starts[started_role]  # this plan replaces the one with the start
 
     def _is_planned(self, role: Role, node: str) -> bool:
         """Whether a start or promotion on this node is planned, and its result has not been logged."""
         return role in self._planned_starts and self._planned_starts[role].node == node
 
-    def _is_outside_log(self, start: PlannedStart, until: float) -> bool:
-        """Whether a node's log lacks any of the time from the plan of a start until a later moment."""
+    def _may_be_unlogged(self, start: PlannedStart, until: float) -> bool:
+        """Whether a planned start may have happened by `until` without a trace in its node's log.
+
+        That is so if the log does not cover the whole time from the plan to `until`.
+        """
         if not self._index.covers(start.node, start.at):
             return True
         if self._index.covers(start.node, until):
             return False
-        # The log of a node also ends if the node is lost, and then it starts nothing.
+        # The log ends too early. If that is because the node is gone, the node has started nothing.
         return not self._nodes[start.node].link_to_absence(until)
 
-    def _is_stop_logged(self, action: events.ActionPlanned, at: float) -> bool:
-        """Whether the logs would show a planned stop: in its node's log, or confirmed by the DC."""
+    def _will_stop_be_logged(self, action: events.ActionPlanned, at: float) -> bool:
+        """Whether the logs would show the result of a stop or demotion that is planned at this time.
+
+        They would if its node's log covers the time, or if the DC confirms it as the resource's next
+        operation on that node.
+        """
         if self._index.covers(action.node, at):
             return True
         for record in self._index.between(at, at + RECOVERY_SECONDS, events.OperationConfirmed):
@@ -318,36 +359,43 @@ class ResourceLinker:
         return False
 
     def on_monitor_request(self, record: LogRecord) -> None:
-        """End an outage whose planned start no log has: the DC asks for a monitor only after that start."""
-        role, node = (resource_of(record), STARTED), node_of(record)
-        if self._is_planned(role, node) and self._is_outside_log(self._planned_starts[role], record.at):
+        """Infer a planned start that no log shows from the DC's request for a monitor, and end its outage.
+
+        The DC asks for a recurring monitor only after the resource has started.
+        """
+        role = (resource_of(record), STARTED)
+        node = node_of(record)
+        if self._is_planned(role, node) and self._may_be_unlogged(self._planned_starts[role], record.at):
             del self._planned_starts[role]
             self._tracker.mark_active(role, node, record.at, is_exact=False)
 
     def on_end_of_logs(self) -> None:
-        """Mark the outages as uncertain whose planned start would be in a log that is missing."""
+        """Mark an open outage as not exact if a planned start may have ended it without being logged."""
         for role, start in self._planned_starts.items():
             outage = self._tracker.open_outages.get(role)
-            if outage and self._is_outside_log(start, self._index.logs.records[-1].at):
+            if outage and self._may_be_unlogged(start, self._index.logs.records[-1].at):
                 outage.is_exact = False
 
     def on_idle(self, record: LogRecord) -> None:
-        """End the reactions that an idle DC has completed, including the starts that no log has."""
-        dc, trigger = record.host, self._graph.trigger
-        if trigger:
-            # The result of a fencing is a part of the transition, and needs no further one.
-            is_fence_result = trigger.link and trigger.link.basis == "fencing"
+        """Handle a DC's report that it is idle, which means that its transition is complete."""
+        dc = record.host
+        # The trigger, i.e. the latest fault or request, explains no further actions once the DC has planned
+        # for it. The result of a fencing needs no plan, because it is itself a part of the transition.
+        if trigger := self._graph.trigger:
+            is_fence_result = trigger.link is not None and trigger.link.basis == "fencing"
             if is_fence_result or _has_planned_after(dc, trigger):
                 self._graph.trigger = None
 
+        # The cause of each stop or move counts as completed from now on. It also stays pending for as long
+        # as this DC has not reacted to it.
         for resource, link in list(self._pending_causes.items()):
             self._completed_causes[resource] = link, record.at
             if self._has_reacted(dc, link.cause):
                 del self._pending_causes[resource]
 
-        # The transition is complete, so its starts have happened by now at the latest.
+        # The planned starts that no log shows have happened by now at the latest.
         for role, start in self._planned_starts.items():
-            if self._is_outside_log(start, record.at):
+            if self._may_be_unlogged(start, record.at):
                 self._tracker.mark_active(role, start.node, record.at, is_exact=False)
         self._planned_starts.clear()
 

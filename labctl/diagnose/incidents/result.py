@@ -114,7 +114,8 @@ class Incident(Result):
 def impact(incident: Incident) -> tuple[bool, float, int, bool]:
     """Rate an incident for sorting; a larger value is worse.
 
-    A fault of a service or node counts more than a change, and downtime more than fencing.
+    The criteria are, in this order: it is a fault that hits a service or a node; its longest downtime; its
+    number of fencings; it is a fault at all, and no intended change.
     """
     durations = [math.inf if outage.seconds is None else outage.seconds for outage in incident.downtime]
     fencings = sum(step.kind in ("fenced", "not-fenced") for step in incident.consequences)

@@ -78,35 +78,35 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     name: only those that concern this resource or node.
     """
     configuration = CibConfiguration(ET.Element("cib") if files.cib is None else files.cib)
-    ids = _node_ids(configuration, files.corosync)
+    node_names_by_id = _node_ids(configuration, files.corosync)
     inputs = SchedulerInputs(files)
-    logs = _merged_logs(files, [*ids.values(), *configuration.nodes()], inputs)
-    index = RecordIndex(logs, ids.values())
+    logs = _merged_logs(files, [*node_names_by_id.values(), *configuration.nodes()], inputs)
+    index = RecordIndex(logs, node_names_by_id.values())
     devices = _fence_devices(configuration, index)
 
-    # The incidents. All of them are needed to tell which messages belong to none.
-    all_drafts = find_incidents(index, ids, devices, _clones(configuration))
+    # Find the incidents. Even those that are not shown are needed, to tell which messages belong to none.
+    all_drafts = find_incidents(index, node_names_by_id, devices, _clones(configuration))
     add_doubts(all_drafts, index)
-    wanted = _with_members(name, configuration)
-    wanted_drafts = [draft for draft in all_drafts if not name or wanted & _incident_subjects(draft)]
-    drafts = wanted_drafts[-MOST_INCIDENTS:]
+    wanted_names = _with_members(name, configuration)
+    wanted_drafts = [draft for draft in all_drafts if not name or wanted_names & _incident_subjects(draft)]
+    shown_drafts = wanted_drafts[-MOST_INCIDENTS:]
 
-    # The warnings near them and elsewhere, from which come their reasons and the other faults.
+    # Read the warnings, and derive from them the incidents' reasons and the other faults.
     windows = {draft: fault_windows(draft, index) for draft in all_drafts}
     # For a lab, `status` tells what is still wrong, so the warnings outside its incidents are not read.
-    context, rest = warning_lines(
-        index, {draft: windows[draft] for draft in drafts}, with_rest=not files.is_live
+    nearby_warnings, all_warnings = warning_lines(
+        index, {draft: windows[draft] for draft in shown_drafts}, with_rest=not files.is_live
     )
     aftermath = Aftermath(index, all_drafts)
-    index.add_symptoms(notable_errors(index, aftermath, rest))
+    index.add_symptoms(notable_errors(index, aftermath, all_warnings))
     finder = ReasonFinder(windows, index, devices)
-    reasons = {draft: finder.reasons(draft) for draft in drafts}
-    for draft in drafts:
-        reasons[draft] += strongest_error(index, windows[draft], context[draft], reasons[draft])
+    reasons = {draft: finder.reasons(draft) for draft in shown_drafts}
+    for draft in shown_drafts:
+        reasons[draft] += strongest_error(index, windows[draft], nearby_warnings[draft], reasons[draft])
     all_faults = other_faults(index, all_drafts, finder, aftermath)
-    faults = [repeats for repeats in all_faults if not name or wanted & _subjects(repeats[:1])]
+    wanted_faults = [repeats for repeats in all_faults if not name or wanted_names & _subjects(repeats[:1])]
 
-    # The answer in words.
+    # Correct the times from a lab's history, and put the answer into words.
     apply_history(all_drafts, files.history)
     if files.is_live:
         mark_restores(all_drafts, index.nodes)
@@ -114,16 +114,20 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     formatter = IncidentFormatter(
         index, devices, files.corosync, mask, inputs.name, offers_twin=not files.is_live
     )
-    incidents = _formatted_incidents(formatter, reasons, context, inputs)
-    newest_faults = faults[-MOST_FAULTS:]
-    warnings = [] if name else _other_warnings(rest, incidents, faults, aftermath)
+    incidents = _formatted_incidents(formatter, reasons, nearby_warnings, inputs)
+    newest_faults = wanted_faults[-MOST_FAULTS:]
+    warnings = [] if name else _other_warnings(all_warnings, incidents, wanted_faults, aftermath)
     return IncidentReview(
         incidents=ranked(incidents),
         faults=list(map(formatter.fault, newest_faults, fault_ranks(newest_faults))),
         warnings=[formatter.warning(line) for line in warnings],
         left_out=_left_out_lines(logs, mask),
         logs=logs,
-        notes=[*_clock_notes(logs), *_limit_notes(logs, len(wanted_drafts), len(faults)), *inputs.notes],
+        notes=[
+            *_clock_notes(logs),
+            *_limit_notes(logs, len(wanted_drafts), len(wanted_faults)),
+            *inputs.notes,
+        ],
         names=_all_names(configuration, index),
         is_at_work=_is_at_work(index),
         is_understood=bool(all_drafts) or _has_known_fault(all_faults) or _is_at_work(index),
@@ -131,9 +135,17 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
 
 
 def _merged_logs(files: ClusterFiles, nodes: Sequence[str], inputs: SchedulerInputs) -> MergedLogs:
-    """Read and merge all logs, and tell `inputs` whether their times can be compared with its own."""
+    """Read all logs, and merge them onto one clock. nodes: the names of the cluster's nodes.
+
+    This also sets `inputs.has_zone`: without a time zone, the logs' times cannot be compared with those of
+    the scheduler's inputs.
+    """
     logs = merge_logs(
-        map(_read, files.logs), nodes, zones=files.zones, input_time=inputs.time, written=_written(files.cib)
+        map(_read, files.logs),
+        nodes,
+        zones=files.zones,
+        input_time=inputs.time,
+        written=_latest_operation_time(files.cib),
     )
     inputs.has_zone = logs.has_zone
     return logs
@@ -159,19 +171,24 @@ def _formatted_incidents(
     context: Mapping[IncidentDraft, Sequence[ContextLine]],
     inputs: SchedulerInputs,
 ) -> list[Incident]:
-    """Put the incidents in `reasons` into words. The scheduler is asked about the newest and the worst."""
+    """Put the incidents into words, and let the scheduler check the newest and the worst ones.
+
+    reasons, context: the symptoms and the nearby warnings of each incident, oldest incident first.
+    """
     drafts = list(reasons)
+    # First without the scheduler's verdict, because the worst incidents are chosen by their formatted result.
+    empty_verdict = SchedulerVerdict()
     incidents = {}
     for draft in drafts:
-        incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], SchedulerVerdict())
+        incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], empty_verdict)
     newest = reversed(drafts[-MOST_CONFIRMED:])
     worst = sorted(drafts, key=lambda draft: impact(incidents[draft]), reverse=True)[:MOST_WORST]
     for draft in dict.fromkeys([*newest, *worst]):
         is_planned_shutdown = incidents[draft].intended and incidents[draft].cause.code == "shutdown"
         if is_planned_shutdown and draft is not drafts[-1]:
-            continue  # the logs leave no doubt about it, and only the newest one is shown in full
+            continue  # the logs leave no doubt about it, and only the newest incident is shown in full
         verdict = inputs.verdict(draft)
-        if verdict != SchedulerVerdict():
+        if verdict != empty_verdict:
             incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], verdict)
     return list(incidents.values())
 
@@ -182,9 +199,9 @@ def _other_warnings(
     faults: Sequence[Sequence[LogRecord]],
     aftermath: Aftermath,
 ) -> list[ContextLine]:
-    """Select the last rare warnings that are neither an incident's evidence nor a fault with a known meaning.
+    """Select the last warnings that are neither an incident's evidence nor a fault with a known meaning.
 
-    Beside incidents, those are left out after which the cluster has gone on, started or stopped.
+    If there are incidents, the warnings without a lasting effect are left out, too.
     """
     cited: set[tuple[str, int]] = set()
     for incident in incidents:
@@ -264,19 +281,19 @@ def _incident_subjects(draft: IncidentDraft) -> set[str]:
 def _node_ids(configuration: CibConfiguration, corosync: CorosyncConf | None) -> dict[int, str]:
     """Map corosync's node ids to names: from the CIB, or from corosync.conf if the CIB has no nodes."""
     names = {}
-    members = configuration.cluster_nodes()
-    for name, element in members.items():
+    cib_nodes = configuration.cluster_nodes()
+    for name, element in cib_nodes.items():
         node_id = element.get("id", "")
         if re.fullmatch("[0-9]{1,10}", node_id):
             names[int(node_id)] = name
-    if corosync and not members:
+    if corosync and not cib_nodes:
         for node in corosync.nodelist:
             if node.id:
                 names[node.id] = node.node_name
     return names
 
 
-def _written(cib: ET.Element | None) -> float | None:
+def _latest_operation_time(cib: ET.Element | None) -> float | None:
     """Find the time of the latest operation in a CIB's status; None if it has none."""
     if cib is None:
         return None
@@ -307,19 +324,23 @@ def _clock_notes(logs: MergedLogs) -> Iterator[str]:
         yield Text("Summer time ends in these logs. Later times are shown as if it had continued.")
 
 
-def _limit_notes(logs: MergedLogs, incidents: int, faults: int) -> Iterator[str]:
-    """Say which limits the logs exceed, given their numbers of incidents and other faults."""
-    if faults > MOST_FAULTS:
+def _limit_notes(logs: MergedLogs, incident_count: int, fault_count: int) -> Iterator[str]:
+    """Say which limits of the answer were exceeded, given the numbers of incidents and other faults."""
+    if fault_count > MOST_FAULTS:
         yield Text(
-            "Only the newest {count} of {total} other faults are listed.", count=MOST_FAULTS, total=faults
+            "Only the newest {count} of {total} other faults are listed.",
+            count=MOST_FAULTS,
+            total=fault_count,
         )
     if logs.is_cut:
         yield Text("Only the newest {count} cluster messages were read.", count=MAX_RECORDS)
-    if incidents > MOST_INCIDENTS:
+    if incident_count > MOST_INCIDENTS:
         yield Text(
-            "Only the newest {count} of {total} incidents are listed.", count=MOST_INCIDENTS, total=incidents
+            "Only the newest {count} of {total} incidents are listed.",
+            count=MOST_INCIDENTS,
+            total=incident_count,
         )
-    if incidents > MOST_CONFIRMED:
+    if incident_count > MOST_CONFIRMED:
         yield Text(
             "The scheduler is asked only about the newest {count} incidents and the worst ones. Name a"
             " resource or node to select others.",

@@ -105,20 +105,24 @@ def consequence_kind(event: events.LoggedEvent) -> str:
 
 
 def filled(template: Text, record: LogRecord) -> Text:
-    """Fill a template with the fields of a record's event, its `node` and its `host`."""
+    """Fill a template's placeholders from a record.
+
+    The values are the fields of the record's event, `node` (the node that it is about) and `host` (the node
+    that has logged it). Some fields are first put into a more readable form.
+    """
     event = record.event
     values = vars(event) | {"node": node_name(node_of(record)), "host": node_name(record.host)}
     match event:
         case events.FenceDecided() | events.FenceImpossible():
             values["reason"] = why_fenced(event.reason)
         case events.FenceRequested():
-            values["client"] = event.client.partition(".")[0]
+            values["client"] = event.client.partition(".")[0]  # without its process id
         case events.CorosyncPaused():
             values["time"] = duration(event.seconds)
         case events.Symptom():
             values["resource"] = event.resource or Text("a resource")
             values["subject"] = event.subject or Text("a program")
-            # Between words only: a part of a password would not be masked.
+            # Cut only between words, because the mask would not recognise a part of a password.
             values["words"] = textwrap.shorten(
                 event.words, MAX_QUOTED, placeholder=" …", break_on_hyphens=False, break_long_words=False
             )
@@ -166,7 +170,7 @@ def outage_clause(outage: Outage) -> str:
             return Text("the logs show no later promotion of {resource}", resource=outage.resource)
         return Text("the logs show no later start of {resource}", resource=outage.resource)
     time = duration(outage.end - outage.start)
-    if outage.is_timed:
+    if outage.is_timed:  # the lab knows when it began, so tenths of a second are meaningful
         time = Text("{seconds} s", seconds=round(outage.end - outage.start, 1))
     if not outage.is_exact and outage.end - outage.start >= 1:
         time = Text("at most {time}", time=time)

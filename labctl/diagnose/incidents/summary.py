@@ -20,35 +20,42 @@ SIDE_EFFECTS = (*PEER_EFFECTS, "sbd-unhealthy")
 
 
 def with_reason(cause: str, draft: IncidentDraft, reasons: Sequence[StepReason]) -> str:
-    """Extend the message of a cause by the most basic of its proven reasons."""
+    """Extend the message of an incident's cause by the best proven reason for that cause, if there is one.
+
+    reasons: those of all the incident's steps, the most basic one first. Bans are ignored, because they only
+    follow from a failure.
+    """
     origin = draft.origin
-    of_origin = [reason for reason in reasons if reason.step is origin]
-    proven = [reason.record for reason in of_origin if reason.is_proven and reason.code not in BANS]
+    reasons_of_origin = [reason for reason in reasons if reason.step is origin]
+    proven = [reason.record for reason in reasons_of_origin if reason.is_proven and reason.code not in BANS]
     if not proven:
         return cause
     best = proven[0]
-    if best.event.code == "agent-error":  # the output of the agent's command may say more
+    if best.event.code == "agent-error":
+        # An agent's error is often general. Prefer words that say why, such as "Permission denied".
         best = next((record for record in proven if names_cause(record.event.words)), best)
     explanation = clause(best)
     if explanation == cause:
         return cause
     if isinstance(origin.event, events.OperationFailed | events.FencingEvent):
-        return Joined("; ", [cause, explanation])  # it is a detail of the failure
-    return Joined("; ", [explanation, cause])
+        return Joined("; ", [cause, explanation])  # the reason is a detail of the failure
+    return Joined("; ", [explanation, cause])  # the reason has led to the cause
 
 
 def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons: Sequence[StepReason]) -> str:
-    """Sum up an incident: the message of its cause, the main effects, a reason, and the downtime.
+    """Sum up an incident in one line: its cause, the main effects, a reason, and the downtime.
 
-    stated: the result of a fencing that the cause's message already tells, if any.
+    cause: the message of the cause.  stated: the result of a fencing that this message already tells, if any.
     """
-    major = [reason for reason in reasons if not MEANINGS[reason.code].is_minor and reason.code not in BANS]
+    major_reasons = [
+        reason for reason in reasons if not MEANINGS[reason.code].is_minor and reason.code not in BANS
+    ]
     parts = [cause, *_main_effects(draft), *_fencing_effects(draft, stated)]
-    if further := _further_proven_reason(draft, major):
-        parts.append(clause(further.record))
+    if further_reason := _further_proven_reason(draft, major_reasons):
+        parts.append(clause(further_reason.record))
     parts += _main_outages(draft)
     # At most one unproven reason is mentioned.
-    for reason in major or _minor_reasons(draft, reasons):
+    for reason in major_reasons or _minor_reasons(draft, reasons):
         if not reason.is_proven:
             parts.append(Text("possibly related: {reason}", reason=clause(reason.record)))
             break
@@ -76,8 +83,8 @@ def _main_effects(draft: IncidentDraft) -> Iterator[str]:
     origin = draft.origin.record
     # Only the failures of the recovery count; a failed monitor is what starts one.
     failures = [record for record in draft.of(events.OperationFailed) if record.event.operation != "monitor"]
-    failure_texts = dict.fromkeys(map(bare_clause, failures))
-    if origin in failures:
+    failure_texts = dict.fromkeys(map(bare_clause, failures))  # each text once, in order
+    if origin in failures:  # the cause is not its own effect
         del failure_texts[bare_clause(origin)]
     yield from list(failure_texts)[:MOST_FAILURES]
 
@@ -103,13 +110,13 @@ def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator
         yield Text("a fenced node came back and fenced its peer (a fence loop)")
 
     stated_event = stated.event if stated else None
-    is_failure_stated = isinstance(stated_event, events.FenceResult) and stated_event.error
+    is_failure_stated = isinstance(stated_event, events.FenceResult) and bool(stated_event.error)
     if draft.failed_fence_targets and not is_failure_stated:
         parts: list[str] = [Text("the fencing of {nodes} failed", nodes=names(draft.failed_fence_targets))]
         if failure := telling_fence_failure(draft):
             parts.append(failure.event.error)
         yield Joined(": ", parts)
-    if late_actions := draft.of(events.FenceDeviceActed):
+    if late_actions := draft.of(events.FenceDeviceActed):  # a device has acted after the request timed out
         yield clause(late_actions[0])
 
     fenced = [record.event.target for record in draft.fencings if record.event != stated_event]
@@ -128,13 +135,13 @@ def telling_fence_failure(draft: IncidentDraft) -> EventRecord[events.FenceResul
 
 
 def _main_outages(draft: IncidentDraft) -> Iterator[str]:
-    """Give the longest outage of the resources that were down longest, and name the other resources."""
-    longest: dict[str, Outage] = {}
+    """Describe the longest outage of each of the worst-hit resources, and only name the other resources."""
+    longest_by_resource: dict[str, Outage] = {}
     for outage in sorted(draft.outages, key=_length, reverse=True):
-        longest.setdefault(outage.resource, outage)
-    resources = list(longest)
+        longest_by_resource.setdefault(outage.resource, outage)
+    resources = list(longest_by_resource)
     for resource in resources[:MOST_OUTAGES]:
-        yield outage_clause(longest[resource])
+        yield outage_clause(longest_by_resource[resource])
     if len(resources) > MOST_OUTAGES:
         yield Text("also affected: {names}", names=listed(resources[MOST_OUTAGES:], 3))
 

@@ -51,11 +51,14 @@ def strongest_error(
 ) -> list[StepReason]:
     """Find the most severe unrecognised error just before an incident's cause, as an unproven reason.
 
-    The list is empty if there is none, or if a reason in `known` already quotes it.
+    The result is a list with that one reason. It is empty if there is no such error, or if one of the
+    incident's `known` reasons already quotes it.
+
+    windows: where and when to look for the reasons of the incident's steps.  context: the warnings there.
     """
     if not windows or windows[0].kind is StepKind.CHANGE:
         return []  # a planned stop or move is not caused by an error
-    window = windows[0]  # that of the cause
+    window = windows[0]  # the first window is that of the incident's cause
     errors = [error for error in _weighed_errors(index, context) if _may_explain(index, error, window)]
     if not errors:
         return []
@@ -63,18 +66,22 @@ def strongest_error(
     record = strongest.record
     if any(record.event.words in reason.record.event.words for reason in known):
         return []
-    # A specific code, such as corosync-error, would mark the cause as explained, but this is only a guess.
+    # Give it a general code: a specific one, such as corosync-error, would mark the cause as explained.
     if record.event.code not in UNKNOWN_ERRORS:
         record = with_event(record, replace(record.event, code="system-error", subject=strongest.program))
     return [StepReason(record, window.step, is_proven=False)]
 
 
 def _may_explain(index: RecordIndex, error: WeighedError, window: FaultWindow) -> bool:
-    """Whether a real error was logged on the affected node in the minute before the window's step."""
+    """Whether an unrecognised error may explain the window's step.
+
+    It must be more than a warning, be of a fitting kind, and be logged on the affected node shortly before
+    the step.
+    """
     record, step = error.record, window.step
     if error.weight < ERROR or window.kind not in MEANINGS[record.event.code].explains:
         return False
-    # The other nodes' errors follow from a loss, and so do those of a node after it was cut off.
+    # For a loss, only the lost nodes' errors count: those of the other nodes follow from the loss.
     nodes = step.loss.affected if step.loss else window.nodes
     if record.host and record.host not in nodes:
         return False
@@ -86,7 +93,10 @@ def _may_explain(index: RecordIndex, error: WeighedError, window: FaultWindow) -
 def notable_errors(
     index: RecordIndex, aftermath: Aftermath, lines: Sequence[ContextLine]
 ) -> list[SymptomRecord]:
-    """Select the strongest of the logs' rare warnings and errors, to be used as reasons or faults."""
+    """Turn the strongest unrecognised warnings into symptoms, which can then be reasons or faults.
+
+    lines: the rare warnings and errors of the logs. Those that already are symptoms are skipped.
+    """
     symptom_lines = {(record.file, record.line) for record in index.all(Symptom)}
     errors = _weighed_errors(index, [line for line in lines if (line.file, line.line) not in symptom_lines])
     notable = [error for error in errors if _is_notable(index, aftermath, error)]
@@ -97,8 +107,9 @@ def notable_errors(
 def _is_notable(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -> bool:
     """Whether an error still matters, given what the cluster has done around it and after it."""
     record = error.record
-    is_of_cluster = error.weight >= ERROR and record.event.code not in UNKNOWN_ERRORS
-    if aftermath.has_outlasted_fault(record.at) and not is_of_cluster:
+    # Only the messages of cluster components, such as corosync, have a code outside of UNKNOWN_ERRORS.
+    is_cluster_error = error.weight >= ERROR and record.event.code not in UNKNOWN_ERRORS
+    if aftermath.has_outlasted_fault(record.at) and not is_cluster_error:
         return False  # other programs log errors in a healthy cluster, too
     if aftermath.has_started_up(record.host, record.at):
         return False  # it belongs to a startup that has succeeded
@@ -107,10 +118,10 @@ def _is_notable(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -
     if incidents := aftermath.faults_near(record.at):
         return error.weight >= WARNING and not _follows_from_incident(index, error, incidents)
     if aftermath.has_worked and record.event.code == "other-error":
-        return False  # nothing ties this program to a cluster that shows no fault
+        return False  # the cluster works, and this program has nothing to do with it
     if aftermath.is_during_startup(record.host, record.at):
         return error.weight >= ERROR and not _is_routine_warning(error)
-    # If the cluster has done nothing since, even a warning may tell why.
+    # If the cluster has done nothing since, even a warning may tell why. Weights: WARNING < FAILURE < ERROR.
     least_weight = FAILURE if aftermath.has_worked_after(record.at) else WARNING
     return error.weight >= least_weight
 
@@ -121,16 +132,19 @@ def _is_routine_warning(error: WeighedError) -> bool:
 
 
 def _follows_from_incident(index: RecordIndex, error: WeighedError, drafts: Sequence[IncidentDraft]) -> bool:
-    """Whether an error only follows from an incident or from a node's start, as most of Pacemaker's do."""
+    """Whether an error is only an effect of the nearby incidents (`drafts`), or of its node's start."""
     if is_pacemaker(error.program) and error.weight < FAILURE:
-        return True
+        return True  # Pacemaker logs mere warnings during every incident
     if _is_routine_warning(error) or _is_reaction(error, drafts[0]):
         return True
     return all(_is_startup_noise(index, error.record, draft.origin) for draft in drafts)
 
 
 def _is_unreported_link(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -> bool:
-    """Whether "has no active links" belongs to an incident whose logs lack the report of the failed link."""
+    """Whether an error is corosync's "has no active links", and the only sign of a failed link.
+
+    It counts only near an incident with a fault.
+    """
     record = error.record
     if not record.event.words.endswith(" has no active links"):
         return False
@@ -157,7 +171,7 @@ def _weighed_errors(index: RecordIndex, lines: Iterable[ContextLine]) -> list[We
         if not symptom.words or symptom.words.startswith(CONTINUATIONS):
             continue
         strength = weight(line.message)
-        # A mere warning must not get the code of its component's errors.
+        # A mere warning of a known program must not get that program's error code, such as corosync-error.
         if strength == WARNING and symptom.code != "other-error":
             symptom = replace(symptom, code="system-warning", subject=line.program)
         record = EventRecord(symptom, line.at, zone, line.host, line.file, line.line, line.text.encode())
@@ -166,46 +180,58 @@ def _weighed_errors(index: RecordIndex, lines: Iterable[ContextLine]) -> list[We
 
 
 def _strongest(errors: Iterable[WeighedError]) -> list[SymptomRecord]:
-    """Keep the strongest errors of each kind of program, and its first one: errors cause further errors."""
+    """Keep the few strongest errors of each symptom code, and return them oldest first.
+
+    The earliest error of each code is kept, too, because it may have caused the later ones.
+    """
     by_code: dict[str, list[SymptomRecord]] = {}
     for error in sorted(errors, key=lambda error: -error.weight):
         by_code.setdefault(error.record.event.code, []).append(error.record)
     kept = []
     for records in by_code.values():
         kept += records[:MOST_ALIKE]
-        first = min(records, key=TIME_AND_LINE)
-        if first not in kept:
-            kept.append(first)
+        earliest = min(records, key=TIME_AND_LINE)
+        if earliest not in kept:
+            kept.append(earliest)
     return sorted(kept, key=TIME_AND_LINE)
 
 
 def _precedes(record: LogRecord, other: LogRecord) -> bool:
-    """Whether a record may have been logged before another. At the same time, only one file has an order."""
+    """Whether a record may have been logged before another.
+
+    At equal times, the line numbers decide within one file. Records of different files may have any order.
+    """
     if record.at == other.at:
         return record.file != other.file or record.line < other.line
     return record.at < other.at
 
 
 def _is_reaction(error: WeighedError, incident: IncidentDraft) -> bool:
-    """Whether a daemon of Pacemaker only complains, after the incident has begun, that something is gone."""
+    """Whether an error is only a Pacemaker daemon's reaction to an incident that has already begun."""
     is_agent_output = error.record.event.words.endswith(" ]")  # Pacemaker quotes it as "[ text ]"
     if not is_pacemaker(error.program) or is_agent_output:
         return False
     if _precedes(error.record, incident.steps[0].record):
         return False
-    # A strong error may still explain the incident.
+    # A strong error is no mere reaction: it may explain the incident. A failed operation needs less.
     is_failed_operation = isinstance(incident.origin.event, OperationFailed)
     least_explaining_weight = ERROR if is_failed_operation else FAILURE + CAUSE_BONUS
     return error.weight < least_explaining_weight
 
 
 def _is_startup_noise(index: RecordIndex, error: LogRecord, step: IncidentStep) -> bool:
-    """Whether an error only belongs to a start of its node before the step. Every start logs errors."""
-    starts = index.between(error.at - STARTUP_SECONDS, error.at + BOOT_SECONDS, NodeStarted, error.host)
-    starts = [start for start in starts if start.at <= step.at]
+    """Whether an error is just one of those that every start of a node logs, and so cannot explain a step."""
+    nearby_starts = index.between(
+        error.at - STARTUP_SECONDS, error.at + BOOT_SECONDS, NodeStarted, error.host
+    )
+    starts_before_step = [start for start in nearby_starts if start.at <= step.at]
     if step.loss or isinstance(step.event, NodeStarted):
-        # An error before the kernel's boot is from the node's previous life, and may explain its end.
-        return any(start.at <= error.at or not reports(start, KernelBooted) for start in starts)
+        # The node went down. An error before the kernel's boot may explain that, so it is no noise.
+        for start in starts_before_step:
+            is_before_boot = reports(start, KernelBooted) and error.at < start.at
+            if not is_before_boot:
+                return True
+        return False
     # If the step follows at once, the error may be why the start has failed.
     fails_at_once = step.at - error.at <= STARTUP_SECONDS
-    return bool(starts) and not fails_at_once
+    return bool(starts_before_step) and not fails_at_once

@@ -44,34 +44,38 @@ def warning_lines(
 ) -> tuple[dict[IncidentDraft, list[ContextLine]], list[ContextLine]]:
     """Read the rare warnings in the logs. Returns those near each incident, and those of the whole logs.
 
-    The second list is empty unless `with_rest` is set.
+    windows: where and when to look, for each incident.  with_rest: also read the whole logs; otherwise the
+    second result is empty.
     """
-    node_windows = {draft: _node_windows(faults, index) for draft, faults in windows.items()}
-    wanted = list(chain.from_iterable(node_windows.values()))
+    node_windows = {draft: _node_windows(fault_windows, index) for draft, fault_windows in windows.items()}
+    # All windows are read with one call.
+    all_windows = list(chain.from_iterable(node_windows.values()))
     if with_rest:
-        wanted.append(EVERYTHING)
-    lines_by_window = dict(zip(wanted, read_context(index.logs, wanted), strict=True))
+        all_windows.append(EVERYTHING)
+    lines_by_window = dict(zip(all_windows, read_context(index.logs, all_windows), strict=True))
 
-    nearby = {}
-    for draft, of_draft in node_windows.items():
-        nearby[draft] = _worth_showing(chain.from_iterable(lines_by_window[window] for window in of_draft))
-    rest = [line for line in lines_by_window.get(EVERYTHING, []) if _is_new(line)]
-    return nearby, rest
+    near_incident = {}
+    for draft, draft_windows in node_windows.items():
+        draft_lines = chain.from_iterable(lines_by_window[window] for window in draft_windows)
+        near_incident[draft] = _worth_showing(draft_lines)
+    of_whole_logs = [line for line in lines_by_window.get(EVERYTHING, []) if _adds_information(line)]
+    return near_incident, of_whole_logs
 
 
 def _worth_showing(lines: Iterable[ContextLine]) -> list[ContextLine]:
     """Select the warnings that add something to an incident, each message of a node once, oldest first."""
     distinct: dict[tuple[str, str], ContextLine] = {}
     for line in lines:
-        if len(distinct) < MOST_LINES and _is_new(line) and not ACCOMPANYING.search(line.message):
+        if len(distinct) < MOST_LINES and _adds_information(line) and not ACCOMPANYING.search(line.message):
             distinct.setdefault((line.host, line.message), line)
     return sorted(distinct.values(), key=TIME)
 
 
 def _node_windows(faults: Sequence[FaultWindow], index: RecordIndex) -> list[Window]:
-    """Split the windows of an incident's faults by node. Of a fencing, only the writer's node counts."""
+    """Split the windows of an incident's faults into one window for each node."""
     windows: list[Window] = []
     for fault in faults:
+        # A fencing's window has all nodes. Only its first, which has logged the step, is searched.
         nodes = fault.nodes[:1] if fault.kind is StepKind.FENCING else fault.nodes
         for node in nodes:
             window = Window(node, _after_startup(index, node, fault), fault.end)
@@ -81,21 +85,27 @@ def _node_windows(faults: Sequence[FaultWindow], index: RecordIndex) -> list[Win
 
 
 def _after_startup(index: RecordIndex, node: str, fault: FaultWindow) -> float:
-    """Return where a node's window starts: after its startup's warnings, if it has run resources since."""
+    """Return the time from which a node's warnings are read for a fault.
+
+    That is the start of the fault's window. If the node has started in that window and then run resources, it
+    is the end of that startup instead, because the startup's warnings were harmless.
+    """
     fault_time = fault.step.since
     # A start just before the fault is ignored: its warnings may be the reason.
     starts = index.between(fault.start - STARTUP_SECONDS, fault_time - 2 * STARTUP_SECONDS, NodeStarted, node)
     if not starts:
         return fault.start
     last_start = starts[-1].at
-    has_run_resources = index.between(last_start, fault_time, OperationSucceeded, node)
+    has_run_resources = bool(index.between(last_start, fault_time, OperationSucceeded, node))
     return last_start + STARTUP_SECONDS if has_run_resources else fault.start
 
 
-def _is_new(line: ContextLine) -> bool:
-    """Whether a line may add to the answer. The cluster's own events are steps or faults already."""
+def _adds_information(line: ContextLine) -> bool:
+    """Whether a warning may add something to the answer."""
     if line.program == "systemd" and UNIT_PROGRESS.match(line.message):
         return False
     if NO_SAVED_CIB.search(line.message):
         return False
-    return isinstance(event_of(line.program, line.message), Symptom | None)
+    # Any recognised event other than a symptom is already shown as a step or a fault.
+    event = event_of(line.program, line.message)
+    return event is None or isinstance(event, Symptom)

@@ -41,7 +41,7 @@ def fault_windows(draft: IncidentDraft, index: RecordIndex) -> list[FaultWindow]
         kind = _step_kind(step, is_first=step is origin or step.link is None)
         if kind is None:
             continue
-        fault = step.event, node_of(step.record)
+        fault = (step.event, node_of(step.record))  # equal for the repeats of a fault
         if fault not in windows:
             windows[fault] = _window(step, kind, index)
         if len(windows) == MOST_STEPS:
@@ -90,12 +90,12 @@ def _window(step: IncidentStep, kind: StepKind, index: RecordIndex) -> FaultWind
     start, end = step.since - LOOKBACK_SECONDS, step.at + LATE_SECONDS
     if step.loss:
         nodes = _suspected_nodes(step.loss)
-        if step.loss.pause:  # it is logged at its end
+        if step.loss.pause:  # corosync logs a pause only when the pause is over
             end = max(end, step.loss.pause.at + LATE_SECONDS)
     elif isinstance(step.event, events.OperationFailed):
         start -= stated_timeout(step.event)  # the operation began that long before its result
     elif isinstance(step.event, events.FenceDecided):
-        end = step.at  # sbd reacts to the decision at once
+        end = step.at  # later messages, such as sbd's, are already effects of the decision
     elif isinstance(step.event, events.NodeStarted):
         start -= BOOT_SECONDS
         end = step.at - 0.001  # without the messages of the start itself
@@ -103,7 +103,11 @@ def _window(step: IncidentStep, kind: StepKind, index: RecordIndex) -> FaultWind
 
 
 def _suspected_nodes(loss: NodeLoss) -> list[str]:
-    """List the nodes that can be at fault for a loss. Without a majority, the observers can be, too."""
+    """List the nodes whose logs may have the reason for a loss.
+
+    These are the affected nodes. The nodes that have reported the loss are added if they can be at fault,
+    too: unless several of them agree on one lost node, or a pause explains the loss.
+    """
     has_majority = len(loss.observers) > 1 and len(loss.affected) == 1
     if has_majority or loss.pause:
         return loss.affected
@@ -118,7 +122,7 @@ def _fencing_window(step: IncidentStep, index: RecordIndex) -> FaultWindow:
         later_results = [record.at for record in step.incident.of(events.FenceResult) if record.at >= step.at]
         start = step.at - LATE_SECONDS
         end = min(later_results, default=step.at + LOOKBACK_SECONDS)
-    elif step.link:  # no attempt precedes its incident
+    elif step.link:  # a failed attempt within an incident: its reason cannot precede that incident
         start = max(start, step.incident.steps[0].since - LATE_SECONDS)
     return FaultWindow(step, StepKind.FENCING, nodes, start, end)
 
@@ -128,5 +132,5 @@ def stated_timeout(failure: events.OperationFailed) -> float:
     stated = TIMEOUT.search(failure.outcome)
     if not stated:
         return 0
-    hours, minutes, seconds = map(int, stated.groups("0"))
+    hours, minutes, seconds = map(int, stated.groups(default="0"))
     return hours * 3600 + minutes * 60 + seconds

@@ -92,7 +92,7 @@ def fence_line(node: str, why: str) -> AnswerLine:
 
 
 def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
-    """Yield a line for each cause, after lines for the dependencies that lead to it."""
+    """Yield a line for each cause of a finding, after lines for the dependencies that lead to that cause."""
     if not finding.causes:
         yield AnswerLine(Text("The cause is unknown."))
     # The paths to several causes often begin alike, and each dependency is described only once.
@@ -109,30 +109,43 @@ def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
 
 
 def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
-    """Describe the dependencies that lead to a cause, one clause each. A long path loses its middle."""
+    """Describe the dependencies that lead to a cause, one clause each.
+
+    If there are more than MOST_STEPS clauses, those in the middle are replaced by one that counts them.
+    """
     clauses: list[str] = []
-    for (kind, _), same_link in groupby(path, key=lambda step: (step.link.kind, step.link.id)):
-        steps = list(same_link)
-        # A member of a group depends on all earlier ones, so one clause covers all steps within a group.
-        spans = [(steps[0], steps[-1])] if kind == "group" else [(step, step) for step in steps]
-        for first, last in spans:
-            dependent, primary = (first, last) if first.forward else (last, first)
-            clauses.append(describe_link(first.link, dependent.dependent, primary.primary))
-    if len(clauses) > MOST_STEPS:
-        left_out = Text("{count} more dependencies lead on from there", count=len(clauses) - MOST_STEPS + 2)
-        clauses[MOST_STEPS - 3 : -1] = [left_out]
-    return clauses
+    for (kind, _), steps_of_link in groupby(path, key=lambda step: (step.link.kind, step.link.id)):
+        steps = list(steps_of_link)
+        if kind != "group":
+            clauses += [describe_link(step.link, step.dependent, step.primary) for step in steps]
+            continue
+        # A member of a group depends on all earlier ones, so one clause names the two ends of these steps.
+        first, last = steps[0], steps[-1]
+        if first.forward:  # the path leads from the dependent to its primary
+            clauses.append(describe_link(first.link, first.dependent, last.primary))
+        else:
+            clauses.append(describe_link(first.link, last.dependent, first.primary))
+    if len(clauses) <= MOST_STEPS:
+        return clauses
+    head = clauses[: MOST_STEPS - 3]
+    middle = clauses[MOST_STEPS - 3 : -1]
+    left_out = Text("{count} more dependencies lead on from there", count=len(middle))
+    return [*head, left_out, clauses[-1]]
 
 
 def merged(suspects: Iterable[Suspect]) -> list[Suspect]:
-    """Merge the suspects whose texts differ only in their nodes. Each result keeps its first's command."""
-    similar: dict[object, list[Suspect]] = {}
+    """Merge the suspects whose texts differ only in their nodes, so that one text names all those nodes.
+
+    A merged suspect takes everything else, including its command, from the first suspect of its group.
+    """
+    groups: dict[object, list[Suspect]] = {}
     for suspect in suspects:
-        similar.setdefault(_key_without_nodes(suspect.text), []).append(suspect)
-    return [
-        replace(alike[0], text=_text_with_all_nodes([suspect.text for suspect in alike]))
-        for alike in similar.values()
-    ]
+        groups.setdefault(_key_without_nodes(suspect.text), []).append(suspect)
+    merged_suspects = []
+    for group in groups.values():
+        text = _text_with_all_nodes([suspect.text for suspect in group])
+        merged_suspects.append(replace(group[0], text=text))
+    return merged_suspects
 
 
 def _key_without_nodes(text: str) -> object:
@@ -145,11 +158,13 @@ def _key_without_nodes(text: str) -> object:
 
 
 def _text_with_all_nodes(texts: Sequence[str]) -> str:
-    """Return the first of several texts of one form, with the nodes of all in its placeholder {nodes}."""
+    """Combine texts that differ only in their placeholder {nodes} into one that lists all their nodes."""
     first = texts[0]
     if isinstance(first, Joined):
-        columns = zip(*(text.parts for text in texts if isinstance(text, Joined)), strict=True)
-        return Joined(first.between, map(_text_with_all_nodes, columns))
+        # Combine the first parts of all texts, then their second parts, and so on.
+        parts_by_text = [text.parts for text in texts if isinstance(text, Joined)]
+        corresponding_parts = zip(*parts_by_text, strict=True)
+        return Joined(first.between, map(_text_with_all_nodes, corresponding_parts))
     if not isinstance(first, Text) or "nodes" not in first.values:
         return first
     nodes = listed([text.values["nodes"] for text in texts if isinstance(text, Text)], 8)

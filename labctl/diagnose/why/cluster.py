@@ -34,25 +34,33 @@ class ExplainedCluster:
         after: Placement | None = None,
         standby: Collection[str] = (),
     ) -> None:
+        """Index a CIB and Pacemaker's status for it (`view`).
+
+        after: where the resources run after the scheduler's transition; by default, where they run now.
+        standby: the nodes that are meant to be in standby.
+        """
         self.intended_standby = standby
-        self.cib, self.configuration = cib, CibConfiguration(cib)
-        self.view = view = replace(
-            view, resources=(*view.resources, *_resources_missing_from_status(self.configuration, view))
-        )
+        self.cib = cib
+        self.configuration = CibConfiguration(cib)
+        unlisted_resources = _resources_missing_from_status(self.configuration, view)
+        view = replace(view, resources=(*view.resources, *unlisted_resources))
+        self.view = view
         self.now = Placement.of(view)
         self.after = after or self.now
-        self.status = next(cib.iter("status"), cib)
+        self.status = next(cib.iter("status"), cib)  # the root stands in for a missing status section
         self.nodes = {node.name: node for node in view.nodes}
         self.elements = self.configuration.resources()
         self.properties = self.configuration.properties()
         self._records = node_records(cib)
         self._node_elements = {name.lower(): node for name, node in self.configuration.nodes().items()}
-        # From the status, which also has the resources that Pacemaker derives from bundles and guest nodes.
+        # The groups, clones and bundles around each primitive. They are read from the status, because that
+        # also has the primitives that Pacemaker derives from bundles and guest nodes.
         self.parents = {primitive_of(resource.id): resource.parents for resource in view.resources}
         self._members: dict[str, list[str]] = {}
         for primitive in self.parents:
             for name in self.names(primitive):
                 self._members.setdefault(name, []).append(primitive)
+        # Caches, by node and by resource.
         self._attributes: dict[str, dict[str, str]] = {}
         self._meta: dict[str, CibOptions] = {}
 
@@ -106,16 +114,14 @@ class ExplainedCluster:
         return name in self.elements and self.elements[name].tag in CLONES
 
     def is_unique(self, name: str) -> bool:
-        """Whether each instance of a clone is a resource of its own, called NAME:NUMBER.
-
-        The status must agree: Pacemaker ignores the option for LSB and systemd agents (pe__force_anon()), and
-        its default depends on the version (detect_unique() in lib/pengine/complex.c of 3.0).
-        """
-        value = self.meta(name, "globally-unique")
-        is_set = is_true(value) if value else self.number(name, "clone-node-max", default=1) > 1
-        return is_set and all(
-            ":" in resource.id for resource in self.view.resources if name in resource.parents
-        )
+        """Whether a clone is globally unique: each instance is a resource of its own, called NAME:NUMBER."""
+        option = self.meta(name, "globally-unique")
+        # Without the option, a clone is unique if a node may run several instances.
+        is_configured = is_true(option) if option else self.number(name, "clone-node-max", default=1) > 1
+        # The status must agree. That default depends on the version (detect_unique() in lib/pengine/complex.c
+        # of 3.0), and Pacemaker ignores the option for LSB and systemd agents (pe__force_anon()).
+        instances = [resource for resource in self.view.resources if name in resource.parents]
+        return is_configured and all(":" in instance.id for instance in instances)
 
     def most_promoted(self, name: str) -> int | None:
         """The promoted-max of the clone or bundle around a resource; None if it is not promotable."""
@@ -123,8 +129,10 @@ class ExplainedCluster:
         element = self.elements.get(top)
         if element is not None and element.tag == "bundle":
             # A bundle has the option on its <podman> or <docker> element. Its former name is "masters".
-            values = (runtime.get("promoted-max") or runtime.get("masters") for runtime in element)
-            return score(next(filter(None, values), "0")) or None
+            for child in element:
+                if promoted_max := child.get("promoted-max") or child.get("masters"):
+                    return score(promoted_max) or None  # with 0, the bundle is not promotable
+            return None
         if element is None or not self.is_clone(top):
             return None
         promotable = element.tag == "master" or is_true(self.meta(top, "promotable"))
@@ -148,18 +156,28 @@ class ExplainedCluster:
         """Return a node's attributes as the rules of constraints see them, including the built-in ones."""
         if node not in self._attributes:
             member = self.nodes[node]
-            kind = "container" if node in self.guests else "remote" if member.remote else "cluster"
+            if node in self.guests:  # these are the values of the built-in attribute #kind
+                kind = "container"
+            elif member.remote:
+                kind = "remote"
+            else:
+                kind = "cluster"
             self._attributes[node] = rule_attributes(self.configuration, self.cib, node, member.id, kind)
         return self._attributes[node]
 
     @cached_property
     def guests(self) -> dict[str, str]:
         """Map each guest node to the resource that provides it: a primitive with remote-node, or a bundle."""
-        tops = {name: self.top(name) for name, node in self.nodes.items() if node.remote}
-        providers = {name: top for name, top in tops.items() if self.is_bundle(top)}
-        for name, element in self.elements.items():
+        providers = {}
+        for node_name, node in self.nodes.items():
+            if node.remote:
+                # The node's connection resource has the node's name, and may be a part of a bundle.
+                outermost = self.top(node_name)
+                if self.is_bundle(outermost):
+                    providers[node_name] = outermost
+        for resource, element in self.elements.items():
             if guest := self.configuration.declared(element, META).get("remote-node"):
-                providers[guest] = name
+                providers[guest] = resource
         return providers
 
     def is_connection(self, primitive: str) -> bool:
@@ -177,7 +195,7 @@ class ExplainedCluster:
             return self.members(top)
         partners: list[str] = []
         for connection, provider in self.guests.items():  # a connection has the name of its guest node
-            if primitive in (connection, provider):
+            if primitive in (connection, provider):  # `parents` has all known primitives as its keys
                 partners += [name for name in (connection, provider) if name in self.parents]
         return partners
 
@@ -203,7 +221,7 @@ def _resources_missing_from_status(configuration: CibConfiguration, view: Cluste
     listed = {primitive_of(resource.id) for resource in view.resources}
     for primitive in configuration.primitives():
         if (name := primitive.get("id", "")) not in listed:
-            outermost_first = reversed(configuration.lineage(primitive)[1:])
+            outermost_first = reversed(configuration.lineage(primitive)[1:])  # without the primitive itself
             parents = tuple(parent.get("id", "") for parent in outermost_first)
             yield Resource(
                 name, str(configuration.agent(primitive)), "Stopped", nodes=(), active=False, managed=True,

@@ -21,18 +21,23 @@ MISCONFIGURED = ("not configured", "invalid parameter")  # OCF_ERR_CONFIGURED an
 def failed_nodes(
     cluster: ExplainedCluster, parts: Sequence[Resource], active: Sequence[str]
 ) -> tuple[str, ...]:
-    """Select the active nodes on which a part of a resource has failed, and no other part runs."""
-    failed, running = set(), set()
+    """Select the nodes on which a part of a resource has failed, and no other part runs.
+
+    parts: the resource's entries in the status.  active: the nodes on which Pacemaker counts it as active.
+    """
+    failed: set[str] = set()
+    running: set[str] = set()
     for part in parts:
-        nodes = set(part.nodes)
+        failed_on: set[str] = set()
         if part.failed:
-            # An instance that is active on several nodes may have failed on only some of them.
-            with_failure = {node for node in nodes if failed_results(cluster, primitive_of(part.id), node)}
-            failed_there = with_failure or set(nodes)
-            failed.update(failed_there)
-            nodes -= failed_there
+            # A part that is active on several nodes may have failed on only some of them. If the history
+            # does not say on which, all of them count.
+            primitive = primitive_of(part.id)
+            with_failed_operation = {node for node in part.nodes if failed_results(cluster, primitive, node)}
+            failed_on = with_failed_operation or set(part.nodes)
+        failed.update(failed_on)
         if is_up(part):
-            running.update(nodes)
+            running.update(set(part.nodes) - failed_on)
     return tuple(node for node in active if node in failed - running)
 
 
@@ -41,7 +46,7 @@ def failure_lines(
 ) -> list[AnswerLine]:
     """Say how a resource has failed on these nodes, and whether its parameters are at fault.
 
-    earlier: the answer so far, whose failures are not repeated.
+    parts: the resource's entries in the status.  earlier: the answer so far, whose failures are not repeated.
     """
     if not nodes:
         return []
@@ -74,7 +79,10 @@ def parameter_advice(resource: str) -> str:
 
 
 def recovery_line(inquiry: Inquiry, primitives: Collection[str]) -> AnswerLine | None:
-    """Say why the scheduler restarts one of these primitives in place, or recovers it; None if neither."""
+    """Say why the scheduler restarts one of these primitives on its node, or else why it recovers one.
+
+    The result is None if the scheduler does neither.
+    """
     cluster = inquiry.cluster
     changes = [change for change in inquiry.changes if change.subject in primitives]
     for change in changes:
@@ -89,6 +97,7 @@ def recovery_line(inquiry: Inquiry, primitives: Collection[str]) -> AnswerLine |
             return AnswerLine(
                 Text("The scheduler decides to restart {name}: {reason}.", name=name, reason=why)
             )
+    # No primitive restarts on its node, but one may be recovered on another node.
     for change in changes:
         if failures := _recovered_failures(inquiry, change):
             return AnswerLine(Text("It has to be recovered: {reason}.", reason=failures))

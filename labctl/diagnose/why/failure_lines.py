@@ -15,32 +15,40 @@ def with_failure_causes(
 ) -> ResourceAccount:
     """Add the causes of failed operations to the explanation of a resource.
 
-    The causes follow the first line, each with the command that shows it. The cleanups come last, because
-    they only help after the repair.
+    The causes follow the first line, each with the command that shows its details. The cleanup commands come
+    last, because they only help after the repair.
 
-    operations: the failed ones of the resource and of what it depends on. addressed: adds the lab's name to a
-    command.
+    operations: the failed ones of the resource and of what it depends on.
+    addressed: a function that adds the lab's name to a labctl command.
     """
-    state, *rest = account.lines
-    causes, cleanups = [], []
+    state_line, *other_lines = account.lines
+    cause_lines, cleanup_lines = [], []
     for operation in operations:
         if operation.cause is None:
             continue
-        command = addressed(operation.cause.command)
+        details_command = addressed(operation.cause.command)
         if operation.cause.text:
-            causes.append(AnswerLine(Text("Cause: {cause}.", cause=operation.cause.text), command=command))
-        rest = [_without_premature_command(line, operation, command) for line in rest]
+            cause_lines.append(
+                AnswerLine(Text("Cause: {cause}.", cause=operation.cause.text), command=details_command)
+            )
+        other_lines = [_without_premature_command(line, operation, details_command) for line in other_lines]
         advice = Text("After the repair, let the cluster try {resource} again.", resource=operation.resource)
-        cleanups.append(AnswerLine(advice, operation.cleanup))
-    return replace(account, lines=(state, *causes, *rest, *dict.fromkeys(cleanups)))
+        cleanup_lines.append(AnswerLine(advice, operation.cleanup))
+    return replace(account, lines=(state_line, *cause_lines, *other_lines, *dict.fromkeys(cleanup_lines)))
 
 
-def _without_premature_command(line: AnswerLine, operation: FailedOperation, command: str) -> AnswerLine:
+def _without_premature_command(
+    line: AnswerLine, operation: FailedOperation, details_command: str
+) -> AnswerLine:
     """Remove a line's command if it cannot help before the repair, because the operation would fail again.
 
-    If the failure's cause is unknown, the line about it gets `command` instead, which shows the details.
+    That applies to the failure's cleanup, and to every command if the operation's resource is down.
+    details_command: shows the failure's details. It replaces the cleanup if the failure's cause is unknown.
     """
-    is_about_failure = line.argv == operation.cleanup
-    if is_about_failure and operation.cause and not operation.cause.text:
-        return replace(line, argv=(), command=command)
-    return replace(line, argv=()) if is_about_failure or operation.is_down else line
+    suggests_cleanup = line.argv == operation.cleanup
+    is_cause_unknown = operation.cause is not None and not operation.cause.text
+    if suggests_cleanup and is_cause_unknown:
+        return replace(line, argv=(), command=details_command)
+    if suggests_cleanup or operation.is_down:
+        return replace(line, argv=())
+    return line

@@ -36,9 +36,15 @@ class Inquiry:
         *,
         error: str = "",
     ) -> None:
+        """Prepare the questions about one cluster.
+
+        scores, changes: the node scores and the actions in the scheduler's decision about the unmodified CIB.
+        runner: runs the scheduler; without it, no cause is found.  error: the reason why there is no runner.
+        """
         self.cluster, self.scores, self.changes = cluster, scores, changes
         self.suspects = Suspects(cluster)
         self._runner, self.error = runner, error
+        # The scheduler's answers so far, by the set of suspects that was removed from the CIB.
         self._placements: dict[frozenset[Suspect], Placement | None] = {}
 
     @classmethod
@@ -51,8 +57,8 @@ class Inquiry:
     ) -> Inquiry:
         """Create an inquiry about a decision that the scheduler has already made.
 
-        view: the status of the running cluster. Unlike the decision's, it has the pending actions and the
-        fencing history.
+        view: the status of the running cluster, to be used instead of the decision's own status, which lacks
+        the pending actions and the fencing history.  standby: the nodes that are meant to be in standby.
         """
         cluster = ExplainedCluster(decision.cib, view or decision.view, decision.after, standby)
         return cls(cluster, decision.scores, runner, decision.changes)
@@ -61,13 +67,14 @@ class Inquiry:
         """Search for the causes that keep a goal from being reached. Raises LabError.
 
         If nothing lets all of the goal's primitives reach it together, only the first primitive is examined.
+        effect: what is amiss, e.g. "stopped"; it only labels the result.
         """
         search = Search(self.suspects, goal, self._schedule, self._placements)
         causes = search.causes() if self._runner else []
         if not causes and len(goal.primitives) > 1:
-            first = self.find(effect, replace(goal, primitives=goal.primitives[:1]))
-            # The other primitives may have causes of their own.
-            return replace(first, is_complete=not first.causes)
+            finding = self.find(effect, replace(goal, primitives=goal.primitives[:1]))
+            # Any causes of the first primitive are incomplete: the other primitives may have their own.
+            return replace(finding, is_complete=not finding.causes)
         error = self.error
         if not causes and search.has_failed:
             error = Text("Pacemaker's scheduler failed on a modified copy of the CIB.")
@@ -82,7 +89,10 @@ class Inquiry:
         return decide(self._runner, self.without(trial)).changes if self._runner else self.changes
 
     def _schedule(self, trials: Sequence[Trial]) -> list[Placement | None]:
-        """Return, for each trial, where the resources would run without its suspects; None if unknown."""
+        """Return, for each trial, where the resources would run without its suspects; None if unknown.
+
+        Each trial needs a copy of the CIB. The copies are sent in batches of at most about BATCH_BYTES.
+        """
         if self._runner is None:
             return [None] * len(trials)
         batch_size = max(1, BATCH_BYTES // len(ET.tostring(self.cluster.cib)))

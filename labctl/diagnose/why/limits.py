@@ -11,26 +11,29 @@ from labctl.diagnose.why.answer import ResourceAccount, reason
 
 
 def with_limits(account: ResourceAccount, limits: Sequence[KernelLimit]) -> ResourceAccount:
-    """Add the limits of container nodes that stop a resource, or its primaries, to its explanation.
+    """Add to a resource's explanation the missing kernel features of container nodes that keep it stopped.
 
     Commands that cannot help against such a limit are removed from the other lines.
     """
     involved = account.involved
     is_waiting_to_start = bool(account.will_run) and not account.runs
-    relevant = [
+    # A limit matters if it hits the resource or one that it needs. A limit with a `blocker`, a fence device
+    # that cannot work, also holds up every other start.
+    relevant_limits = [
         limit
         for limit in limits
         if involved.intersection(limit.resources) or (limit.blocker and is_waiting_to_start)
     ]
-    if not relevant:
+    if not relevant_limits:
         return account
+
     # It is no use to wait, to read the fencing history, or to act on a resource that cannot run here.
-    futile_words = {"--wait", "history", *(name for limit in relevant for name in limit.resources)}
-    busy_line = reason(BUSY.text, BUSY.argv)
-    state, *rest = (
-        replace(line, argv=()) if futile_words.intersection(line.argv) else line
+    futile_arguments = {"--wait", "history", *(name for limit in relevant_limits for name in limit.resources)}
+    busy_line = reason(BUSY.text, BUSY.argv)  # it would claim that the cluster only needs more time
+    state_line, *other_lines = [
+        replace(line, argv=()) if futile_arguments.intersection(line.argv) else line
         for line in account.lines
         if line != busy_line
-    )
-    reasons = (replace(reason(limit.text), command=limit.command) for limit in relevant)
-    return replace(account, lines=(state, *reasons, *rest))
+    ]
+    limit_lines = [replace(reason(limit.text), command=limit.command) for limit in relevant_limits]
+    return replace(account, lines=(state_line, *limit_lines, *other_lines))

@@ -26,9 +26,9 @@ def describe_link(link: ResourceLink, name: str, other: str) -> Text:
         return Text("{name} runs inside {other}", name=name, other=other)
     if link.kind == "node":
         return Text("{name} could run on the node {id}, which the resource {other} provides", **values)
-    if link.to_promote:
+    if link.to_promote:  # only the dependent's promotion depends on the primary
         values["name"] = Text("the promoted instance of {name}", name=name)
-    if link.promoted:
+    if link.promoted:  # the primary must be promoted
         values["other"] = Text("the promoted instance of {name}", name=other)
     if link.kind == "after":
         if link.starts:
@@ -62,13 +62,11 @@ class DependencyStep:
 def is_colocation(step: DependencyStep) -> bool:
     """Whether a link draws two resources to the same node, as a colocation or a group does."""
     link = step.link
-    # With node-attribute, another node with the same value of that attribute does as well.
-    by_attribute = link.element is not None and "node-attribute" in link.element.attrib
-    return (
-        link.kind in ("with", "group", "container")
-        and link.score > 0
-        and not (link.to_promote or by_attribute)
-    )
+    draws_together = link.kind in ("with", "group", "container") and link.score > 0
+    # With node-attribute, any node that has the same value of that attribute satisfies the colocation.
+    allows_other_nodes = link.element is not None and "node-attribute" in link.element.attrib
+    # A link with `to_promote` only concerns the promoted role, and not where the instances run.
+    return draws_together and not allows_other_nodes and not link.to_promote
 
 
 class DependencyGraph:
@@ -87,20 +85,20 @@ class DependencyGraph:
 
     def primaries(self, primitive: str) -> Iterator[DependencyStep]:
         """Yield a step to each resource on which a primitive, or its group or clone, depends."""
-        own_names = self._cluster.names(primitive)
-        for name in own_names:
+        names_with_parents = self._cluster.names(primitive)
+        for name in names_with_parents:
             for link in self._by_dependent.get(name, ()):
                 for primary in link.primaries:
-                    if primary not in own_names:
+                    if primary not in names_with_parents:
                         yield DependencyStep(link, name, primary, primitive)
 
     def dependents(self, primitive: str) -> Iterator[DependencyStep]:
         """Yield a step to each resource that depends on a primitive, or on its group or clone."""
-        own_names = self._cluster.names(primitive)
-        for name in own_names:
+        names_with_parents = self._cluster.names(primitive)
+        for name in names_with_parents:
             for link in self._by_primary.get(name, ()):
                 for dependent in link.dependents:
-                    if dependent not in own_names:
+                    if dependent not in names_with_parents:
                         yield DependencyStep(link, dependent, name, primitive, forward=False)
 
     def providers(self, primitive: str, only: str = "") -> Iterator[DependencyStep]:
@@ -108,17 +106,21 @@ class DependencyGraph:
 
         only: consider just the node of this name.
         """
-        if self._cluster.is_connection(primitive):
-            return
-        cluster, top = self._cluster, self._cluster.top(primitive)
-        for name, node in cluster.nodes.items():
-            guest_resource = cluster.guests.get(name, "")
-            # The nodes of a bundle run only the bundle's own primitive.
-            if node.remote and only in ("", name) and not cluster.is_bundle(guest_resource):
-                # The connection resource has the node's name. Only a guest node has a second resource.
-                for provider in filter(None, (name, guest_resource)):
-                    link = ResourceLink("node", name, (top,), (provider,))
-                    yield DependencyStep(link, top, provider, primitive)
+        cluster = self._cluster
+        if cluster.is_connection(primitive):
+            return  # a resource that provides such a node runs only on cluster nodes
+        top = cluster.top(primitive)
+        for node_name, node in cluster.nodes.items():
+            if not node.remote or (only and node_name != only):
+                continue
+            guest_resource = cluster.guests.get(node_name, "")  # e.g. the virtual machine of a guest node
+            if cluster.is_bundle(guest_resource):
+                continue  # the nodes of a bundle run only the bundle's own primitive
+            connection = node_name  # the connection resource has the node's name
+            providers = [connection, guest_resource] if guest_resource else [connection]
+            for provider in providers:
+                link = ResourceLink("node", node_name, dependents=(top,), primaries=(provider,))
+                yield DependencyStep(link, dependent=top, primary=provider, source=primitive)
 
 
 class Reach:
@@ -135,42 +137,47 @@ class Reach:
     def extend(self, steps: Callable[[str], Iterable[DependencyStep]]) -> None:
         """Add all primitives that can be reached from the known ones, by a breadth-first search.
 
-        steps: gives the dependencies to follow from a primitive.
+        `self.steps` maps each known primitive to the step that has led to it. The argument `steps` is a
+        function that gives the dependencies to follow from a primitive.
         """
-        cluster, waiting = self._cluster, deque(self.steps)
-        while waiting:
-            current = waiting.popleft()
-            # The parts of a bundle or guest node are reached together, by the same step.
-            reached: dict[str, DependencyStep | None] = dict.fromkeys(
+        cluster = self._cluster
+        queue = deque(self.steps)
+        while queue:
+            current = queue.popleft()
+            # The other parts of a bundle or guest node count as reached by the same step as `current`.
+            step_by_neighbor: dict[str, DependencyStep | None] = dict.fromkeys(
                 cluster.inseparable(current), self.steps[current]
             )
             for step in steps(current):
                 members = cluster.members(step.target)
-                reached.update((name, step) for name in members if name not in reached)
-                if step.forward and step.link.promoted:
+                for member in members:
+                    step_by_neighbor.setdefault(member, step)
+                if step.forward and step.link.promoted:  # `current` needs the target to be promoted
                     self.promoted.update(members)
-            for name, via in reached.items():
-                if name not in self.steps:
-                    self.steps[name] = via
-                    waiting.append(name)
+            for neighbor, leading_step in step_by_neighbor.items():
+                if neighbor not in self.steps:
+                    self.steps[neighbor] = leading_step
+                    queue.append(neighbor)
 
     def path(self, name: str) -> tuple[DependencyStep, ...]:
         """Return the steps that lead to a resource; none if it is a starting one, or was not reached."""
         members = set(self._cluster.members(name))
-        step = next((via for primitive, via in self.steps.items() if primitive in members), None)
-        steps = []
-        # Walk back from the resource to a starting primitive.
+        # `self.steps` has the step that has led to each primitive. Begin with that of the nearest member.
+        steps_to_members = [step for primitive, step in self.steps.items() if primitive in members]
+        step = steps_to_members[0] if steps_to_members else None
+        # Walk back to a starting primitive, whose step is None.
+        backward_path = []
         while step:
-            steps.append(step)
+            backward_path.append(step)
             step = self.steps[step.source]
-        return tuple(reversed(steps))
+        return tuple(reversed(backward_path))
 
 
 def _implicit_links(cluster: ExplainedCluster) -> Iterator[ResourceLink]:
     """Yield the links that are not constraints: the meta-attribute container, and the order within groups."""
     for name, element in cluster.elements.items():
         if container := cluster.configuration.declared(element, META).get("container"):
-            yield ResourceLink("container", name, (name,), (container,))
+            yield ResourceLink("container", name, dependents=(name,), primaries=(container,))
         if element.tag == "group":
             for before, after in pairwise(cluster.members(name)):
-                yield ResourceLink("group", name, (after,), (before,), element=element)
+                yield ResourceLink("group", name, dependents=(after,), primaries=(before,), element=element)

@@ -50,9 +50,11 @@ def _unfinished_operation(cluster: ExplainedCluster, resource: Resource, node: s
 
     If the node's history has no such operation, the name follows from the role, and the time is "".
     """
-    task, began = TASKS[resource.role], ""
+    task = TASKS[resource.role]
+    began = ""
     record = cluster.node_record(node)
-    for history in record.resources if record else ():
+    histories = record.resources if record else ()
+    for history in histories:
         if history.id not in (primitive_of(resource.id), resource.id):
             continue
         for operation in history.operations:
@@ -62,7 +64,10 @@ def _unfinished_operation(cluster: ExplainedCluster, resource: Resource, node: s
 
 
 def _pending_suspect(cluster: ExplainedCluster, resource: Resource, node: str, *, is_live: bool) -> Suspect:
-    """Describe an instance's unfinished operation on a node, with its start and its timeout."""
+    """Describe an instance's unfinished operation on a node, with its start and its timeout.
+
+    is_live: the cluster is running, so the time since the start is given instead of the start itself.
+    """
     name = primitive_of(resource.id)
     task, began = _unfinished_operation(cluster, resource, node)
     options = cluster.configuration.operation(cluster.element_of(name), task, 0)
@@ -74,7 +79,7 @@ def _pending_suspect(cluster: ExplainedCluster, resource: Resource, node: str, *
         nodes=cluster.short(node),
     )
     values = {"operation": text, "timeout": timeout}
-    is_unix_time = began.isdecimal() and len(began) <= len(str(2**32))
+    is_unix_time = began.isdecimal() and len(began) <= 10  # a saved CIB can contain any text there
     if not is_unix_time:
         text = Text("{operation}; its timeout is {timeout:g} s", **values)
     elif is_live:
@@ -89,4 +94,4 @@ def _pending_suspect(cluster: ExplainedCluster, resource: Resource, node: str, *
         text = Text(
             "{operation}; it began at {time}, and its timeout is {timeout:g} s", time=moment, **values
         )
-    return Suspect("busy", text, (), (name,), (node,), id=task, argv=BUSY.argv)
+    return Suspect("busy", text, edits=(), resources=(name,), nodes=(node,), id=task, argv=BUSY.argv)

@@ -8,6 +8,7 @@ from functools import cached_property
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.why.answer import GoalFinding, NodeScore
 from labctl.diagnose.why.links import Reach, describe_link, is_colocation
+from labctl.diagnose.why.search import Goal
 from labctl.diagnose.why.suspects import Suspects
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import INFINITY, score_text
@@ -25,18 +26,26 @@ class Places:
     """
 
     def __init__(self, suspects: Suspects, scores: Scores, name: str, resource: Resource) -> None:
-        self._suspects, self._cluster, self._resource = suspects, suspects.cluster, resource
+        """Collect what is needed to judge each node as a place for one resource.
+
+        name: the primitive, group, clone or bundle that is explained.  resource: the instance that represents
+        it, whose scores are used.
+        """
+        cluster = suspects.cluster
+        self._suspects, self._cluster, self._resource = suspects, cluster, resource
         self._primitive = primitive_of(resource.id)
         self._scores = scores.get(self._primitive, {})
-        cluster = suspects.cluster
         parts = cluster.members(name) or [name]
-        self._now, self._after = cluster.now.any_nodes(parts), cluster.after.any_nodes(parts)
+        self._nodes_now = cluster.now.any_nodes(parts)
+        self._nodes_after = cluster.after.any_nodes(parts)  # after the scheduler's transition
         self._top = cluster.top(self._primitive)
         # The nodes of a bundle run only that bundle's own primitive.
-        of_other_bundles = {
-            node for node, top in cluster.guests.items() if cluster.is_bundle(top) and top != self._top
+        nodes_of_other_bundles = {
+            node
+            for node, provider in cluster.guests.items()
+            if cluster.is_bundle(provider) and provider != self._top
         }
-        self.nodes = [node for node in cluster.nodes if node not in of_other_bundles]
+        self.nodes = [node for node in cluster.nodes if node not in nodes_of_other_bundles]
         self._relevant_suspects = [*suspects.general, *suspects.of([self._primitive])]
 
     def candidates(self, findings: Sequence[GoalFinding]) -> tuple[NodeScore, ...]:
@@ -44,87 +53,110 @@ class Places:
         return tuple(self._candidate(node, findings) for node in self.nodes)
 
     def _candidate(self, node: str, findings: Sequence[GoalFinding]) -> NodeScore:
-        text, obstacles = self._verdict(node, findings)
+        """Make the entry for one node: whether the resource runs there, its score, and the obstacles."""
+        text, obstacles = self._clause_and_obstacles(node, findings)
         return NodeScore(
             node=node,
-            runs=node in self._now,
+            runs=node in self._nodes_now,
             score=score_text(self._scores[node]) if node in self._scores else None,
             codes=list(dict.fromkeys(code for code, _ in obstacles)),
             message=text,
             label=self._cluster.short(node),
         )
 
-    def _verdict(self, node: str, findings: Sequence[GoalFinding]) -> tuple[str, list[Obstacle]]:
-        """Return a clause that says whether the resource can run on a node, and the obstacles there."""
-        if node in self._after and node in self._now:
+    def _clause_and_obstacles(self, node: str, findings: Sequence[GoalFinding]) -> tuple[str, list[Obstacle]]:
+        """Return a clause that says whether the resource can run on a node, and the obstacles there.
+
+        findings: the causes that the scheduler has confirmed, for each goal that the resource misses.
+        """
+        if node in self._nodes_after and node in self._nodes_now:
             return Text("the resource is running on this node"), []
-        if node in self._after:
+        if node in self._nodes_after:
             return Text("the scheduler starts the resource on this node"), []
-        # A goal without a node is about stopped members, whose causes say nothing about running ones.
-        goal_nodes = (node,) if self._after else ("", node)
-        relevant = [
-            finding for finding in findings if not finding.goal.promoted and finding.goal.node in goal_nodes
+
+        relevant_findings = [finding for finding in findings if self._concerns_node(finding.goal, node)]
+        causes = [(finding.goal, cause.suspect) for finding in relevant_findings for cause in finding.causes]
+        # A cause applies here if its goal is about this very node, or if the cause itself names the node.
+        confirmed_obstacles = [
+            (suspect.code, suspect.text) for goal, suspect in causes if goal.node or node in suspect.nodes
         ]
-        causes = [(finding.goal, cause.suspect) for finding in relevant for cause in finding.causes]
-        confirmed = [(cause.code, cause.text) for goal, cause in causes if goal.node or node in cause.nodes]
-        obstacles = list(dict.fromkeys([*confirmed, *self.obstacles(node)]))
+        obstacles = list(dict.fromkeys([*confirmed_obstacles, *self.obstacles(node)]))
         clauses = [clause for _, clause in obstacles]
         # The answer has already named the causes that apply to all nodes, so they are not repeated for each.
-        on_all_nodes = {cause.text for _, cause in causes if set(cause.nodes) >= set(self.nodes)}
-        is_repetition = len(self.nodes) > 1 and on_all_nodes.issuperset(clauses)
+        clauses_for_all_nodes = {
+            suspect.text for _, suspect in causes if set(suspect.nodes) >= set(self.nodes)
+        }
+        is_repetition = len(self.nodes) > 1 and clauses_for_all_nodes.issuperset(clauses)
         if clauses and not is_repetition:
             text: str = Joined("; ", clauses)
         elif causes:
             text = Text("same reason as above")
-        elif any(finding.error for finding in relevant):
+        elif any(finding.error for finding in relevant_findings):
             text = Text("not examined")
-        elif relevant or not self._after or self._scores.get(node, 0) < 0:
+        elif relevant_findings or not self._nodes_after or self._scores.get(node, 0) < 0:
             text = Text("the scheduler does not use this node; the cause is unknown")
         else:
             text = Text("the resource could run on this node")
         return text, obstacles
 
+    def _concerns_node(self, goal: Goal, node: str) -> bool:
+        """Whether the causes that keep a goal from being reached say why the resource is not on this node."""
+        if goal.promoted:
+            return False  # they only say why it is not promoted
+        # A goal without a node is "run anywhere". If a part of the resource runs, it is about other parts.
+        is_stopped_everywhere = not self._nodes_after
+        return goal.node == node or (not goal.node and is_stopped_everywhere)
+
     def obstacles(self, node: str) -> list[Obstacle]:
         """List why the resource cannot run on a node, as far as the configuration and the scores show it."""
         cluster = self._cluster
         is_excluded = self._scores.get(node, -1) < 0  # the scheduler gave the node a negative score, or none
-        reasons = self._barring_suspects(node, is_excluded=is_excluded)
+        obstacles = self._barring_suspects(node, is_excluded=is_excluded)
         if is_excluded:
-            reasons += self._colocation_obstacles(node)
-        if not self._after or (reasons and is_excluded):
-            return reasons
+            obstacles += self._colocation_obstacles(node)
+        runs_nowhere = not self._nodes_after
+        is_exclusion_explained = is_excluded and bool(obstacles)
+        if runs_nowhere or is_exclusion_explained:
+            return obstacles
         # The resource runs elsewhere. The node may lack capacity, or no further instance may be allowed.
         if cluster.properties.get("placement-strategy", "default") != "default":
-            reasons += self._utilization_obstacles(node)
-        has_all_instances = len(self._after) >= cluster.number(self._top, "clone-max", default=INFINITY)
-        if has_all_instances and not reasons:
+            obstacles += self._utilization_obstacles(node)
+        has_all_instances = len(self._nodes_after) >= cluster.number(self._top, "clone-max", default=INFINITY)
+        if has_all_instances and not obstacles:
             limits = (suspect for suspect in self._relevant_suspects if suspect.id == "clone-max")
-            reasons = [(limit.code, limit.text) for limit in limits]
-        if is_excluded and not reasons:
-            reasons = list(self._indirect_obstacles(node))
-        return reasons
+            obstacles = [(limit.code, limit.text) for limit in limits]
+        if is_excluded and not obstacles:
+            obstacles = list(self._indirect_obstacles(node))
+        return obstacles
 
     def _barring_suspects(self, node: str, *, is_excluded: bool) -> list[Obstacle]:
         """List the suspects that keep the resource off a node, e.g. a ban or standby.
 
-        One that acts through the node's score counts only if that score excludes the node.
+        is_excluded: the scheduler has given the node a negative score, or none. A suspect that only lowers
+        the score, as a ban does, counts only then, because other scores can outweigh it.
         """
         obstacles = []
         for suspect in self._relevant_suspects:
-            acts_through_score = bool(suspect.resources) or suspect.code in ("health", "node-score")
+            is_resource_specific = bool(suspect.resources)  # e.g. a ban or a failure, unlike a node's standby
+            acts_through_score = is_resource_specific or suspect.code in ("health", "node-score")
             if suspect.bars and node in suspect.nodes and (is_excluded or not acts_through_score):
                 obstacles.append((suspect.code, suspect.text))
         return obstacles
 
     def _utilization_obstacles(self, node: str) -> Iterator[Obstacle]:
-        """Yield each utilization attribute of which a node has too little left for a resource that runs."""
-        configuration, resource = self._cluster.configuration, self._resource.id
+        """Yield an obstacle for each utilization attribute of which the node has less left than is needed."""
+        configuration = self._cluster.configuration
+        resource = self._resource.id
         elements = configuration.resources()
         capacity = configuration.utilization(configuration.nodes().get(node))
-        running = [other.id for other in self._cluster.view.resources if other.runs and node in other.nodes]
-        loads = [configuration.utilization(elements.get(other)) for other in running if other != resource]
+        running_on_node = [
+            other.id for other in self._cluster.view.resources if other.runs and node in other.nodes
+        ]
+        other_loads = [
+            configuration.utilization(elements.get(other)) for other in running_on_node if other != resource
+        ]
         for name, needed in configuration.utilization(elements.get(resource)).items():
-            free = capacity.get(name, 0) - sum(load.get(name, 0) for load in loads)
+            free = capacity.get(name, 0) - sum(load.get(name, 0) for load in other_loads)
             if needed > free:
                 text = Text(
                     "utilization attribute {name}: the resource needs {needed}, but the node has only"
@@ -136,11 +168,12 @@ class Places:
                 yield "room", text
 
     def _colocation_obstacles(self, node: str) -> Iterator[Obstacle]:
-        """Yield each mandatory colocation with a resource that runs on other nodes than this one."""
+        """Yield an obstacle for each mandatory colocation with a resource that runs only on other nodes."""
         cluster = self._cluster
         for step in filter(is_colocation, self._suspects.links.primaries(self._primitive)):
             primary_nodes = cluster.where(step.primary, promoted=step.link.promoted)
             runs_elsewhere = bool(primary_nodes) and node not in primary_nodes
+            # A guest node is no obstacle to a colocation with the resource that provides this very guest.
             provides_node = cluster.guests.get(node) == step.primary
             if step.link.score >= INFINITY and runs_elsewhere and not provides_node:
                 link = describe_link(step.link, step.dependent, step.primary)
@@ -162,8 +195,8 @@ class Places:
         if cluster.is_bundle(self._top):
             yield "limit", Text("each replica of the bundle {name} has its own nodes", name=self._top)
             return
-        if guest := cluster.guests.get(self._primitive):
-            yield "with", Text("the connection to a guest node runs where {name} does", name=guest)
+        if provider := cluster.guests.get(self._primitive):  # a guest's connection has the guest node's name
+            yield "with", Text("the connection to a guest node runs where {name} does", name=provider)
             return
         dependents = [name for name in self._colocated_dependents.steps if name != self._primitive]
         for suspect in self._suspects.of(dependents):

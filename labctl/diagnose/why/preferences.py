@@ -24,47 +24,60 @@ class NodePreferences:
     """
 
     def __init__(self, suspects: Suspects, scores: Scores, name: str, primitive: str) -> None:
-        self._cluster = cluster = suspects.cluster
+        """Collect the constraints, scores and nodes of one resource.
+
+        name: the primitive, group, clone or bundle that is explained.  primitive: the one that represents it.
+        """
+        cluster = suspects.cluster
+        self._cluster = cluster
         self._links, self._locations = suspects.links, suspects.locations
         self._primitive, self._top = primitive, cluster.top(primitive)
         self._scores = scores.get(primitive, {})
         parts = cluster.members(name) or [name]
-        self._now, self._after = cluster.now.any_nodes(parts), cluster.after.any_nodes(parts)
+        self._nodes_now = cluster.now.any_nodes(parts)
+        self._chosen_nodes = cluster.after.any_nodes(parts)  # after the scheduler's transition
 
     def placement_lines(self, places: Sequence[NodeScore]) -> list[AnswerLine]:
-        """Name the preferences that the resource's nodes do not meet, and then the reasons for these nodes.
+        """Name the location preferences that are not met, and then why the scheduler has chosen its nodes.
 
-        places: the verdict on each node that is a candidate.
+        places: one entry for each node that could be considered for the resource.
         """
-        met, unmet = self._location_lines(places)
-        chosen = set(self._after)
-        if len(chosen) != len(places):
-            reasons = [*met, *self._colocation_lines()] or [self._line_without_preference(places)]
-        elif chosen == set(self._now):
+        met_preferences, unmet_preferences = self._location_lines(places)
+        chosen = set(self._chosen_nodes)
+        uses_every_node = len(chosen) == len(places)
+        if not uses_every_node:
+            reasons = [*met_preferences, *self._colocation_lines()]
+            if not reasons:
+                reasons = [self._line_without_preference(places)]
+        elif chosen == set(self._nodes_now):
             reasons = [AnswerLine(Text("The resource is running on every node."))]
         else:
-            reasons = []
-        return [*unmet[:MOST_PREFERENCES], *reasons[:MOST_PREFERENCES]]
+            reasons = []  # it is about to run on every node, so there is no choice to explain
+        return [*unmet_preferences[:MOST_PREFERENCES], *reasons[:MOST_PREFERENCES]]
 
     def _colocation_lines(self) -> Iterator[AnswerLine]:
         """Name each colocation whose primary runs on one of the resource's nodes."""
         for step in filter(is_colocation, self._links.primaries(self._primitive)):
             primary_nodes = self._cluster.where(step.primary, promoted=step.link.promoted)
-            if set(self._after).intersection(primary_nodes):
+            if set(self._chosen_nodes).intersection(primary_nodes):
                 yield reason(describe_link(step.link, step.dependent, step.primary))
 
     def _line_without_preference(self, places: Sequence[NodeScore]) -> AnswerLine:
-        """Say why the resource is on its nodes when no constraint draws it there."""
-        chosen = set(self._after)
+        """Say why the resource is on its nodes when no constraint draws it there.
+
+        places: one entry for each node; its `codes` are the obstacles on that node.
+        """
+        chosen = set(self._chosen_nodes)
         barred = {place.node for place in places if place.codes or self._scores.get(place.node, 0) < 0}
         allowed = [place.node for place in places if place.node in chosen or place.node not in barred]
         if len(allowed) == len(chosen):
             return AnswerLine(Text("No other node is currently allowed to run this resource."))
         stickiness = self._cluster.number(self._primitive, "resource-stickiness", default=0)
-        if stickiness > 0 and chosen <= set(self._now):
+        if stickiness > 0 and chosen <= set(self._nodes_now):
             value = score_text(stickiness)
             return reason(Text("resource-stickiness={value} keeps it on its node", value=value))
-        if len({self._scores.get(node) for node in allowed}) > 1:
+        distinct_scores = {self._scores.get(node) for node in allowed}
+        if len(distinct_scores) > 1:
             return AnswerLine(Text("Of the nodes that can run the resource, this one has the highest score."))
         return AnswerLine(
             Text(
@@ -76,30 +89,33 @@ class NodePreferences:
     def _location_lines(self, places: Sequence[NodeScore]) -> tuple[list[AnswerLine], list[AnswerLine]]:
         """Describe the location preferences that are met, and those that are not, in two lists.
 
-        The met ones include those of the resources that are colocated with this one.
+        A preference is met if the scheduler has chosen one of its nodes. The met ones include those of the
+        resources that are colocated with this one. places: the obstacles on each node.
         """
-        own_names = self._cluster.names(self._primitive)
-        colocated_names = self._colocated_names()
+        names_with_parents = self._cluster.names(self._primitive)
+        colocated_names = self._colocated_names()  # including the resource's own
         score_of_chosen_nodes = self._location_score_of_chosen_nodes()
         met, unmet = [], []
         for location in self._locations:
-            preferred = [node for node, score in location.scores.items() if score > 0]
-            concerned = [name for name in location.resources if name in colocated_names]
-            if location.role or not (location.is_certain and preferred and concerned):
+            if location.role or not location.is_certain:
+                continue  # it applies to only one role, or its rule could not be evaluated
+            preferred_nodes = [node for node, score in location.scores.items() if score > 0]
+            constrained_names = [name for name in location.resources if name in colocated_names]
+            if not preferred_nodes or not constrained_names:
                 continue
-            is_own = any(name in own_names for name in concerned)
-            if chosen := [node for node in preferred if node in self._after]:
-                text: str = describe(self._cluster, location, chosen)
-                if not is_own:
+            is_for_this_resource = any(name in names_with_parents for name in constrained_names)
+            if used_nodes := [node for node in preferred_nodes if node in self._chosen_nodes]:
+                text: str = describe(self._cluster, location, used_nodes)
+                if not is_for_this_resource:
                     text = Text(
                         "{preference}, and {other} runs with this resource",
                         preference=text,
-                        other=concerned[0],
+                        other=constrained_names[0],
                     )
                 met.append(reason(text))
-            # A preference that is weaker than those for the chosen nodes needs no explanation.
-            elif is_own and max(location.scores.values()) >= score_of_chosen_nodes:
-                unmet.append(self._unmet_line(location, preferred, places))
+            # An unmet preference needs an explanation only if it is not weaker than those that are met.
+            elif is_for_this_resource and max(location.scores.values()) >= score_of_chosen_nodes:
+                unmet.append(self._unmet_line(location, preferred_nodes, places))
         return met, unmet
 
     def _colocated_names(self) -> set[str]:
@@ -107,8 +123,9 @@ class NodePreferences:
         cluster, links = self._cluster, self._links
 
         def steps_to_same_nodes(name: str) -> Iterator[DependencyStep]:
+            """Yield a primitive's colocations, in both directions, with resources on the chosen nodes."""
             steps = filter(is_colocation, (*links.primaries(name), *links.dependents(name)))
-            return (step for step in steps if set(cluster.where(step.target)) == set(self._after))
+            return (step for step in steps if set(cluster.where(step.target)) == set(self._chosen_nodes))
 
         reach = Reach(cluster, [self._primitive])
         reach.extend(steps_to_same_nodes)
@@ -116,19 +133,23 @@ class NodePreferences:
 
     def _location_score_of_chosen_nodes(self) -> int:
         """Add up the scores that the resource's own location constraints give to the nodes that run it."""
-        own_names = set(self._cluster.names(self._primitive))
+        names_with_parents = set(self._cluster.names(self._primitive))
         total = 0
         for location in self._locations:
-            if location.is_certain and not location.role and own_names.intersection(location.resources):
-                total += sum(score for node, score in location.scores.items() if node in self._after)
+            is_for_resource = not names_with_parents.isdisjoint(location.resources)
+            if is_for_resource and location.is_certain and not location.role:
+                total += sum(score for node, score in location.scores.items() if node in self._chosen_nodes)
         return total
 
     def _unmet_line(
         self, location: LocationScores, preferred: list[str], places: Sequence[NodeScore]
     ) -> AnswerLine:
-        """Say why the resource runs on none of the nodes that a location constraint prefers."""
+        """Say why the resource runs on none of the nodes that a location constraint prefers.
+
+        preferred: those nodes.  places: one entry for each node; its `codes` are the obstacles on that node.
+        """
         obstacles = [place.message for place in places if place.node in preferred and place.codes]
-        if len(obstacles) == len(preferred):
+        if len(obstacles) == len(preferred):  # each preferred node has an obstacle
             why: str = Joined("; ", dict.fromkeys(obstacles))
         else:
             why = Text("its total score there is not higher")
@@ -140,7 +161,7 @@ class NodePreferences:
     def promotion_lines(self, promoted: Sequence[str]) -> Iterator[AnswerLine]:
         """Name the promotion scores and the constraints that make the scheduler promote on these nodes."""
         cluster = self._cluster
-        score_by_node = {node: promotion_score(cluster, self._top, node) for node in self._after}
+        score_by_node = {node: promotion_score(cluster, self._top, node) for node in self._chosen_nodes}
         known_scores = [
             f"{cluster.short(node)}={score_text(value)}"
             for node, value in score_by_node.items()

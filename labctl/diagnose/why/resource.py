@@ -48,21 +48,23 @@ def of_live(
     *,
     standby: Collection[str] = (),
 ) -> ResourceAccount:
-    """Explain a resource of a running cluster. name: must be in the view.
+    """Explain the resource `name` of a running cluster. It must be in the status (`view`).
 
     Running the scheduler takes time, so it is run only if something is amiss or the scores are missing. If it
     fails, the explanation says so and has no causes.
+
+    runner: runs the scheduler.  standby: the nodes that are meant to be in standby.
     """
     cluster = ExplainedCluster(cib, view, standby=standby)
-    explainer = ResourceExplainer(Inquiry(cluster, scores), name, is_live=True)
-    if scores and not any(explainer.questions()):
-        return explainer.account()
+    without_scheduler = ResourceExplainer(Inquiry(cluster, scores), name, is_live=True)
+    if scores and not any(without_scheduler.questions()):  # each question is something that is amiss
+        return without_scheduler.account()
     try:
-        return ResourceExplainer(
-            Inquiry.of(decide(runner, cib), runner, view, standby), name, is_live=True
-        ).account()
+        inquiry = Inquiry.of(decide(runner, cib), runner, view, standby)
+        return ResourceExplainer(inquiry, name, is_live=True).account()
     except ActionFailed as error:
-        return ResourceExplainer(Inquiry(cluster, scores, error=summary(error)), name, is_live=True).account()
+        failed_inquiry = Inquiry(cluster, scores, error=summary(error))
+        return ResourceExplainer(failed_inquiry, name, is_live=True).account()
 
 
 class ResourceExplainer:
@@ -72,75 +74,92 @@ class ResourceExplainer:
     """
 
     def __init__(self, inquiry: Inquiry, name: str, *, is_live: bool = False) -> None:
+        """Find the parts of the resource `name`, and its nodes now and after the scheduler's transition.
+
+        is_live: the cluster is running, and not a saved CIB.
+        """
         self._inquiry, self._name, self._is_live = inquiry, name, is_live
-        self._cluster = cluster = inquiry.cluster
+        cluster = inquiry.cluster
+        self._cluster = cluster
         self._instances = find(cluster.view, name)  # the entries of the status that the name stands for
         self._top = cluster.top(primitive_of(name))
         # The parts are the resource's primitives. In a globally unique clone, each instance is a part.
         self._parts = cluster.members(name) or [name]
         if cluster.is_unique(self._top):
-            self._parts = list(dict.fromkeys(item.id for item in self._instances))
+            self._parts = list(dict.fromkeys(instance.id for instance in self._instances))
         # A bundle also has containers, addresses and connections, which are not in the configuration.
         self._configured_parts = [part for part in self._parts if primitive_of(part) in cluster.elements]
         self._most_promoted = cluster.most_promoted(self._top) if self._configured_parts else None
 
         # The nodes at present. Pacemaker also counts an instance as active while it starts or has failed.
-        self._now = cluster.now.any_nodes(self._parts)
+        self._active_nodes = cluster.now.any_nodes(self._parts)
         self._pending = list(pending_operations(cluster, self._instances, is_live=is_live))
-        starting = {node for item in self._instances if is_starting(item) for node in item.nodes}
-        starting -= {node for item in self._instances if is_up(item) for node in item.nodes}
-        self._failed = failed_nodes(cluster, self._instances, self._now)
-        self._running = tuple(node for node in self._now if node not in {*starting, *self._failed})
-        self._promoted = cluster.now.any_nodes(self._parts, promoted=True)
+        starting_nodes = {
+            node for instance in self._instances if is_starting(instance) for node in instance.nodes
+        }
+        up_nodes = {node for instance in self._instances if is_up(instance) for node in instance.nodes}
+        self._failed_nodes = failed_nodes(cluster, self._instances, self._active_nodes)
+        not_running = (starting_nodes - up_nodes) | set(self._failed_nodes)
+        self._running_nodes = tuple(node for node in self._active_nodes if node not in not_running)
+        self._promoted_nodes = cluster.now.any_nodes(self._parts, promoted=True)
 
         # The nodes after the scheduler's transition.
-        self._after = cluster.after.any_nodes(self._parts)
-        self._will_promote = cluster.after.any_nodes(self._parts, promoted=True)
-        self._left_nodes = [node for node in self._now if node not in self._after]
-        self._demoted = [
-            node for node in self._promoted if node in self._after and node not in self._will_promote
+        self._nodes_after = cluster.after.any_nodes(self._parts)
+        self._promoted_nodes_after = cluster.after.any_nodes(self._parts, promoted=True)
+        self._left_nodes = [node for node in self._active_nodes if node not in self._nodes_after]
+        self._demoted_nodes = [
+            node
+            for node in self._promoted_nodes
+            if node in self._nodes_after and node not in self._promoted_nodes_after
         ]
         self._stopped_parts = [part for part in self._parts if not cluster.after.nodes(part)]
 
         # One instance represents the resource; if possible, one that runs after the transition.
         self._resource = next(
-            (item for item in self._instances if cluster.after.nodes(item.id)), self._instances[0]
+            (instance for instance in self._instances if cluster.after.nodes(instance.id)), self._instances[0]
         )
         self._places = Places(inquiry.suspects, inquiry.scores, name, self._resource)
 
     def questions(self) -> Iterator[tuple[Effect, Goal]]:
-        """Yield each thing that is amiss with the resource, with the goal whose causes will explain it."""
+        """Yield each thing that is amiss with the resource, such as "stopped" or "moved".
+
+        Each comes with a goal: the state that the scheduler does not choose. A search then finds out why not.
+        """
         cluster = self._cluster
         if self._stopped_parts and self._is_configured:
             yield "stopped", Goal(tuple(self._stopped_parts))
-        if not self._after:
+        if not self._nodes_after:
             return
         if not self._is_multiply_active:
             for node in self._left_nodes[:MOST_NODES]:
                 parts_there = [part for part in self._parts if node in cluster.now.nodes(part)]
-                yield "moved", Goal(tuple(parts_there[:1]), node=node)
+                yield "moved", Goal(tuple(parts_there[:1]), node=node)  # the first part stands for all
         yield from self._promotion_questions()
         is_whole_clone = cluster.is_clone(self._top) and self._parts == cluster.members(self._name)
         if is_whole_clone:
-            unused = [node for node in self._places.nodes if node not in (*self._after, *self._left_nodes)]
-            unexplained = [node for node in unused if not self._places.obstacles(node)]
-            for node in unexplained[:MOST_NODES]:
+            unused_nodes = [
+                node for node in self._places.nodes if node not in (*self._nodes_after, *self._left_nodes)
+            ]
+            nodes_without_obstacle = [node for node in unused_nodes if not self._places.obstacles(node)]
+            for node in nodes_without_obstacle[:MOST_NODES]:
                 yield "missing", Goal((primitive_of(self._resource.id),), node=node)
 
     def _promotion_questions(self) -> Iterator[tuple[Effect, Goal]]:
         """Yield a goal if fewer instances are promoted than could be, or if the promoted role moves."""
         after = self._cluster.after
-        part = next((part for part in self._configured_parts if after.nodes(part)), None)
-        if self._most_promoted is None or part is None:
-            return
-        promoted_count = len(self._will_promote)
-        possible_count = min(max(1, self._most_promoted), len(after.nodes(part)))
+        running_parts = [part for part in self._configured_parts if after.nodes(part)]
+        if self._most_promoted is None or not running_parts:
+            return  # the resource is not promotable, or has nothing to promote
+        part = running_parts[0]
+        promoted_count = len(self._promoted_nodes_after)
+        allowed_count = max(1, self._most_promoted)  # promoted-max=0 is itself a cause to be found
+        possible_count = min(allowed_count, len(after.nodes(part)))
         if promoted_count < possible_count:
             is_single_instance = part != primitive_of(part)  # NAME:NUMBER of a globally unique clone
             wanted_count = 1 if is_single_instance else promoted_count + 1
             yield "unpromoted", Goal((part,), promoted=True, count=wanted_count)
-        elif self._demoted:
-            yield "moved", Goal((part,), promoted=True, node=self._demoted[0])
+        elif self._demoted_nodes:
+            yield "moved", Goal((part,), promoted=True, node=self._demoted_nodes[0])
 
     def account(self) -> ResourceAccount:
         """Search for the causes of whatever is amiss, and put the whole explanation together."""
@@ -151,17 +170,18 @@ class ResourceExplainer:
         already_said = {line.text for line in cause_lines}
         lines += [line for line in self._preference_lines(places) if line.text not in already_said]
         lines += cause_lines
-        lines += failure_lines(self._inquiry, self._instances, self._failed, lines)
+        lines += failure_lines(self._inquiry, self._instances, self._failed_nodes, lines)
         lines += self._remark_lines(findings)
         lines += self._dependents_lines()
+        # What the resource's start waits for: a fencing, or its own unfinished start operation.
         waits = [self._awaited_fencing] if self._is_live and self._awaited_fencing else []
         waits += [operation for operation in self._pending if operation.id == "start"]
         return ResourceAccount(
             lines=tuple(lines),
-            runs=self._running,
-            promoted=self._promoted,
-            will_run=self._after,
-            will_promote=self._will_promote,
+            runs=self._running_nodes,
+            promoted=self._promoted_nodes,
+            will_run=self._nodes_after,
+            will_promote=self._promoted_nodes_after,
             places=places,
             findings=findings,
             waits=tuple(waits),
@@ -179,24 +199,26 @@ class ResourceExplainer:
 
     def _preference_lines(self, places: Sequence[NodeScore]) -> list[AnswerLine]:
         """Say why the resource runs and is promoted where it is; nothing if it is not running properly."""
-        is_running_properly = bool(self._after) and self._running == self._now
+        # An active node is not a running one if the resource has failed there, or is still starting.
+        is_running_properly = bool(self._nodes_after) and self._running_nodes == self._active_nodes
         lacks_scores = bool(self._inquiry.error) and not self._inquiry.scores
         if not is_running_properly or lacks_scores:
             return []
-        inquiry, primitive = self._inquiry, primitive_of(self._resource.id)
+        inquiry = self._inquiry
+        primitive = primitive_of(self._resource.id)
         preferences = NodePreferences(inquiry.suspects, inquiry.scores, self._name, primitive)
         lines = preferences.placement_lines(places)
-        if self._will_promote:
-            lines += preferences.promotion_lines(self._will_promote)
+        if self._promoted_nodes_after:
+            lines += preferences.promotion_lines(self._promoted_nodes_after)
         return lines
 
     def _corrected_place(self, place: NodeScore) -> NodeScore:
-        """Correct the entry of a node on which the resource counts as active, but does not run."""
-        if place.node in self._running or place.node not in self._now:
+        """Correct a node's entry if the resource counts as active there, but is starting or has failed."""
+        if place.node in self._running_nodes or place.node not in self._active_nodes:
             return place
-        if place.node not in self._failed:
+        if place.node not in self._failed_nodes:
             return place.model_copy(update={"runs": False, "message": Text("still starting")})
-        if place.codes:  # it already says why the resource cannot stay there
+        if place.codes:  # the entry has obstacles, so its message already says why the resource cannot stay
             return place.model_copy(update={"runs": False})
         return place.model_copy(
             update={"runs": False, "message": Text("the resource has failed on this node")}
@@ -207,25 +229,25 @@ class ResourceExplainer:
         agent = self._resource.agent if self._is_primitive else Text("a group or clone")
         if self._cluster.is_bundle(self._name):
             agent = Text("a bundle")
-        nodes = self._running or self._failed or self._now
+        nodes = self._running_nodes or self._failed_nodes or self._active_nodes
         values = {"name": self._name, "agent": agent, "nodes": self._node_list(nodes)}
-        if self._running:
+        if self._running_nodes:
             yield AnswerLine(Text("{name} ({agent}) is running on {nodes}.", **values))
-            if self._failed:
-                yield AnswerLine(Text("It has failed on {nodes}.", nodes=self._node_list(self._failed)))
-        elif self._failed:
+            if self._failed_nodes:
+                yield AnswerLine(Text("It has failed on {nodes}.", nodes=self._node_list(self._failed_nodes)))
+        elif self._failed_nodes:
             yield AnswerLine(Text("{name} ({agent}) has failed on {nodes}.", **values))
-        elif self._now:
+        elif self._active_nodes:
             yield AnswerLine(Text("{name} ({agent}) is still starting on {nodes}.", **values))
-        elif any(is_held(self._cluster.view, item) for item in self._instances):
+        elif any(is_held(self._cluster.view, instance) for instance in self._instances):
             yield AnswerLine(Text("{name} ({agent}) is not running on any reachable node.", **values))
         else:
             yield AnswerLine(Text("{name} ({agent}) is stopped.", **values))
         for operation in self._pending[:MOST_NODES]:
             yield AnswerLine(Text("Pending: {operation}.", operation=operation.text))
-        if self._promoted:
-            yield AnswerLine(Text("It is promoted on {nodes}.", nodes=self._node_list(self._promoted)))
-        elif self._now and self._most_promoted is not None:
+        if self._promoted_nodes:
+            yield AnswerLine(Text("It is promoted on {nodes}.", nodes=self._node_list(self._promoted_nodes)))
+        elif self._active_nodes and self._most_promoted is not None:
             yield AnswerLine(Text("No instance is promoted."))
 
     @property
@@ -239,26 +261,26 @@ class ResourceExplainer:
 
     @property
     def _is_multiply_active(self) -> bool:
-        return any(len(item.nodes) > 1 for item in self._instances)
+        return any(len(instance.nodes) > 1 for instance in self._instances)
 
     def _transition_lines(self) -> Iterator[AnswerLine]:
         """Say what the scheduler's transition does to the resource, and to the nodes that run it."""
         cluster = self._cluster
-        hosts = {node for item in self._instances for node in item.nodes}
+        hosts = {node for instance in self._instances for node in instance.nodes}
         for change in self._inquiry.changes:
             if change.action == "fence" and change.subject in hosts:
                 yield fence_line(cluster.short(change.subject), change.reason)
-        if set(self._after) - set(self._now):
-            nodes = self._node_list(self._after)
+        if set(self._nodes_after) - set(self._active_nodes):
+            nodes = self._node_list(self._nodes_after)
             yield AnswerLine(Text("The scheduler decides to run it on {nodes}.", nodes=nodes))
         elif self._left_nodes:
             nodes = self._node_list(self._left_nodes)
             yield AnswerLine(Text("The scheduler decides to stop it on {nodes}.", nodes=nodes))
-        if set(self._will_promote) - set(self._promoted):
-            nodes = self._node_list(self._will_promote)
+        if set(self._promoted_nodes_after) - set(self._promoted_nodes):
+            nodes = self._node_list(self._promoted_nodes_after)
             yield AnswerLine(Text("The scheduler decides to promote it on {nodes}.", nodes=nodes))
-        elif self._demoted:
-            nodes = self._node_list(self._demoted)
+        elif self._demoted_nodes:
+            nodes = self._node_list(self._demoted_nodes)
             yield AnswerLine(Text("The scheduler decides to demote it on {nodes}.", nodes=nodes))
         if line := recovery_line(self._inquiry, {primitive_of(part) for part in self._parts}):
             yield line
@@ -270,7 +292,7 @@ class ResourceExplainer:
         """
         goal = finding.goal
         node = self._cluster.short(goal.node)
-        if finding.effect == "stopped" and self._after:
+        if finding.effect == "stopped" and self._nodes_after:
             yield AnswerLine(
                 Text("However, the scheduler does not run {names}.", names=listed(self._stopped_parts))
             )
@@ -287,7 +309,7 @@ class ResourceExplainer:
                 Text(
                     "However, promoted-max={count} allows more promoted instances.", count=self._most_promoted
                 )
-                if self._will_promote
+                if self._promoted_nodes_after
                 else Text("The scheduler promotes no instance.")
             )
 
@@ -295,27 +317,28 @@ class ResourceExplainer:
         """Mention what the status shows without a search: the resource is removed, waiting or blocked."""
         if not self._is_configured:
             yield reason(Text("the resource has been removed from the configuration"))
-        # After a failed probe or stop, a resource counts as active without running. That is not reported.
-        if self._is_multiply_active and self._running and set(self._now) != set(self._after):
+        # A failed probe or stop also makes an instance count as active, so one must really be running.
+        changes_nodes = set(self._active_nodes) != set(self._nodes_after)
+        if self._is_multiply_active and self._running_nodes and changes_nodes:
             yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
         if wait := self._awaited_fencing:
             yield reason(wait.text, wait.argv)
-        elif self._is_starting:
+        elif self._is_about_to_start:
             yield reason(BUSY.text, BUSY.argv)
-        stays_on_a_node = not set(self._now).isdisjoint(self._after)
+        stays_on_a_node = not set(self._active_nodes).isdisjoint(self._nodes_after)
         if not stays_on_a_node:
-            return
+            return  # the remaining remarks are about a resource that the cluster leaves where it is
         if blocked := self._stuck_reasons.get("blocked"):
             yield AnswerLine(Text("However, {reason}.", reason=blocked.text), blocked.argv)
-        if any(not item.managed and not item.blocked for item in self._instances):
+        if any(not instance.managed and not instance.blocked for instance in self._instances):
             yield from self._unmanaged_lines(findings)
 
     def _unmanaged_lines(self, findings: Sequence[GoalFinding]) -> Iterator[AnswerLine]:
-        """Name the settings that make the resource unmanaged, unless a finding has them as causes."""
+        """Name the settings that make the resource unmanaged, unless a finding already has them as causes."""
         causes = {cause.suspect for finding in findings for cause in finding.causes}
         suspects = self._inquiry.suspects
         for suspect in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
-            applies_where_it_runs = not suspect.nodes or suspect.nodes[0] in self._now
+            applies_where_it_runs = not suspect.nodes or suspect.nodes[0] in self._active_nodes
             if suspect.code in HELD and suspect not in causes and applies_where_it_runs:
                 yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.argv)
 
@@ -326,7 +349,7 @@ class ResourceExplainer:
         return {obstacle.code: obstacle for obstacle in obstacles if obstacle}
 
     @property
-    def _is_starting(self) -> bool:
+    def _is_about_to_start(self) -> bool:
         """Whether a running cluster is about to start a part of the resource that is stopped now."""
         now, after = self._cluster.now, self._cluster.after
         return self._is_live and any(after.nodes(part) and not now.nodes(part) for part in self._parts)
@@ -337,13 +360,17 @@ class ResourceExplainer:
 
         The scheduler assumes that both succeed, so a search for causes would not find them.
         """
-        if lost := self._stuck_reasons.get("lost"):
-            nodes = (item.nodes[0] for item in self._instances if is_held(self._cluster.view, item))
-            return Suspect("unfenced", lost.text, (), nodes=tuple(dict.fromkeys(nodes)))
-        if not self._is_starting:
+        if lost_node_reason := self._stuck_reasons.get("lost"):
+            # An instance is held if it last ran on a node that is now unreachable.
+            held = [instance for instance in self._instances if is_held(self._cluster.view, instance)]
+            lost_nodes = tuple(dict.fromkeys(instance.nodes[0] for instance in held))
+            return Suspect("unfenced", lost_node_reason.text, edits=(), nodes=lost_nodes)
+        if not self._is_about_to_start:
             return None
-        if waiting := awaited_unfencing(self._cluster, self._after):
-            return Suspect("unfencing", waiting.text, (), nodes=self._after, argv=waiting.argv)
+        if unfencing := awaited_unfencing(self._cluster, self._nodes_after):
+            return Suspect(
+                "unfencing", unfencing.text, edits=(), nodes=self._nodes_after, argv=unfencing.argv
+            )
         return None
 
     def _required_primitives(self) -> tuple[str, ...]:
@@ -367,7 +394,9 @@ class ResourceExplainer:
 
         reach = Reach(cluster, map(primitive_of, self._parts))
         reach.extend(stopped_dependents)
-        if names := list(dict.fromkeys(step.dependent for step in reach.steps.values() if step)):
+        # The resource's own parts are the starting points, and have no step.
+        names = list(dict.fromkeys(step.dependent for step in reach.steps.values() if step))
+        if names:
             yield AnswerLine(
                 Text("These resources depend on it and do not run either: {names}.", names=listed(names, 10))
             )

@@ -29,22 +29,28 @@ class SavedCluster:
     def __init__(
         self, cib: ET.Element, path: str, runner: CommandRunner, feature_set: tuple[int, ...]
     ) -> None:
+        """Adapt a saved CIB in place so that the local scheduler accepts it, and run the scheduler on it.
+
+        path: the file's name, for errors.  feature_set: the newest that the runner's Pacemaker supports.
+        """
         self.notes: list[str] = []
-        if assume_online(cib):
+        if assume_online(cib):  # it adds a status if the CIB has none
             self.notes.append(
                 Text(
                     "The file has no status, so all cluster nodes are assumed to be online, with nothing"
                     " started yet."
                 )
             )
-        written = cib.get("crm_feature_set", "")
-        if tuple(map(int, re.findall(r"[0-9]{1,9}", written))) > feature_set:
-            # The scheduler would refuse a newer one, and ignore the fail counts without any.
+        file_version = cib.get("crm_feature_set", "")
+        file_feature_set = tuple(map(int, re.findall(r"[0-9]{1,9}", file_version)))
+        if file_feature_set > feature_set:
+            # The scheduler refuses a newer feature set. It is lowered and not removed, because without one
+            # the scheduler would ignore the fail counts.
             cib.set("crm_feature_set", ".".join(map(str, feature_set)))
             self.notes.append(
                 Text(
                     "A newer Pacemaker wrote the file (feature set {version}), and may decide differently.",
-                    version=written,
+                    version=file_version,
                 )
             )
         use_old_words(cib)
@@ -69,24 +75,26 @@ class SavedCluster:
             for change in changes
             if change.action == "fence"
         ]
-        actions = [change for change in changes if change.action != "fence"]
+        resource_changes = [change for change in changes if change.action != "fence"]
         disrupted = dict.fromkeys(
-            action.subject for action in actions if action.action not in ("start", "promote")
+            change.subject for change in resource_changes if change.action not in ("start", "promote")
         )
-        # The first disrupted member stands for its group, because the others only follow it.
+        # The first disrupted member stands for its group, because the others only follow it. The list is
+        # read backwards, so that the first member is the one that remains in the dictionary.
         first_member_by_top = {cluster.top(name): name for name in reversed(disrupted)}
         examined = list(reversed(first_member_by_top.values()))[:MOST_EXAMINED]
         for name in examined:
             if account := self.of_resource(name):
                 lines += account.lines
+        # The remaining resources are only named, grouped by their action.
         others_by_action: dict[str, list[str]] = {}
-        for change in actions:
+        for change in resource_changes:
             if change.subject not in examined:
                 others_by_action.setdefault(change.action, []).append(change.subject)
-        for action, subjects in others_by_action.items():
+        for verb, subjects in others_by_action.items():
             names = listed(list(dict.fromkeys(subjects)), 20)
             lines.append(
-                AnswerLine(Text("The scheduler's action for {names}: {action}.", names=names, action=action))
+                AnswerLine(Text("The scheduler's action for {names}: {action}.", names=names, action=verb))
             )
         if not changes:
             lines.append(AnswerLine(Text("The scheduler starts, stops and fences nothing.")))
@@ -99,42 +107,43 @@ class SavedCluster:
 
     def of_resource(self, name: str) -> ResourceAccount | None:
         """Explain the resource of this name; None if there is none."""
-        return (
-            ResourceExplainer(self.inquiry, name).account() if find(self.inquiry.cluster.view, name) else None
-        )
+        if not find(self.inquiry.cluster.view, name):
+            return None
+        return ResourceExplainer(self.inquiry, name).account()
 
     def of_node(self, name: str) -> ResourceAccount | None:
         """Explain the node of this name: its state, and what runs, stops and starts there.
 
-        None if there is none.
-
-        The result's `runs` and `will_run` list resources, and not nodes.
+        The result is None if there is no such node. Its `runs` and `will_run` list resources, and not nodes.
         """
         cluster = self.inquiry.cluster
-        matching = (
+        matching_nodes = [
             node for node in cluster.nodes if name.lower() in (node.lower(), cluster.short(node).lower())
-        )
-        if (node := next(matching, None)) is None:
+        ]
+        if not matching_nodes:
             return None
-        state, now, after = trouble(cluster.nodes[node]), cluster.now.on(node), cluster.after.on(node)
-        text = (
-            Text("{node} is {state}.", node=name, state=state)
-            if state
-            else Text("{node} is online.", node=name)
-        )
+        node = matching_nodes[0]
+
+        if abnormal_state := trouble(cluster.nodes[node]):
+            text = Text("{node} is {state}.", node=name, state=abnormal_state)
+        else:
+            text = Text("{node} is online.", node=name)
         lines = [AnswerLine(text)]
         fencings = (change for change in self.inquiry.changes if change.action == "fence")
         lines += [fence_line(name, fencing.reason) for fencing in fencings if fencing.subject == node]
-        obstacles = (
-            suspect for suspect in self.inquiry.suspects.general if suspect.bars and node in suspect.nodes
-        )
-        lines += [reason(suspect.text, suspect.argv) for suspect in obstacles if suspect.code != "offline"]
-        if now:
-            lines.append(AnswerLine(Text("It runs {names}.", names=listed(now, 20))))
-        if leaving := [resource for resource in now if resource not in after]:
+        for suspect in self.inquiry.suspects.general:
+            keeps_resources_off = suspect.bars and node in suspect.nodes
+            if keeps_resources_off and suspect.code != "offline":  # the first line has already said that
+                lines.append(reason(suspect.text, suspect.argv))
+
+        resources_now = cluster.now.on(node)
+        resources_after = cluster.after.on(node)
+        if resources_now:
+            lines.append(AnswerLine(Text("It runs {names}.", names=listed(resources_now, 20))))
+        if leaving := [resource for resource in resources_now if resource not in resources_after]:
             text = Text("The scheduler decides to stop these there: {names}.", names=listed(leaving, 20))
             lines.append(AnswerLine(text))
-        if coming := [resource for resource in after if resource not in now]:
+        if coming := [resource for resource in resources_after if resource not in resources_now]:
             text = Text("The scheduler decides to start these there: {names}.", names=listed(coming, 20))
             lines.append(AnswerLine(text))
-        return ResourceAccount(tuple(lines), now, will_run=after)
+        return ResourceAccount(tuple(lines), runs=resources_now, will_run=resources_after)

@@ -65,40 +65,47 @@ class Search:
         scheduler: Scheduler,
         placements: dict[frozenset[Suspect], Placement | None],
     ) -> None:
+        """Prepare the search for one goal.
+
+        scheduler: tells where the resources would run without some suspects.
+        placements: its answers so far, by the set of removed suspects. Several searches can share them.
+        """
         self._suspects, self._goal, self._scheduler, self._placements = suspects, goal, scheduler, placements
-        placements.setdefault(frozenset(), suspects.cluster.after)
-        self._runs = 0
+        placements.setdefault(frozenset(), suspects.cluster.after)  # the answer with nothing removed
+        self._scheduler_runs = 0
         self._reach = Reach(suspects.cluster, map(primitive_of, goal.primitives))
         self.is_complete = True
         self.has_failed = False  # the scheduler gave no answer for a trial
 
     def causes(self) -> list[ConfirmedCause]:
-        """Return the confirmed causes, nearest first; none if no remedy was found."""
+        """Return the confirmed causes, nearest first; none if no remedy was found.
+
+        A remedy is a set of suspects whose removal from the CIB reaches the goal. Ever larger sets of
+        candidates are tried, until one contains a remedy.
+        """
         for candidates in self._candidate_sets():
-            if found := self._causes_among([suspect for suspect in candidates if not suspect.is_intended]):
-                break
-        else:
-            return []
-
-        def is_only_a_consequence(suspect: Suspect) -> bool:
-            """Whether a cause may follow from others, and its remedy has a cause that does not."""
-            return suspect.follows and any(other in found and not other.follows for other in found[suspect])
-
-        return [
-            self._confirmed_cause(suspect, found[suspect])
-            for suspect in candidates
-            if suspect in found and not is_only_a_consequence(suspect)
-        ]
+            removable = [suspect for suspect in candidates if not suspect.is_intended]
+            remedy_by_cause = self._causes_among(removable)
+            if remedy_by_cause:
+                return [
+                    self._confirmed_cause(suspect, remedy_by_cause[suspect])
+                    for suspect in candidates
+                    if suspect in remedy_by_cause and not _is_only_a_consequence(suspect, remedy_by_cause)
+                ]
+        return []
 
     def _candidate_sets(self) -> Iterator[list[Suspect]]:
         """Yield ever larger sets of suspects to try.
 
-        Small sets come first, because removing too much from the CIB can create new obstacles.
+        Small sets come first, because removing too much from the CIB can create new obstacles. A set grows
+        by more resources, and by the rank of the suspects: obstacles, then preferences, then links.
         """
-        suspects, reach, node = self._suspects, self._reach, self._goal.node
+        suspects = self._suspects
         links = suspects.links
+        node = self._goal.node
+        reach = self._reach  # the resources whose suspects are tried; at first only those of the goal
         if self._goal.promoted:
-            reach.promoted.update(reach.steps)
+            reach.promoted.update(reach.steps)  # so that the suspects against their promotion count, too
         # The goal's resources, and those that they need but that do not run.
         reach.extend(lambda name: self._unmet(self._needed_steps(name)))
         yield self._reached_suspects(Rank.OBSTACLE)
@@ -128,98 +135,124 @@ class Search:
         return (step for step in steps if not cluster.runs(step.primary, promoted=step.link.promoted))
 
     def _reached_suspects(self, highest_rank: Rank) -> list[Suspect]:
-        """List the general suspects and those of the resources reached so far, by rank, up to this one."""
+        """List the general suspects and those of the resources reached so far, sorted by rank.
+
+        highest_rank: suspects of a later rank are left out.
+        """
         suspects, reach = self._suspects, self._reach
-        of_promoted = set(suspects.of(reach.promoted))
-        specific = [
-            suspect for suspect in suspects.of(reach.steps) if not suspect.promotion or suspect in of_promoted
-        ]
-        found = [
+        # A suspect that only concerns promotion counts only for a resource that must be promoted.
+        suspects_of_promoted = set(suspects.of(reach.promoted))
+        resource_suspects = [
             suspect
-            for suspect in dict.fromkeys([*specific, *suspects.general])
-            if suspect.rank <= highest_rank
+            for suspect in suspects.of(reach.steps)
+            if not suspect.promotion or suspect in suspects_of_promoted
         ]
-        found.sort(key=lambda suspect: suspect.rank)
-        links = [suspect for suspect in found if suspect.rank is Rank.LINK]
-        others = [suspect for suspect in found if suspect.rank is not Rank.LINK]
-        # The reduction drops the last suspects first. The farthest link is the nearest to the cause, so it
-        # comes before the other links.
+        distinct_suspects = dict.fromkeys([*resource_suspects, *suspects.general])
+        selected = [suspect for suspect in distinct_suspects if suspect.rank <= highest_rank]
+        selected.sort(key=lambda suspect: suspect.rank)
+        links = [suspect for suspect in selected if suspect.rank is Rank.LINK]
+        others = [suspect for suspect in selected if suspect.rank is not Rank.LINK]
+        # The search prefers to blame earlier suspects. Of a chain of links, the one farthest from the goal's
+        # resource is nearest to the real cause, so the links are reversed.
         return [*others, *reversed(links)]
 
     def _causes_among(self, candidates: list[Suspect]) -> dict[Suspect, Trial]:
         """Find the causes among these candidates, each with its remedy; none if removing them does not help.
 
-        This first tries the suspects that apply everywhere, then those of one node at a time, and then all.
+        A remedy is a set of suspects whose removal reaches the goal. This first tries the suspects that apply
+        everywhere, then those of one node at a time, and then all.
         """
-        if self._runs >= MOST_RUNS:
+        if self._scheduler_runs >= MOST_RUNS:
             return {}
         everywhere = [candidate for candidate in candidates if not candidate.nodes]
         if self._is_remedy(everywhere):
             return self._causes_in(everywhere)
-        trials = self._trials_per_node(candidates)
-        self._schedule(trials)
-        remedies = list(filter(self._is_remedy, trials))
-        if not remedies:
-            return self._causes_in(candidates) if self._is_remedy(candidates) else {}
-        found = self._causes_in(remedies[0])
-        # A suspect that applies everywhere, but was no cause on the first node, is rarely one on the others.
-        trials = [
-            [suspect for suspect in trial if suspect.nodes or suspect in found] for trial in remedies[1:]
-        ]
-        trials = [trial for trial in trials if any(suspect not in found for suspect in trial)]
-        self._schedule(trials)
-        for remedy in filter(self._is_remedy, trials):
-            if self._runs >= MOST_RUNS:
+        node_trials = self._trials_per_node(candidates)
+        self._schedule(node_trials)  # in one batch; _is_remedy() then uses the stored answers
+        node_remedies = list(filter(self._is_remedy, node_trials))
+        if node_remedies:
+            return self._causes_on_nodes(node_remedies)
+        return self._causes_in(candidates) if self._is_remedy(candidates) else {}
+
+    def _causes_on_nodes(self, node_remedies: list[list[Suspect]]) -> dict[Suspect, Trial]:
+        """Find the causes in several remedies, and map each cause to the first reduced remedy that has it.
+
+        node_remedies: for each node that can serve the goal, the suspects whose removal lets it do so.
+        """
+        first_remedy, *other_remedies = node_remedies
+        causes = self._causes_in(first_remedy)
+        trials = []
+        for remedy in other_remedies:
+            # A suspect without nodes applies everywhere. If it was no cause on the first node, it is dropped.
+            trial = [suspect for suspect in remedy if suspect.nodes or suspect in causes]
+            has_new_suspect = any(suspect not in causes for suspect in trial)
+            if has_new_suspect:
+                trials.append(trial)
+        self._schedule(trials)  # in one batch; _is_remedy() then uses the stored answers
+        for trial in filter(self._is_remedy, trials):
+            if self._scheduler_runs >= MOST_RUNS:
                 self.is_complete = False
                 break
-            found = self._causes_in(remedy) | found
-        return found
+            causes = self._causes_in(trial) | causes
+        return causes
 
     def _trials_per_node(self, candidates: list[Suspect]) -> list[list[Suspect]]:
         """For each node that could serve the goal, list the candidates that apply there or everywhere."""
-        nodes, goal_node = self._suspects.cluster.nodes, self._goal.node
-        # A remote node also needs a cluster node for its connection, so it is tried with each other node.
-        tried_nodes = [goal_node] if goal_node and not nodes[goal_node].remote else nodes
-        return [
-            [
+        nodes = self._suspects.cluster.nodes
+        goal_node = self._goal.node  # empty if any node will do
+        # If the goal's node is remote, its connection needs a cluster node, so each node is tried with it.
+        is_goal_on_cluster_node = bool(goal_node) and not nodes[goal_node].remote
+        tried_nodes = [goal_node] if is_goal_on_cluster_node else list(nodes)
+        trials = []
+        for node in tried_nodes:
+            trial = [
                 candidate
                 for candidate in candidates
                 if not candidate.nodes or node in candidate.nodes or goal_node in candidate.nodes
             ]
-            for node in tried_nodes
-        ]
+            trials.append(trial)
+        return trials
 
     def _causes_in(self, remedy: list[Suspect]) -> dict[Suspect, Trial]:
-        """Reduce a remedy, and map each suspect without which it fails to the reduced remedy."""
-        remedy = self._reduced(remedy)
-        tested = remedy[:MOST_PARTS]
-        if len(tested) < len(remedy):
+        """Find the causes in a remedy, i.e. in a set of suspects whose removal reaches the goal.
+
+        The remedy is first reduced to the suspects that it needs. One of those is a cause if the goal is
+        missed when it alone stays in the CIB. The result maps each cause to the reduced remedy.
+        """
+        reduced = self._reduced(remedy)
+        tested = reduced[:MOST_PARTS]
+        if len(tested) < len(reduced):
             self.is_complete = False
-        self._schedule([_excluding(remedy, [suspect]) for suspect in tested])
-        # None means that the scheduler failed, which confirms nothing.
-        return {
-            suspect: remedy
-            for suspect in tested
-            if self._reaches_goal(_excluding(remedy, [suspect])) is False
-        }
+        trial_by_suspect = {suspect: _excluding(reduced, [suspect]) for suspect in tested}
+        self._schedule(trial_by_suspect.values())  # in one batch; _reaches_goal() uses the stored answers
+        causes: dict[Suspect, Trial] = {}
+        for suspect, trial in trial_by_suspect.items():
+            if self._reaches_goal(trial) is False:  # None means that the scheduler failed
+                causes[suspect] = reduced
+        return causes
 
     def _reduced(self, remedy: list[Suspect]) -> list[Suspect]:
         """Drop the suspects that a remedy does not need, by delta debugging (Zeller and Hildebrandt, 2002).
 
-        The remedy is cut into parts, and those without which it still works are dropped. If it needs every
-        part, it is cut into smaller ones.
+        A remedy is a set of suspects whose removal reaches the goal. It is cut into parts, and those without
+        which it still works are dropped. If it needs every part, it is cut into smaller ones.
         """
         part_count = 2
         while True:
             size = len(remedy)
-            part_count = size if size <= 4 else min(part_count, size)
+            part_count = size if size <= 4 else min(part_count, size)  # few suspects are tested one by one
             parts = [remedy[size * n // part_count : size * (n + 1) // part_count] for n in range(part_count)]
+            # Run the scheduler in one batch; _is_remedy() then uses the stored answers.
             self._schedule([_excluding(remedy, part) for part in parts])
             spare_parts = [part for part in parts if self._is_remedy(_excluding(remedy, part))]
             if spare_parts:
-                # Each of these parts can be spared alone, but perhaps not all of them at once.
-                smallest = _excluding(remedy, chain(*spare_parts))
-                remedy = smallest if self._is_remedy(smallest) else _excluding(remedy, spare_parts[-1])
+                # Drop all spare parts if the remedy still works then, and otherwise only the last one.
+                without_all_spare = _excluding(remedy, chain(*spare_parts))
+                remedy = (
+                    without_all_spare
+                    if self._is_remedy(without_all_spare)
+                    else _excluding(remedy, spare_parts[-1])
+                )
                 part_count = max(2, part_count - len(spare_parts))
             elif part_count == size or part_count >= MOST_PARTS:
                 return remedy
@@ -233,27 +266,44 @@ class Search:
         """Whether the goal is reached without a trial's suspects; None if the scheduler failed."""
         self._schedule([trial])
         placement = self._placements[frozenset(trial)]
-        self.has_failed |= placement is None
-        return None if placement is None else self._goal.is_reached(placement)
+        if placement is None:
+            self.has_failed = True
+            return None
+        return self._goal.is_reached(placement)
 
     def _schedule(self, trials: Iterable[Trial]) -> None:
         """Run the scheduler in one batch for the trials that have no answer yet, and store the answers."""
-        new = {frozenset(trial): trial for trial in trials if frozenset(trial) not in self._placements}
-        if new:
-            self._runs += len(new)
-            self._placements.update(zip(new, self._scheduler(list(new.values())), strict=True))
+        unanswered = {frozenset(trial): trial for trial in trials if frozenset(trial) not in self._placements}
+        if unanswered:
+            self._scheduler_runs += len(unanswered)
+            answers = self._scheduler(list(unanswered.values()))
+            self._placements.update(zip(unanswered.keys(), answers, strict=True))
 
     def _confirmed_cause(self, suspect: Suspect, remedy: Trial) -> ConfirmedCause:
-        """Make a cause of a suspect, with the nearest resource that it affects."""
+        """Make a cause of a suspect, with the resource that it affects and the dependencies that lead there.
+
+        Of several affected resources, the one nearest to the goal's resource is named.
+        """
         cluster = self._suspects.cluster
-        reached = (
-            name
-            for primitive in self._reach.steps
-            for name in cluster.names(primitive)
-            if name in suspect.resources
-        )
-        resource = next(chain(reached, suspect.resources), "")
+        nearest_first = [name for primitive in self._reach.steps for name in cluster.names(primitive)]
+        affected = [name for name in nearest_first if name in suspect.resources]
+        if affected:
+            resource = affected[0]
+        elif suspect.resources:
+            resource = suspect.resources[0]  # no dependency leads to any of them
+        else:
+            resource = ""  # the suspect applies to all resources
         return ConfirmedCause(suspect, remedy, resource, self._reach.path(resource))
+
+
+def _is_only_a_consequence(cause: Suspect, remedy_by_cause: dict[Suspect, Trial]) -> bool:
+    """Whether a cause is of a kind that can follow from others, and its remedy also has an independent cause.
+
+    For example, a promotion score is missing on a node if a ban keeps the agent from running there.
+    """
+    if not cause.follows:
+        return False
+    return any(other in remedy_by_cause and not other.follows for other in remedy_by_cause[cause])
 
 
 def _excluding(remedy: Trial, part: Iterable[Suspect]) -> list[Suspect]:

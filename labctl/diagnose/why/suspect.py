@@ -66,21 +66,21 @@ def option(owner: ET.Element, kind: str, values: Mapping[str, str]) -> Edit:
 
 
 def without(cib: ET.Element, suspects: Iterable[Suspect]) -> ET.Element:
-    """A copy of the CIB from which the suspects are removed. It is not checked against a schema."""
-    changed = copy.deepcopy(cib)
-    copies = dict(zip(cib.iter(), changed.iter(), strict=True))
+    """Return a copy of the CIB with the edits that remove these suspects. It is not checked by a schema."""
+    cib_copy = copy.deepcopy(cib)
+    copy_of = dict(zip(cib.iter(), cib_copy.iter(), strict=True))
     removed = set()
     for edit in (edit for suspect in suspects for edit in suspect.edits):
-        element = copies[edit.element]
+        element = copy_of[edit.element]
         element.attrib.update(edit.attributes)
         if edit.child is not None:
             element.append(copy.deepcopy(edit.child))
-        elif not edit.attributes:
+        elif not edit.attributes:  # an edit with neither a child nor attributes deletes its element
             removed.add(element)
     if removed:
         # An element does not know its parent, so all elements are searched for removed children.
-        for parent in copies.values():
+        for parent in copy_of.values():
             if not removed.isdisjoint(parent):
                 parent[:] = [child for child in parent if child not in removed]
-    changed.set("validate-with", "none")
-    return changed
+    cib_copy.set("validate-with", "none")
+    return cib_copy

@@ -17,6 +17,7 @@ class Suspects:
     """Everything in a cluster that might keep a resource off a node. A search tests which does."""
 
     def __init__(self, cluster: ExplainedCluster) -> None:
+        """Collect all suspects of a cluster, and index them by the resources to which they apply."""
         self.cluster = cluster
         self.links = DependencyGraph(cluster)
         self.locations = list(cluster.locations())
@@ -42,6 +43,7 @@ class Suspects:
     @property
     def general(self) -> list[Suspect]:
         """The suspects that apply to every resource, including failures that disabled a whole node."""
+        # A failure disables its node through on-fail=standby (`failed_there`), or by having it fenced.
         out_of_service = {
             name
             for name, node in self.cluster.nodes.items()
@@ -52,7 +54,8 @@ class Suspects:
             for suspect in self.all
             if suspect.code == "failed" and suspect.bars and suspect.nodes[0] in out_of_service
         ]
-        return [*failures, *self._by_resource.get("", ())]
+        without_resource = self._by_resource.get("", ())
+        return [*failures, *without_resource]
 
     def of(self, primitives: Iterable[str]) -> list[Suspect]:
         """List the suspects of these primitives, each followed by those of its group, clone or bundle."""

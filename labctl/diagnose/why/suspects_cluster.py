@@ -23,10 +23,11 @@ def of_cluster(cluster: ExplainedCluster) -> Iterator[Suspect]:
     def by_property(code: str, text: str, name: str, value: str, *, advise: bool = True) -> Suspect:
         """Make a suspect that is removed by setting a cluster property. advise: suggest that to the user."""
         section = cluster.configuration.section("crm_config")
-        edits = [Edit(pair, {"value": value}) for pair in cluster.configuration.property_pairs(name)]
+        # Change the property wherever it is set, and also add it, in case it is not set at all.
+        changes = [Edit(pair, {"value": value}) for pair in cluster.configuration.property_pairs(name)]
+        addition = option(section, "cluster_property_set", {name: value})
         argv = ("pcs", "property", "set", f"{name}={value}") if advise else ()
-        added = option(section, "cluster_property_set", {name: value})
-        return Suspect(code, text, (*edits, added), id=name, argv=argv)
+        return Suspect(code, text, (*changes, addition), id=name, argv=argv)
 
     policy = properties.get("no-quorum-policy", "stop")
     if not is_true(cluster.cib.get("have-quorum")) and policy != "ignore":
@@ -42,7 +43,7 @@ def of_cluster(cluster: ExplainedCluster) -> Iterator[Suspect]:
         text = Text("fencing is enabled, but no fence device is configured")
         name = "fencing-enabled" if "fencing-enabled" in properties else "stonith-enabled"
         yield by_property("no-fencing", text, name, "false", advise=False)
-    if not cluster.nodes:
+    if not cluster.nodes:  # this suspect is removed by adding an online node
         node = ET.Element("node", id="1", uname="node")
         state = ET.Element("node_state", {**node.attrib, **ONLINE})
         edits = (Edit(cluster.configuration.section("nodes"), child=node), Edit(cluster.status, child=state))
@@ -51,13 +52,19 @@ def of_cluster(cluster: ExplainedCluster) -> Iterator[Suspect]:
 
 
 def _ticket_suspects(cluster: ExplainedCluster) -> Iterator[Suspect]:
-    """Yield a suspect for each required ticket that is not granted, or is in standby."""
+    """Yield a suspect for each required ticket that is not granted, or is in standby.
+
+    The suspect's edit grants the ticket in the CIB's status.
+    """
     states = ticket_states(cluster.cib)
-    needed: dict[str, list[str]] = {}
-    for item in cluster.configuration.constraints("rsc_ticket"):
-        needed.setdefault(item.get("ticket", ""), []).extend(constrained(cluster.configuration, item))
-    for ticket, resources in needed.items():
-        state, granted = states.get(ticket), {"granted": "true", "standby": "false"}
+    resources_by_ticket: dict[str, list[str]] = {}
+    for constraint in cluster.configuration.constraints("rsc_ticket"):
+        resources_by_ticket.setdefault(constraint.get("ticket", ""), []).extend(
+            constrained(cluster.configuration, constraint)
+        )
+    for ticket, resources in resources_by_ticket.items():
+        state = states.get(ticket)
+        granted = {"granted": "true", "standby": "false"}
         text = Text("ticket {ticket} is not granted to this cluster", ticket=ticket)
         if state is None:
             state = ET.Element("ticket_state", {"id": ticket, **granted})
@@ -67,58 +74,70 @@ def _ticket_suspects(cluster: ExplainedCluster) -> Iterator[Suspect]:
         elif not is_true(state.get("granted")):
             edit = Edit(state, granted)
         elif is_true(state.get("standby")):
-            edit, text = Edit(state, granted), Text("ticket {ticket} is in standby", ticket=ticket)
+            edit = Edit(state, granted)
+            text = Text("ticket {ticket} is in standby", ticket=ticket)
         else:
             continue
         yield Suspect("ticket", text, (edit,), tuple(resources), id=ticket)
 
 
 def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
-    """Yield the states and attributes of a node that keep resources off it, e.g. offline or standby."""
-    name, pairs = cluster.short(node.name), cluster.attribute_pairs(node.name)
-    suspect = partial(Suspect, nodes=(node.name,), bars=True)
+    """Yield a suspect for each state or attribute that keeps resources off a node, e.g. offline or standby.
+
+    Each suspect has the edits that would undo that state in a copy of the CIB.
+    """
+    short_name = cluster.short(node.name)
+    pairs = cluster.attribute_pairs(node.name)
+    node_suspect = partial(Suspect, nodes=(node.name,), bars=True)  # bars: it certainly keeps resources off
 
     def removal(*names: str) -> tuple[Edit, ...]:
         """Return the edits that delete the node's attributes of these names."""
         return tuple(Edit(pair.element) for pair in pairs if pair.name in names)
 
     attributes = cluster.attributes(node.name)
-    rejoin = (_online_edit(cluster, node), *removal("shutdown", "terminate"))
+    rejoin_edits = (_online_edit(cluster, node), *removal("shutdown", "terminate"))
     if not node.online or node.pending or node.unclean:
         text = (
-            Text("{node} is unclean and must be fenced first", node=name)
+            Text("{node} is unclean and must be fenced first", node=short_name)
             if node.unclean
-            else Text("{node} is offline or has not joined the cluster", node=name)
+            else Text("{node} is offline or has not joined the cluster", node=short_name)
         )
-        yield suspect("offline", text, rejoin)
+        yield node_suspect("offline", text, rejoin_edits)
     elif attributes.get("shutdown", "0") != "0":
-        yield suspect("shutdown", Text("{node} is shutting down", node=name), rejoin)
+        yield node_suspect("shutdown", Text("{node} is shutting down", node=short_name), rejoin_edits)
     if is_true(attributes.get("standby")) and node.name in cluster.intended_standby:
-        yield suspect("standby", Text("{node} is in standby, as intended", node=name), (), is_intended=True)
+        yield node_suspect(
+            "standby", Text("{node} is in standby, as intended", node=short_name), (), is_intended=True
+        )
     elif is_true(attributes.get("standby")):
         argv = ("pcs", "node", "unstandby", node.name)
-        yield suspect("standby", Text("{node} is in standby", node=name), removal("standby"), argv=argv)
+        yield node_suspect(
+            "standby", Text("{node} is in standby", node=short_name), removal("standby"), argv=argv
+        )
     if is_true(attributes.get("maintenance")):
-        text = Text("{node} is in maintenance mode", node=name)
+        text = Text("{node} is in maintenance mode", node=short_name)
         argv = ("pcs", "node", "unmaintenance", node.name)
-        yield suspect("node-maintenance", text, removal("maintenance"), argv=argv)
+        yield node_suspect("node-maintenance", text, removal("maintenance"), argv=argv)
     element = cluster.node_element(node.name)
     if element is not None and score(element.get("score", "0")) < 0:
-        text = Text("{node} has the base score {score}", node=name, score=element.get("score"))
-        yield suspect("node-score", text, (Edit(element, {"score": "0"}),))
+        text = Text("{node} has the base score {score}", node=short_name, score=element.get("score"))
+        yield node_suspect("node-score", text, (Edit(element, {"score": "0"}),))
     if element is not None and element.get("type") == "ping":
-        text = Text("{node} only counts for quorum (its type is ping)", node=name)
-        yield suspect("node-type", text, (Edit(element, {"type": "member"}),))
+        text = Text("{node} only counts for quorum (its type is ping)", node=short_name)
+        yield node_suspect("node-type", text, (Edit(element, {"type": "member"}),))
     strategy = cluster.properties.get("node-health-strategy", "none").lower()
     for attribute, value in attributes.items():
         is_unhealthy = value.lower() in ("red", "yellow") or score(value) < 0
         if strategy != "none" and attribute.startswith("#health") and is_unhealthy:
             text = Text(
-                "the health attribute {name} is {value} on {nodes}", name=attribute, value=value, nodes=name
+                "the health attribute {name} is {value} on {nodes}",
+                name=attribute,
+                value=value,
+                nodes=short_name,
             )
             # Under migrate-on-red, only red keeps resources off the node.
             bars = value.lower() == "red" or strategy != "migrate-on-red"
-            yield suspect("health", text, removal(attribute), id=attribute, bars=bars)
+            yield node_suspect("health", text, removal(attribute), id=attribute, bars=bars)
 
 
 def _online_edit(cluster: ExplainedCluster, node: ClusterNode) -> Edit:

@@ -29,8 +29,9 @@ def _with_protection_advice(suspect: Suspect, protection: Protection | None) -> 
     """If a suspect is a protective constraint, replace the command that would delete it by advice."""
     if protection is None or not suspect.argv:
         return suspect
-    text = suspect.text if suspect.code == "preference" else Joined("; ", [suspect.text, protection.advice])
-    return replace(suspect, text=text, argv=())
+    if suspect.code == "preference":  # it keeps the resource off no node, so it needs no advice
+        return replace(suspect, argv=())
+    return replace(suspect, text=Joined("; ", [suspect.text, protection.advice]), argv=())
 
 
 def of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
@@ -40,18 +41,23 @@ def of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterator
 
 
 def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
-    """Yield a location constraint as a ban or a preference, and again if its discovery is exclusive."""
+    """Yield the suspects in a location constraint.
+
+    The constraint is one suspect: a ban if it has negative scores, or else a preference. Its option
+    resource-discovery=exclusive is a second one.
+    """
     if not location.resources:
         return
     # `pcs resource ban` and `move` leave such constraints.
-    by_command = location.id.startswith(BY_COMMAND)
+    is_left_by_command = location.id.startswith(BY_COMMAND)
     argv = ("pcs", "constraint", "delete", location.id)
-    if by_command:
+    if is_left_by_command:
         argv = ("pcs", "resource", "clear", location.resources[0])
-    edits, promotion = (Edit(location.element),), location.role == "promoted"
+    edits = (Edit(location.element),)  # an edit without changes deletes its element
+    concerns_promotion = location.role == "promoted"
     if banned := [node for node, score in location.scores.items() if score < 0]:
         yield Suspect(
-            "ban" if by_command else "constraint",
+            "ban" if is_left_by_command else "constraint",
             describe(cluster, location, banned),
             edits,
             resources=location.resources,
@@ -59,7 +65,7 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
             id=location.id,
             argv=argv,
             bars=location.is_certain and not location.role,
-            promotion=promotion,
+            promotion=concerns_promotion,
         )
     elif preferred := [node for node, score in location.scores.items() if score > 0]:
         yield Suspect(
@@ -70,7 +76,7 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
             id=location.id,
             argv=argv,
             rank=Rank.PREFERENCE,
-            promotion=promotion,
+            promotion=concerns_promotion,
         )
     unselected_nodes = tuple(node for node in cluster.nodes if node not in location.scores)
     if location.constraint.get("resource-discovery") == "exclusive" and unselected_nodes:
@@ -85,9 +91,9 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
             "exclusive",
             text,
             edits,
-            location.resources,
-            unselected_nodes,
-            location.id,
+            resources=location.resources,
+            nodes=unselected_nodes,
+            id=location.id,
             bars=location.is_certain,
         )
 
@@ -95,7 +101,7 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
 def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[str]) -> Text:
     """Describe, as a clause, what a location constraint does on these nodes.
 
-    Their scores must have one sign.
+    The constraint's scores for the nodes must be all positive, or all negative.
     """
     scores = [location.scores[node] for node in nodes]
     values = {
@@ -129,11 +135,12 @@ def condition(cluster: ExplainedCluster, location: LocationScores, nodes: list[s
         return ""
     parts: list[str] = [Text("rule: {rule}", rule=location.rule)]
     for name in location.attributes:
-        values = dict.fromkeys(cluster.attributes(node).get(name) for node in nodes)
-        if list(values) == [None]:
+        distinct_values = dict.fromkeys(cluster.attributes(node).get(name) for node in nodes)
+        is_unset_everywhere = list(distinct_values) == [None]
+        if is_unset_everywhere:
             parts.append(Text("the node attribute {name} is not set", name=name))
         else:
-            shown = Joined(", ", [Text("not set") if value is None else value for value in values])
+            shown = Joined(", ", [Text("not set") if value is None else value for value in distinct_values])
             parts.append(Text("the node attribute {name} is {value}", name=name, value=shown))
     return Joined("", [" (", Joined("; ", parts), ")"])
 
@@ -145,32 +152,47 @@ def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) ->
     """
     if is_true(cluster.properties.get("symmetric-cluster", "true")):
         return
-    selected_nodes: dict[str, set[str]] = {}
+    selected_nodes: dict[str, set[str]] = {}  # by outermost resource
     for location in locations:
-        for name in location.resources if location.is_certain else ():
-            selected_nodes.setdefault(cluster.top(name), set()).update(location.scores)
+        if location.is_certain:
+            for name in location.resources:
+                selected_nodes.setdefault(cluster.top(name), set()).update(location.scores)
     section = cluster.configuration.section("constraints")
+    # The guest nodes of a bundle run nothing else, so they are left out.
     candidate_nodes = [node for node in cluster.nodes if not cluster.is_bundle(cluster.guests.get(node, ""))]
-    for top in dict.fromkeys(map(cluster.top, cluster.parents)):
-        for node in (node for node in candidate_nodes if node not in selected_nodes.get(top, ())):
+    outermost_resources = dict.fromkeys(cluster.top(primitive) for primitive in cluster.parents)
+    for resource in outermost_resources:
+        for node in candidate_nodes:
+            if node in selected_nodes.get(resource, ()):
+                continue
             text = Text(
                 "symmetric-cluster is false, and no location constraint allows {name} on {nodes}",
-                name=top,
+                name=resource,
                 nodes=cluster.short(node),
             )
-            edit = Edit(
-                section, child=ET.Element("rsc_location", id="labctl-why", rsc=top, node=node, score="0")
+            # A constraint with the score 0 allows the node without preferring it.
+            constraint = ET.Element("rsc_location", id="labctl-why", rsc=resource, node=node, score="0")
+            yield Suspect(
+                "opt-in",
+                text,
+                edits=(Edit(section, child=constraint),),
+                resources=(resource,),
+                nodes=(node,),
+                id="symmetric-cluster",
+                argv=("pcs", "constraint", "location", resource, "prefers", f"{node}=0"),
+                bars=True,
             )
-            argv = ("pcs", "constraint", "location", top, "prefers", f"{node}=0")
-            yield Suspect("opt-in", text, (edit,), (top,), (node,), "symmetric-cluster", argv, bars=True)
 
 
 def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
     """Yield the suspect for a colocation, an ordering, or the order within a group."""
-    if link.element is None or not (link.score and link.dependents and link.primaries):
-        return
+    if link.element is None:
+        return  # the CIB has no element for this link that could be removed
+    if link.score == 0 or not link.dependents or not link.primaries:
+        return  # the link has no effect
     if link.kind == "group":
-        if link.primaries[0] == cluster.members(link.id)[0]:  # the first link stands for the whole group
+        # A group has a link between each two neighbors. Only the first yields a suspect, for the whole group.
+        if link.primaries[0] == cluster.members(link.id)[0]:
             edit = option(link.element, "meta_attributes", {"ordered": "false", "collocated": "false"})
             text = Text("the members of the group {id} must start in order on one node", id=link.id)
             yield Suspect("with", text, (edit,), (link.id,), id=link.id, rank=Rank.LINK)
@@ -184,16 +206,16 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
         rank=Rank.LINK if link.score >= INFINITY else Rank.PREFERENCE,
         promotion=link.to_promote,
     )
-    occupied = _nodes_of_primaries(cluster, link)
-    if link.score >= 0 or not occupied:
+    primary_nodes = _nodes_of_primaries(cluster, link)
+    if link.score >= 0 or not primary_nodes:
         yield suspect
         return
     # A negative colocation acts like a ban from the nodes on which its primaries run.
-    where = listed([cluster.short(node) for node in occupied])
+    where = listed([cluster.short(node) for node in primary_nodes])
     obstacle = replace(
         suspect,
         text=Text("{link}, which runs on {where}", link=suspect.text, where=where),
-        nodes=occupied,
+        nodes=primary_nodes,
         argv=("pcs", "constraint", "delete", link.id),
         rank=Rank.OBSTACLE,
         bars=link.score <= -INFINITY and not link.to_promote and "node-attribute" not in link.element.attrib,

@@ -40,26 +40,33 @@ def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
     fence_devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
     # A resource can have a fail count without a history, and the other way round.
     for name in dict.fromkeys([*histories, *failure_attributes]):
-        history, attributes = histories.get(name, []), failure_attributes.get(name, [])
-        operations = [op for instance in history for op in instance.operations]
-        failed = sorted((op for op in operations if op.has_failed), key=lambda op: op.call)
+        history = histories.get(name, [])
+        attributes = failure_attributes.get(name, [])
+        operations = [operation for instance in history for operation in instance.operations]
+        failed = sorted(
+            (operation for operation in operations if operation.has_failed),
+            key=lambda operation: operation.call,
+        )
         fail_count = sum(score(pair.value) for pair in attributes if pair.name.startswith("fail"))
         values = {"name": name, "nodes": cluster.short(node)}
         if failed or fail_count:
-            text, bars = _describe_failure(cluster, name, node, failed, fail_count)
+            text, keeps_off_node = _describe_failure(cluster, name, node, failed, fail_count)
             cleanup = ("pcs", "stonith" if name in fence_devices else "resource", "cleanup", name)
             edits = _removal([*history, *attributes])  # as that cleanup would do
-            yield Suspect("failed", text, edits, (name,), (node,), argv=cleanup, bars=bars)
-        if pending := [op for op in operations if op.status == PENDING]:
+            yield Suspect(
+                "failed", text, edits, resources=(name,), nodes=(node,), argv=cleanup, bars=keeps_off_node
+            )
+        if pending := [operation for operation in operations if operation.status == PENDING]:
             text = Text(
                 "the {task} operation of {name} has not finished on {nodes}", task=pending[0].task, **values
             )
-            yield Suspect("busy", text, _removal(pending), (name,), (node,), argv=("crm_resource", "--wait"))
+            wait = ("crm_resource", "--wait")
+            yield Suspect("busy", text, _removal(pending), resources=(name,), nodes=(node,), argv=wait)
         locks = [instance for instance in history if instance.is_locked]
         if locks and is_true(cluster.properties.get("shutdown-lock")):
             text = Text("{name} is locked to {nodes}, which was shut down (shutdown-lock=true)", **values)
             argv = ("pcs", "resource", "refresh", name, f"node={node}")
-            yield Suspect("locked", text, _removal(locks), (name,), id="shutdown-lock", argv=argv)
+            yield Suspect("locked", text, _removal(locks), resources=(name,), id="shutdown-lock", argv=argv)
 
 
 def _failure_attributes(cluster: ExplainedCluster, node: str) -> dict[str, list[CibPair]]:
@@ -67,7 +74,8 @@ def _failure_attributes(cluster: ExplainedCluster, node: str) -> dict[str, list[
     by_primitive: dict[str, list[CibPair]] = {}
     for pair in cluster.attribute_pairs(node):
         if match := FAILURE_ATTRIBUTE.match(pair.name):
-            by_primitive.setdefault(match[2], []).append(pair)
+            primitive = match[2]
+            by_primitive.setdefault(primitive, []).append(pair)
     return by_primitive
 
 
@@ -83,49 +91,56 @@ def _result(operation: OperationRecord) -> str:
 def failed_results(cluster: ExplainedCluster, name: str, node: str) -> list[str]:
     """List the results of a primitive's failed operations on a node, in Pacemaker's words."""
     record = cluster.node_record(node)
+    if record is None:
+        return []
     results = []
-    for instance in record.resources if record else ():
+    for instance in record.resources:
         if primitive_of(instance.id) == name:
             results += [_result(operation) for operation in instance.operations if operation.has_failed]
     return results
 
 
 def _describe_failure(
-    cluster: ExplainedCluster, name: str, node: str, failed: Sequence[OperationRecord], count: int
+    cluster: ExplainedCluster, name: str, node: str, failed: Sequence[OperationRecord], fail_count: int
 ) -> tuple[str, bool]:
-    """Describe a resource's last failure on a node, and Pacemaker's response to it.
+    """Describe a resource's last failure on a node, and any lasting consequence of it.
 
-    The second value says whether there is such a response, which keeps the resource off the node. count: the
-    resource's fail count there.
+    Returns the text, and whether there is such a consequence, which keeps the resource off the node.
+    failed: the resource's failed operations there, oldest first.  fail_count: its fail count there.
     """
     values = {"name": name, "nodes": cluster.short(node)}
-    what, response = Text("{name} failed on {nodes}", **values), ""
+    failure = Text("{name} failed on {nodes}", **values)
+    consequence = ""
     if failed:
         last = failed[-1]
         reason = ": ".join(filter(None, (_result(last), last.element.get("exit-reason"))))
-        what = Text(
+        failure = Text(
             "the {task} operation of {name} failed on {nodes} ({reason})",
             task=last.task,
             reason=reason,
             **values,
         )
-        response = _lasting_consequence(cluster, name, last, count)
+        consequence = _lasting_consequence(cluster, name, last, fail_count)
     threshold = cluster.number(name, "migration-threshold", default=INFINITY)
-    if not response and 0 < threshold <= count:
-        response = Text(
+    if not consequence and 0 < threshold <= fail_count:
+        consequence = Text(
             "its fail count {count} has reached migration-threshold={threshold}",
-            count=score_text(count),
+            count=score_text(fail_count),
             threshold=score_text(threshold),
         )
-    return Joined("; ", filter(None, (what, response))), bool(response)
+    return Joined("; ", filter(None, (failure, consequence))), bool(consequence)
 
 
-def _lasting_consequence(cluster: ExplainedCluster, name: str, operation: OperationRecord, count: int) -> str:
+def _lasting_consequence(
+    cluster: ExplainedCluster, name: str, operation: OperationRecord, fail_count: int
+) -> str:
     """Say why Pacemaker does not simply restart a resource after this failed operation; "" if it does.
 
-    count: the resource's fail count on the node.
+    fail_count: the resource's fail count on the node.
     """
-    task, result, element = operation.task, _result(operation), cluster.element_of(name)
+    task = operation.task
+    result = _result(operation)
+    element = cluster.element_of(name)
     policy = cluster.configuration.operation(element, operation.name, operation.interval).get("on-fail")
     if policy == "ignore":
         return ""
@@ -139,6 +154,6 @@ def _lasting_consequence(cluster: ExplainedCluster, name: str, operation: Operat
         return Text("the resource may still be active there")
     if result in HARD:
         return Text("this error keeps the resource off the node")
-    if task == "start" and count >= INFINITY:
+    if task == "start" and fail_count >= INFINITY:
         return Text("a failed start is not repeated on the same node (start-failure-is-fatal)")
     return ""

@@ -18,18 +18,19 @@ def of_resources(cluster: ExplainedCluster) -> Iterator[Suspect]:
     """Yield the suspects in the resource defaults, and in each resource's options and scores."""
     fence_devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
     for pair in cluster.configuration.defaults():
-        yield from _option_suspects(pair, "", "resource")
+        yield from _option_suspects(pair, name="", pcs_noun="resource")  # a default has no resource name
     for name, element in cluster.elements.items():
-        own_elements = set(element.iter())
+        descendants = set(element.iter())
         for pair in cluster.configuration.pairs(element, META):
             pcs_noun = "stonith" if name in fence_devices else "resource"
-            yield from _option_suspects(pair, name, pcs_noun, is_shared=pair.element not in own_elements)
+            is_shared = pair.element not in descendants  # it comes from a template or a referenced set
+            yield from _option_suspects(pair, name, pcs_noun, is_shared=is_shared)
         yield from _utilization_suspects(cluster, name, element)
         if cluster.is_clone(name):
             yield from _clone_limits(cluster, name, element)
         elif element.tag == "bundle":
             yield from _bundle_limits(cluster, name, element)
-        if cluster.top(name) == name:
+        if cluster.top(name) == name:  # it is not inside a group, clone or bundle
             yield from _stickiness_suspects(cluster, name, element)
             if cluster.most_promoted(name) is not None:
                 yield from _promotion_score_suspects(cluster, name, element)
@@ -41,46 +42,51 @@ def _option_suspects(
 ) -> Iterator[Suspect]:
     """Yield a suspect if a meta-attribute disables a resource, forbids its promotion or makes it unmanaged.
 
-    name: the resource, or "" for a resource default. is_shared: the attribute belongs to a template or to a
-    referenced set, and not to the resource itself.
+    name: the resource, or "" for a resource default.  pcs_noun: "resource" or "stonith", for the command.
+    is_shared: the attribute belongs to a template or to a referenced set, and not to the resource itself.
     """
     key, value = pair.name, pair.value
     argv: tuple[str, ...]
     if key == "target-role" and value.lower() == "stopped":
-        code, normal_value, argv = "disabled", "Started", ("pcs", pcs_noun, "enable", name)
+        code, normal_value = "disabled", "Started"
+        argv = ("pcs", pcs_noun, "enable", name)
         text = Text("{name} is disabled (target-role=Stopped)", name=name)
     elif key == "target-role" and value.capitalize() in UNPROMOTED:
-        code, normal_value, argv = "target-role", "Started", ("pcs", pcs_noun, "meta", name, "target-role=")
+        code, normal_value = "target-role", "Started"
+        argv = ("pcs", pcs_noun, "meta", name, "target-role=")
         text = Text("{name} may not be promoted (target-role={role})", name=name, role=value)
     elif key == "is-managed" and not is_true(value) and "default" not in value:
-        code, normal_value, argv = "unmanaged", "true", ("pcs", "resource", "manage", name)
+        code, normal_value = "unmanaged", "true"
+        argv = ("pcs", "resource", "manage", name)
         text = Text("{name} is unmanaged (is-managed=false)", name=name)
     elif key == "maintenance" and is_true(value):
-        code, normal_value, argv = "unmanaged", "false", ("pcs", "resource", "meta", name, "maintenance=")
+        code, normal_value = "unmanaged", "false"
+        argv = ("pcs", "resource", "meta", name, "maintenance=")
         text = Text("{name} is in maintenance mode (maintenance=true)", name=name)
     else:
         return
     if not name:
         text = Text("the resource defaults set {option}={value}", option=key, value=value)
         argv = ("pcs", "resource", "defaults", "update", f"{key}=")
-    elif is_shared:  # `enable` and `manage` only remove the resource's own pair
+    elif is_shared:  # the commands above cannot remove a shared attribute, so it is overridden
         argv = ("pcs", pcs_noun, "meta", name, f"{key}={normal_value}")
-    edits, resources = (Edit(pair.element, {"value": normal_value}),), (name,) if name else ()
+    edits = (Edit(pair.element, {"value": normal_value}),)
+    resources = (name,) if name else ()
     yield Suspect(code, text, edits, resources, id=key, argv=argv, promotion=code == "target-role")
 
 
 def _utilization_suspects(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     """Yield a suspect if a resource needs capacity of a node, and the placement strategy counts it."""
     values = cluster.configuration.values(element, "utilization")
-    used = [key for key, value in values.items() if score(value) > 0]
-    if used and cluster.properties.get("placement-strategy", "default") != "default":
-        needs = ", ".join(f"{key}={values[key]}" for key in used)
+    needed_attributes = [key for key, value in values.items() if score(value) > 0]
+    if needed_attributes and cluster.properties.get("placement-strategy", "default") != "default":
+        needs = ", ".join(f"{key}={values[key]}" for key in needed_attributes)
         text = Text(
             "the nodes' free capacity is too small for the utilization of {name} ({needs})",
             name=name,
             needs=needs,
         )
-        edit = option(element, "utilization", dict.fromkeys(used, "0"))
+        edit = option(element, "utilization", dict.fromkeys(needed_attributes, "0"))
         yield Suspect("room", text, (edit,), (name,), id="placement-strategy")
 
 
@@ -91,30 +97,38 @@ def _limit_suspect(name: str, key: str, value: int, edit: Edit, rank: Rank = Ran
 
 
 def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
-    """Yield a suspect for each option that restricts a clone's instances, such as clone-max."""
+    """Yield a suspect for each option that restricts a clone's instances, with the edit that lifts the limit.
+
+    A limit of 0 is an obstacle. Any other maximum is probably intended, so it mostly gets a later rank, with
+    which the search tries it only after the obstacles.
+    """
     node_count = len(cluster.nodes)
     clone_max = cluster.number(name, "clone-max", default=node_count)
-    clone_node_max = cluster.number(name, "clone-node-max", default=1)
     if clone_max < node_count:
-        # A limit of 0 is an obstacle. Any other is probably intended, and so is tried only later.
-        rank = Rank.PREFERENCE if clone_max else Rank.OBSTACLE
-        yield _limit_suspect(
-            name, "clone-max", clone_max, option(element, META, {"clone-max": str(node_count)}), rank
-        )
-    if not clone_node_max or (clone_node_max < clone_max and cluster.is_unique(name)):
-        edit = option(element, META, {"clone-node-max": str(clone_max if clone_node_max else 1)})
-        yield _limit_suspect(
-            name, "clone-node-max", clone_node_max, edit, Rank.LINK if clone_node_max else Rank.OBSTACLE
-        )
-    for key, former in (("promoted-max", "master-max"), ("promoted-node-max", "master-node-max")):
-        if not cluster.number(name, key, former, default=1):
+        rank = Rank.OBSTACLE if clone_max == 0 else Rank.PREFERENCE
+        edit = option(element, META, {"clone-max": str(node_count)})
+        yield _limit_suspect(name, "clone-max", clone_max, edit, rank)
+
+    clone_node_max = cluster.number(name, "clone-node-max", default=1)
+    if clone_node_max == 0:
+        edit = option(element, META, {"clone-node-max": "1"})
+        yield _limit_suspect(name, "clone-node-max", clone_node_max, edit)
+    elif clone_node_max < clone_max and cluster.is_unique(name):  # only unique instances can share a node
+        edit = option(element, META, {"clone-node-max": str(clone_max)})
+        yield _limit_suspect(name, "clone-node-max", clone_node_max, edit, Rank.LINK)
+
+    for key, former_key in (("promoted-max", "master-max"), ("promoted-node-max", "master-node-max")):
+        if cluster.number(name, key, former_key, default=1) == 0:
             yield _limit_suspect(name, key, 0, option(element, META, {key: "1"}))
+
+    promoted_max = cluster.most_promoted(name) or 0
     promoted_count = len(cluster.now.any_nodes(cluster.members(name), promoted=True))
-    if 0 < (promoted_max := cluster.most_promoted(name) or 0) < promoted_count:
-        yield _limit_suspect(
-            name, "promoted-max", promoted_max, option(element, META, {"promoted-max": str(promoted_count)})
-        )
-    if (clone_min := cluster.number(name, "clone-min", default=0)) > len(cluster.where(name)):
+    if 0 < promoted_max < promoted_count:  # more instances are promoted now than the limit allows
+        edit = option(element, META, {"promoted-max": str(promoted_count)})
+        yield _limit_suspect(name, "promoted-max", promoted_max, edit)
+
+    clone_min = cluster.number(name, "clone-min", default=0)
+    if len(cluster.where(name)) < clone_min:
         text = Text("{name} has fewer active instances than clone-min={value}", name=name, value=clone_min)
         edits = (option(element, META, {"clone-min": "0"}),)
         yield Suspect("limit", text, edits, (name,), id="clone-min", rank=Rank.LINK)
@@ -122,7 +136,7 @@ def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> 
 
 def _bundle_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     """Yield a suspect if replicas-per-host may be what keeps some replicas of a bundle stopped."""
-    for container in element:
+    for container in element:  # only the <podman> or <docker> child has these attributes
         replicas = score(container.get("replicas", "1"))
         per_host = score(container.get("replicas-per-host", "1"))
         if per_host < replicas and not cluster.runs(name):
@@ -131,19 +145,22 @@ def _bundle_limits(cluster: ExplainedCluster, name: str, element: ET.Element) ->
 
 
 def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
-    """If the transition moves a resource, yield its too low stickiness as a suspect."""
+    """If the scheduler moves a resource, yield its low stickiness as a suspect.
+
+    The suspect's edits set the stickiness of the resource, and of all its primitives, to INFINITY.
+    """
     members = cluster.members(name)
     leaves_a_node = not set(cluster.now.any_nodes(members)) <= set(cluster.where(name))
     if cluster.runs(name) and leaves_a_node:
-        # The default stickiness is 1 for a clone, and otherwise 0.
-        value = cluster.number(name, "resource-stickiness", default=int(cluster.is_clone(name)))
+        default_stickiness = 1 if cluster.is_clone(name) else 0
+        value = cluster.number(name, "resource-stickiness", default=default_stickiness)
         text = Text(
             "resource-stickiness={value} is too low to keep {name} on its node", name=name, value=value
         )
         owners = [part for part in element.iter() if part.tag == "primitive" or part is element]
         edits = [option(owner, META, {"resource-stickiness": "INFINITY"}) for owner in owners]
-        # A trial that also removes a failure loses the record of where the resource runs, and with it the
-        # effect of stickiness. A small preference for the present nodes takes its place.
+        # The search may remove a failure at the same time. That deletes the resource's history on the node,
+        # so stickiness no longer applies there. A small preference for the present nodes takes its place.
         section = cluster.configuration.section("constraints")
         for node in cluster.now.any_nodes(members):
             preference = ET.Element("rsc_location", id="labctl-why", rsc=name, node=node, score="1")
@@ -154,22 +171,27 @@ def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Eleme
 
 
 def promotion_score(cluster: ExplainedCluster, name: str, node: str) -> int | None:
-    """The sum of the scores that the agents in a clone have set on a node (crm_attribute --promotion)."""
-    attributes = {f"master-{member}" for member in cluster.members(cluster.top(name))}
-    if node in cluster.guests and _uses_host(cluster, name):
-        node = _host(cluster, node)
-    known = cluster.attributes(node) if node in cluster.nodes else {}
-    values = [value for key, value in known.items() if primitive_of(key) in attributes]
-    return max(-INFINITY, min(INFINITY, sum(map(score, values)))) if values else None
+    """Add up the promotion scores that a clone's agents have set on a node; None if they have set none.
+
+    An agent stores its score in the node attribute master-PRIMITIVE, or master-PRIMITIVE:NUMBER.
+    """
+    score_attributes = {f"master-{member}" for member in cluster.members(cluster.top(name))}
+    if node in cluster.guests and _stores_attributes_on_host(cluster, name):
+        node = _host_of_guest(cluster, node)
+    node_attributes = cluster.attributes(node) if node in cluster.nodes else {}
+    scores = [score(value) for key, value in node_attributes.items() if primitive_of(key) in score_attributes]
+    if not scores:
+        return None
+    return max(-INFINITY, min(INFINITY, sum(scores)))
 
 
-def _uses_host(cluster: ExplainedCluster, name: str) -> bool:
+def _stores_attributes_on_host(cluster: ExplainedCluster, name: str) -> bool:
     """Whether an instance on a guest node keeps its attributes on the node that runs the guest."""
     members = cluster.members(cluster.top(name))
     return any(cluster.meta(member, "container-attribute-target") == "host" for member in members)
 
 
-def _host(cluster: ExplainedCluster, guest: str) -> str:
+def _host_of_guest(cluster: ExplainedCluster, guest: str) -> str:
     """The node that runs a guest node; the containers of a bundle are called BUNDLE-RUNTIME-NUMBER."""
     provider, number = cluster.guests[guest], guest.rpartition("-")[2]
     containers = [provider, *(f"{provider}-{runtime}-{number}" for runtime in ("podman", "docker", "rkt"))]
@@ -177,7 +199,10 @@ def _host(cluster: ExplainedCluster, guest: str) -> str:
 
 
 def _promotion_score_suspects(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
-    """Yield the promotion score of a promotable clone or bundle on each node as a suspect."""
+    """Yield the promotion score of a promotable clone or bundle on each node as a suspect.
+
+    A missing or low score may be why no instance is promoted there. The suspect's edits raise it to INFINITY.
+    """
     primitives = cluster.configuration.members(element)
     instances = {
         resource.id for resource in cluster.view.resources if primitive_of(resource.id) in primitives
@@ -187,7 +212,8 @@ def _promotion_score_suspects(cluster: ExplainedCluster, name: str, element: ET.
     if not attributes:
         return
     guests = [node for node, provider in cluster.guests.items() if provider == name]
-    for node in guests if element.tag == "bundle" else cluster.nodes:
+    nodes = guests if element.tag == "bundle" else list(cluster.nodes)  # a bundle runs on its guest nodes
+    for node in nodes:
         value = promotion_score(cluster, name, node)
         values = {"name": name, "nodes": cluster.short(node), "attribute": attributes[0], "score": value}
         if value is None:
@@ -207,7 +233,8 @@ def _promotion_score_suspects(cluster: ExplainedCluster, name: str, element: ET.
             id=attributes[0],
             rank=Rank.PREFERENCE if (value or 0) > 0 else Rank.OBSTACLE,
             promotion=True,
-            follows=node not in cluster.now.any_nodes(primitives),  # only a running agent can set a score
+            # Only a running agent sets a score. Elsewhere, its lack follows from what stops the instance.
+            follows=node not in cluster.now.any_nodes(primitives),
         )
 
 
@@ -220,14 +247,15 @@ def _highest_promotion_score(
     """
     holder = node  # the node whose attributes count
     edits = []
-    if node in cluster.guests and _uses_host(cluster, name):
-        if host := _host(cluster, node):
+    if node in cluster.guests and _stores_attributes_on_host(cluster, name):
+        if host := _host_of_guest(cluster, node):
             holder = host
         else:
-            # The guest has no host yet, so the score can only be tried on the guest itself.
+            # The score belongs on the guest's host, but the guest runs nowhere. So make the guest hold it.
             target = {"container-attribute-target": "guest"}
             primitives = cluster.configuration.members(cluster.elements[name])
             edits = [option(cluster.elements[primitive], META, target) for primitive in primitives]
+    # Delete the present scores, and then set the new ones.
     edits += [Edit(pair.element) for pair in cluster.attribute_pairs(holder) if pair.name in attributes]
     edits.append(_node_attributes_edit(cluster, holder, dict.fromkeys(attributes, "INFINITY")))
     return tuple(edits)
@@ -241,6 +269,7 @@ def _node_attributes_edit(cluster: ExplainedCluster, node: str, values: dict[str
     """
     if (element := cluster.node_element(node)) is not None:
         return option(element, "instance_attributes", values)
+    # A remote or guest node need not have an element in the configuration, so one is added.
     element = ET.Element("node", id=node, uname=node, type="remote")
     element.append(option_set("instance_attributes", "labctl-why", values))
     return Edit(cluster.configuration.section("nodes"), child=element)

@@ -34,8 +34,8 @@ def diagnose(
 ) -> Diagnoses:
     """Ask the scheduler why a running cluster's resources are stopped, unpromoted or lack instances.
 
-    Each of these gaps gets one diagnosis, up to a limit. standby: the nodes that are meant to be in standby.
-    Raises LabError.
+    gaps: those deviations. Each gets one diagnosis, but only MOST_SEARCHES of them get a search for causes.
+    runner: runs the scheduler.  standby: the nodes that are meant to be in standby. Raises LabError.
     """
     inquiry = Inquiry.of(decide(runner, cib), runner, view, standby)
     diagnoses = {}
@@ -56,25 +56,28 @@ def diagnose(
 def diagnose_absence(
     cib: ET.Element, view: ClusterView, primitive: str, node: str, runner: CommandRunner
 ) -> str:
-    """The causes that keep a resource off a node; "" if none is found. Raises LabError."""
-    inquiry, goal = Inquiry.of(decide(runner, cib), runner, view), Goal((primitive,), node=node)
+    """Say what keeps a primitive off a node; "" if no cause is found. Raises LabError."""
+    inquiry = Inquiry.of(decide(runner, cib), runner, view)
+    goal = Goal((primitive,), node=node)
     if goal.is_reached(inquiry.cluster.after):
-        return ""
+        return ""  # the scheduler does put it on that node
     diagnosis = _shortened(inquiry.find("moved", goal))
     return diagnosis.text if diagnosis.reasons else ""
 
 
 def _goal(inquiry: Inquiry, gap: PlacementGap) -> Goal:
-    """Return the goal that closes a gap.
+    """Return the state in which a gap (a stopped or unpromoted resource, or a missing instance) is closed.
 
-    It leaves out the parts that the scheduler is about to start anyway.
+    The goal leaves out the primitives and nodes that the scheduler is about to start or use anyway.
     """
     after = inquiry.cluster.after
     if gap.kind == "unpromoted":
         return Goal(gap.names, promoted=True)
     if gap.kind == "missing":
-        nodes = [node for node in gap.nodes if node not in after.any_nodes(gap.names)]
-        return Goal(gap.names, node=(nodes or gap.nodes)[0])
+        still_missing = [node for node in gap.nodes if node not in after.any_nodes(gap.names)]
+        # If no instance will be missing, any of the nodes gives a goal that the scheduler reaches.
+        goal_node = still_missing[0] if still_missing else gap.nodes[0]
+        return Goal(gap.names, node=goal_node)
     return Goal(tuple(name for name in gap.names if not after.nodes(name)))
 
 
@@ -90,13 +93,14 @@ def _shortened(finding: GoalFinding) -> PlacementDiagnosis:
 
 
 def _reason(cause: ConfirmedCause) -> PlacementReason:
-    """Convert a cause to a reason for a check.
+    """Convert a confirmed cause to the form in which `status` and `validate` report it.
 
-    The reason keeps the cause's command only if all obstacles of its remedy have one. Otherwise the command
-    would not help: a protective constraint, for example, would remain.
+    `cause.obstacles` are all that must be removed together with this cause, including itself. Its command is
+    kept only if each of them has one. Otherwise it would not help: a protective constraint, for example,
+    would remain.
     """
     suspect = cause.suspect
     is_removable = all(obstacle.argv for obstacle in cause.obstacles)
     argv = suspect.argv if is_removable else ()
-    is_alone = len(cause.obstacles) == 1
-    return PlacementReason(suspect.code, suspect.text, argv, suspect.nodes, cause.resource, is_alone)
+    is_only_obstacle = len(cause.obstacles) == 1
+    return PlacementReason(suspect.code, suspect.text, argv, suspect.nodes, cause.resource, is_only_obstacle)

@@ -65,18 +65,17 @@ def start(
     lab_state: more fields of CourseProgress to set.
     """
     student = student or progress.student_of(progress.of_lab(paths))
-    saved = reset_for(env, paths, exercise, previous=previous, reset=reset, is_new=is_new, say=say)
+    backup_name = reset_for(env, paths, exercise, previous=previous, reset=reset, is_new=is_new, say=say)
 
-    def activate(now: CourseProgress) -> CourseProgress:
-        started = now.with_record(exercise.id, **record.changes_at_start(now.of(exercise.id)))
-        resolved = tuple(str(folder.resolve()) for folder in folders)
-        fields = {"active": exercise.id, "folders": resolved, "owner": student, **(lab_state or {})}
-        active = started.model_copy(update=fields)
-        return active.with_case(exercise.id, exercise.case)
+    def activate(known: CourseProgress) -> CourseProgress:
+        with_attempt = known.with_record(exercise.id, **record.changes_at_start(known.of(exercise.id)))
+        absolute_folders = tuple(str(folder.resolve()) for folder in folders)
+        fields = {"active": exercise.id, "folders": absolute_folders, "owner": student, **(lab_state or {})}
+        return with_attempt.model_copy(update=fields).with_case(exercise.id, exercise.case)
 
     progress.change(paths, activate, student)
     preparation.record_start(paths)
-    return saved
+    return backup_name
 
 
 def reset_for(
@@ -91,53 +90,87 @@ def reset_for(
 ) -> str:
     """Reset the lab to an exercise's start state, and run its preparation, but leave no exercise active.
 
-    This is the part of start() that changes the nodes, and has the same arguments and result.
+    Returns the name of the backup snapshot if one was created, which happens before a lab's first exercise;
+    otherwise returns "".
+
+    previous: the active exercise, if it is to be cleaned up first.
+    reset: restore the start state even if the lab seems to be in it.
+    is_new: the lab was just created in the exercise's start state, so it needs no backup and no restore.
     """
     require(exercise, env.lab)
     state = progress.of_lab(paths)
-    saved = ""
-    if not is_new and not state.owner and not state.exercises and BACKUP not in env.control.snapshots():
-        say(Text("saving the lab as snapshot {name} before the first exercise", name=BACKUP))
-        env.control.create_snapshot(BACKUP, Text("the lab before the course"))
-        saved = BACKUP
+    backup_name = "" if is_new else _back_up_before_first_exercise(env, state, say)
     _deactivate(paths)
     say(Text("resetting the lab for {id}", id=exercise.id))
     if previous is not None:
         run_steps(env, previous, previous.cleanup, keep_going=True)
+
     # An exercise with `keep` saves its prepared lab, so that the next start only has to restore it.
-    snapshot = prepared_snapshot(exercise) if exercise.keep else ""
-    is_restored = bool(snapshot) and _try_restore(env, snapshot)
-    was_left_at_start = state.at == exercise.start and not state.active and not reset
-    if not is_restored and not is_new and not (was_left_at_start and is_unchanged(env, state.rest)):
+    is_prepared = exercise.keep and _try_restore(env, prepared_snapshot(exercise))
+    if not is_prepared and not is_new and (reset or not _is_in_start_state(env, state, exercise)):
         # A preparation that waits for an idle cluster also waits for the fence devices.
         env.control.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
         env.disconnect()
-    if progress.of_lab(paths).active:  # the disk was full until now
+    if progress.of_lab(paths).active:  # the first _deactivate() met a full disk
         _deactivate(paths)
-    if progress.load(paths).of(exercise.id).started:  # an attempt that was saved has not been cleaned up
+    if progress.load(paths).of(exercise.id).started:
+        # The student's earlier attempt may have left snapshots on the host, which no reset removes.
         run_steps(env, exercise, [step for step in exercise.cleanup if step.on == (HOST,)], keep_going=True)
+
     attempt_notes.discard(paths)
     intent.save(paths, Intent())
     _set_marker(paths.loses_writes, exercise.loses_writes)
-    _set_marker(paths.concealed, exercise.conceal)  # the preparation would show the answer, too
-    if not is_restored:
+    # This precedes the preparation, during which the lab's web page would reveal the exercise's fault.
+    _set_marker(paths.concealed, exercise.conceal)
+    if not is_prepared:
         try:
             _prepare(env, exercise, say)
         except BaseException:
             _set_marker(paths.concealed, False)
             raise
-        if snapshot:
-            _delete_outdated(env, snapshot)
-            env.control.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
+        if exercise.keep:
+            _save_prepared_lab(env, exercise)
+    _record_baseline(env, paths, exercise)
+    return backup_name
+
+
+def _back_up_before_first_exercise(env: ExerciseEnv, state: CourseProgress, say: ProgressCallback) -> str:
+    """Save the lab as the snapshot BACKUP, unless it exists or an exercise has already run in the lab.
+
+    Returns the snapshot's name, or "" if none was created.
+    """
+    has_run_exercise = bool(state.owner or state.exercises)
+    if has_run_exercise or BACKUP in env.control.snapshots():
+        return ""
+    say(Text("saving the lab as snapshot {name} before the first exercise", name=BACKUP))
+    env.control.create_snapshot(BACKUP, Text("the lab before the course"))
+    return BACKUP
+
+
+def _is_in_start_state(env: ExerciseEnv, state: CourseProgress, exercise: Exercise) -> bool:
+    """Whether finish() has left the lab in this exercise's start state, and nothing has changed since."""
+    was_left_at_start = state.at == exercise.start and not state.active
+    return was_left_at_start and is_unchanged(env, state.rest)
+
+
+def _save_prepared_lab(env: ExerciseEnv, exercise: Exercise) -> None:
+    """Save the prepared lab as a snapshot, which replaces those of the exercise's earlier preparations."""
+    snapshot = prepared_snapshot(exercise)
+    _delete_outdated(env, snapshot)
+    env.control.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
+
+
+def _record_baseline(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> None:
+    """Record the state of the prepared lab, so that grading counts only later changes and events."""
+    # The diagnosis must not report the standby or maintenance that the exercise intends.
     intent.save(paths, Intent(frozenset(exercise.standby), frozenset(exercise.maintenance)))
-    # Grading compares with the state at the start, and counts only the commands and events after it.
     intact.record_start(env, exercise)
     shell_history.start_recording(env)
     journal.mark_start(env, exercise)
-    work.record_start(env, exercise)  # after the last change by labctl, which must not count as work
+    work.record_start(env, exercise)  # after labctl's last change, which must not count as the student's work
     flush_system_disks(env.engine, env.node_names)  # the first task may be to fence a node
-    paths.boot.unlink(missing_ok=True)  # the preparation came after that boot
-    return saved
+    # This file reports a boot that may have undone a preparation. No boot has followed the new one.
+    paths.boot.unlink(missing_ok=True)
 
 
 @contextlib.contextmanager
@@ -163,8 +196,10 @@ def _set_marker(marker: Path, is_set: bool) -> None:
 
 
 def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
-    """Run the preparation, and wait for the nodes that it has rebooted."""
-    steps = (*(shop.installation() if exercise.experiment else ()), *exercise.prepare)
+    """Run the exercise's preparation, and wait until the nodes are ready for the student."""
+    is_lesson = exercise.experiment is not None
+    shop_installation = shop.installation() if is_lesson else ()
+    steps = (*shop_installation, *exercise.prepare)
     if steps:
         say(
             Text("preparing {id}; the first time, this can take minutes", id=exercise.id)
@@ -173,9 +208,9 @@ def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Non
         )
     provide_pcs_timeouts(env)
     run_preparation(env, exercise, steps)
-    if exercise.keep:
+    if exercise.keep:  # the caller takes a snapshot next, which must not catch a node in its boot
         in_parallel(lambda node: await_boot(env, node), env.node_names)
-    if exercise.prepare and not exercise.experiment:
+    if exercise.prepare and not is_lesson:
         await_pcsd_everywhere(env)
 
 
@@ -183,7 +218,7 @@ def await_pcsd_everywhere(env: ExerciseEnv) -> None:
     """Wait for pcsd on every node where it is still starting."""
 
     def wait(node: str) -> None:
-        with contextlib.suppress(LabError):  # a node that is off, or a broken pcsd, may be the exercise
+        with contextlib.suppress(LabError):  # the exercise may have stopped the node or broken its pcsd
             await_pcsd(env.node(node))
 
     in_parallel(wait, env.node_names)
@@ -208,10 +243,14 @@ def _try_restore(env: ExerciseEnv, snapshot: str) -> bool:
 
 
 def _delete_outdated(env: ExerciseEnv, snapshot: str) -> None:
-    """Delete all snapshots of this exercise's preparation."""
+    """Delete the existing snapshots of an exercise's preparation, to make room for a new one.
+
+    snapshot: the name of the new one. The others differ from it only in the hash after the last hyphen.
+    """
+    name_without_hash = snapshot.rpartition("-")[0]
     for name in list(env.control.snapshots()):
-        if name.rpartition("-")[0] == snapshot.rpartition("-")[0]:
-            with contextlib.suppress(LabError):  # an outdated one only takes up space
+        if name.rpartition("-")[0] == name_without_hash:
+            with contextlib.suppress(LabError):  # a snapshot that remains only takes up space
                 env.control.delete_snapshot(name)
 
 
@@ -225,25 +264,31 @@ def _digest(env: ExerciseEnv) -> str:
 
 
 def record_solution_seen(paths: LabPaths, exercise: Exercise) -> None:
-    progress.change(
-        paths,
-        lambda now: now.with_record(
-            exercise.id, **record.changes_after_help(now.of(exercise.id), solved=True)
-        ),
-    )
+    """Note in the student's record that the current attempt has used the reference solution."""
+
+    def with_solution_used(known: CourseProgress) -> CourseProgress:
+        changes = record.changes_after_help(known.of(exercise.id), solved=True)
+        return known.with_record(exercise.id, **changes)
+
+    progress.change(paths, with_solution_used)
 
 
 def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise, *, clean_up: bool = True) -> None:
-    """Run the exercise's cleanup and restore its start state. Raises LabError; it can be called again."""
+    """End the exercise: run its cleanup, restore its start state, and record that no exercise is active.
+
+    Raises LabError, after which it can be called again.
+    """
     if clean_up:
         run_steps(env, exercise, exercise.cleanup, keep_going=True)
     env.control.go_to(exercise.start)
     env.disconnect()
-    state = _digest(env)
+    lab_digest = _digest(env)
 
-    def deactivate(now: CourseProgress) -> CourseProgress:
-        ended = now.with_record(exercise.id, finished=record.now())
-        return ended.model_copy(update={"active": "", "at": exercise.start, "rest": state, "home": ""})
+    def deactivate(known: CourseProgress) -> CourseProgress:
+        ended = known.with_record(exercise.id, finished=record.now())
+        # With `at` and `rest`, the next start can tell that the lab is still in this start state.
+        fields = {"active": "", "at": exercise.start, "rest": lab_digest, "home": ""}
+        return ended.model_copy(update=fields)
 
     progress.change(paths, deactivate)
     intent.save(paths, Intent())

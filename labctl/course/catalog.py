@@ -71,12 +71,11 @@ class Catalog:
     def of_day(self, day: str) -> tuple[Exercise, ...]:
         """Return the exercises of a day in order, or those of the beginners' path if `day` is PATH."""
         if day == PATH:
-            ranked = sorted(
-                (list(STAGES).index(exercise.stage), exercise.path, exercise.id, exercise)
-                for exercise in self.exercises
-                if exercise.path is not None
-            )
-            return tuple(exercise for *_, exercise in ranked)
+            on_path = [exercise for exercise in self.exercises if exercise.path is not None]
+            stages = list(STAGES)
+            # An exercise's `path` is its position within its stage.
+            on_path.sort(key=lambda exercise: (stages.index(exercise.stage), exercise.path, exercise.id))
+            return tuple(on_path)
         return tuple(exercise for exercise in self.exercises if exercise.day == day)
 
     def find(self, word: str) -> Exercise:
@@ -92,27 +91,31 @@ class Catalog:
             if exercise.cases and without_case in (exercise.id, exercise.name)
         ]:
             return cases.chosen(with_cases[0], case)
-        named = [exercise for exercise in self.exercises if word in (exercise.id, exercise.name)]
-        if len(named) == 1:
-            return named[0]
-        if named:
+        matching = [exercise for exercise in self.exercises if word in (exercise.id, exercise.name)]
+        if len(matching) == 1:
+            return matching[0]
+        if matching:
             raise UsageError(
                 Text("Several exercises are named {word!r}.", word=word),
                 details=Text(
-                    "Matching exercises: {names}", names=", ".join(exercise.id for exercise in named)
+                    "Matching exercises: {names}", names=", ".join(exercise.id for exercise in matching)
                 ),
-                fix=f"labctl exercise {named[0].id}",
+                fix=f"labctl exercise {matching[0].id}",
                 code="exercise.ambiguous_name",
             )
         # A teacher's invalid file is left out of the catalog, so report its errors instead of "unknown".
-        if mistakes := [
-            mistake for mistake in self.broken if Path(mistake.where.file).stem == word.rpartition("/")[2]
-        ]:
+        name = word.rpartition("/")[2]
+        if mistakes := [mistake for mistake in self.broken if Path(mistake.where.file).stem == name]:
             raise bad_course(mistakes)
-        known = [exercise.id for exercise in self.exercises]
-        also = [*(exercise.name for exercise in self.exercises), *self.days, PATH]
+        ids = [exercise.id for exercise in self.exercises]
+        other_valid_words = [*(exercise.name for exercise in self.exercises), *self.days, PATH]
         raise unknown(
-            Text("exercise"), word, known, also=also, fix="labctl exercise list", code="exercise.not_found"
+            Text("exercise"),
+            word,
+            ids,
+            also=other_valid_words,
+            fix="labctl exercise list",
+            code="exercise.not_found",
         )
 
     def find_started(self, word: str, record: CourseProgress, lab: LabSpec) -> Exercise:
@@ -129,8 +132,11 @@ def load(
     """Load the built-in exercises and those in a teacher's directories.
 
     A teacher's exercise follows the built-in ones of its day, or replaces the one with the same id.
-    only: if all of these are exercise ids, the other built-in exercises are not read, which saves a second.
     Raises UsageError for a missing directory, and BadFile if a built-in exercise is invalid.
+
+    folders: the teacher's directories.
+    variables: the names that the exercises' commands may use; None skips that check.
+    only: if all of these are exercise ids, the other built-in exercises are not read, which saves a second.
     """
     added: list[Exercise] = []
     broken: list[Mistake] = []
@@ -144,20 +150,23 @@ def load(
         exercises, errors = _read_files(files(folder), folder, variables)
         added += [exercise.from_directory(folder.resolve()) for exercise in exercises]
         broken += errors
-    own_files = {path.relative_to(OWN).with_suffix("").as_posix(): path for path in files(OWN)}
-    if only and set(only) <= {*own_files, *(exercise.id for exercise in added)}:
-        own_files = {name: path for name, path in own_files.items() if name in only}
-    built_in = _built_in(tuple(own_files.values()), None if variables is None else frozenset(variables))
-    found = {exercise.id: exercise for exercise in (*built_in, *added)}
-    ranked = sorted(
-        found.values(),
-        key=lambda exercise: (exercise.day, exercise.id not in own_files, exercise.place, exercise.name),
-    )
+    built_in_files = {path.relative_to(OWN).with_suffix("").as_posix(): path for path in files(OWN)}
+    if only and set(only) <= {*built_in_files, *(exercise.id for exercise in added)}:
+        built_in_files = {name: path for name, path in built_in_files.items() if name in only}
+    built_in = _built_in(tuple(built_in_files.values()), None if variables is None else frozenset(variables))
+    by_id = {exercise.id: exercise for exercise in (*built_in, *added)}
+
+    def course_order(exercise: Exercise) -> tuple[str, bool, int, str]:
+        is_new_in_course = exercise.id not in built_in_files
+        return exercise.day, is_new_in_course, exercise.place, exercise.name
+
+    ranked = sorted(by_id.values(), key=course_order)
     return Catalog(tuple(ranked), tuple(broken), frozenset(exercise.id for exercise in added))
 
 
 @functools.lru_cache  # a web server needs them for every list and suggestion
 def _built_in(paths: tuple[Path, ...], variables: frozenset[str] | None) -> tuple[Exercise, ...]:
+    """Read these files of built-in exercises. Raises BadFile if one is invalid."""
     exercises, errors = _read_files(paths, OWN, variables)
     if errors:
         raise bad_course(errors)
@@ -169,8 +178,9 @@ def read_file(
 ) -> tuple[Exercise | None, Item | None, list[Mistake]]:
     """Read an exercise file. Returns the exercise, or None if it is invalid, its YAML tree, and all errors.
 
+    course_dir: the directory that must contain the exercise's script files.
     variables: the names that commands may use; None skips that check.
-    day_dirs: see read_all().
+    day_dirs: if `course_dir` is named after the exercise's day, use its parent instead.
     """
     root, mistakes = read_tree(path, most=MAX_BYTES)
     if root is None:
@@ -194,14 +204,16 @@ def to_model(
 ) -> tuple[M | None, Item, list[Mistake]]:
     """Turn a YAML tree into a model: inline its script files, validate it, and then run `check` on it.
 
-    Returns the model or None, the tree with its scripts, and all errors. mistakes: those found while reading
-    the tree; with any, it is not validated.
+    Returns the model's instance or None, the tree with its scripts, and all errors.
+    mistakes: those found while reading the tree. If there are any, the tree is not validated.
     """
     root, script_mistakes = script_files.expand(root, course_dir)
     if mistakes or script_mistakes:
         return None, root, [*mistakes, *script_mistakes]
-    content, invalid = validated(model, root)
-    return content, root, root.mistakes(check(content)) if content else invalid
+    instance, validation_mistakes = validated(model, root)
+    if instance is None:
+        return None, root, validation_mistakes
+    return instance, root, root.mistakes(check(instance))
 
 
 def whole_course(folder: Path, day: str) -> Path:
@@ -224,9 +236,9 @@ def bad_course(mistakes: Sequence[Mistake]) -> BadFile:
 
 
 def files(folder: Path) -> list[Path]:
-    """The exercise files below a directory, sorted. x.yaml.txt is included so that it gets reported."""
-    named = (path for path in folder.rglob("*") if LIKE_YAML.search(path.name))
-    visible = (path for path in named if not path.name.startswith((".", "_")))
+    """List the exercise files below a directory, sorted. A misnamed x.yaml.txt is listed, to be reported."""
+    yaml_files = (path for path in folder.rglob("*") if LIKE_YAML.search(path.name))
+    visible = (path for path in yaml_files if not path.name.startswith((".", "_")))
     return sorted(path for path in visible if not cases.is_case(path) and not is_example(path))
 
 
@@ -241,21 +253,26 @@ def read_all(
     """Read exercise files. Returns the valid exercises with their YAML trees, and all errors.
 
     sources: each file with its course directory, to which its scripts are confined.
-    day_dirs: apply whole_course(), so that one day or one file of a course can be linted alone.
+    variables: the names that commands may use; None skips that check.
+    day_dirs: if a course directory is named after the exercise's day, use its parent instead. This lets one
+    day or one file of a course be linted alone.
     """
     loaded, errors = [], []
-    seen: dict[str, Path] = {}
+    file_by_id: dict[str, Path] = {}
     # A file that was named twice, e.g. through a link, is read once.
-    for path in {path.resolve(): path for path in sources}.values():
+    by_real_path = {path.resolve(): path for path in sources}
+    for path in by_real_path.values():
         exercise, tree, mistakes = read_file(path, sources[path], variables, day_dirs=day_dirs)
         errors += mistakes
         if exercise is None or tree is None or mistakes:
             continue
-        if exercise.id in seen:
-            text = Text("exercise {id} is also defined in {path}", id=exercise.id, path=seen[exercise.id])
+        if exercise.id in file_by_id:
+            text = Text(
+                "exercise {id} is also defined in {path}", id=exercise.id, path=file_by_id[exercise.id]
+            )
             errors.append(Mistake(Where(str(path), 1), ("id",), "duplicate", text))
             continue
-        seen[exercise.id] = path
+        file_by_id[exercise.id] = path
         loaded.append((exercise, tree))
     return loaded, errors
 

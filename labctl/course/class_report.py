@@ -61,7 +61,7 @@ def merge(folder: Path) -> ClassResults:
         raise UsageError(
             Text("The directory {path} does not exist.", path=folder), code="progress.directory_not_found"
         )
-    found: dict[str, list[Export]] = {}
+    exports_by_student: dict[str, list[Export]] = {}
     damaged: list[str] = []
     for path in _files_below(folder, damaged):
         try:
@@ -69,15 +69,20 @@ def merge(folder: Path) -> ClassResults:
         except (OSError, ValueError, LabError) as error:
             damaged.append(_skipped(path, _reason(error)))
             continue
-        found.setdefault(key(export["student"]), []).append(export)
-    exports = {merged["student"]: merged for merged in map(_merged, found.values())}
-    hosts = {_merged(several)["student"]: _hosts(several) for several in found.values()}
-    mixed = {student: names for student, names in hosts.items() if len(names) > 1}
-    return ClassResults(exports, tuple(damaged), mixed)
+        exports_by_student.setdefault(key(export["student"]), []).append(export)
+    merged_exports: dict[str, Export] = {}
+    hosts_if_several: dict[str, list[str]] = {}
+    for student_exports in exports_by_student.values():
+        merged = _merged(student_exports)
+        merged_exports[merged["student"]] = merged
+        hosts = _hosts(student_exports)
+        if len(hosts) > 1:
+            hosts_if_several[merged["student"]] = hosts
+    return ClassResults(merged_exports, tuple(damaged), hosts_if_several)
 
 
 def on_this_host(course: Catalog) -> ClassResults:
-    """The records in the state directory, as if each student had just exported theirs."""
+    """Return the records in this host's state directory, as if each student had just exported theirs."""
     exports: dict[str, Export] = {}
     damaged: list[str] = []
     for name in students.names():
@@ -86,29 +91,31 @@ def on_this_host(course: Catalog) -> ClassResults:
         except BadFile as error:
             damaged.append(error.message)
             continue
-        known = CourseProgress(lab="", exercises=record.exercises)
-        exports[record.student] = export(course.ids, known, student=record.student, exams=record.exams)
+        progress = CourseProgress(lab="", exercises=record.exercises)
+        exports[record.student] = export(course.ids, progress, student=record.student, exams=record.exams)
     return ClassResults(exports, tuple(damaged), {})
 
 
 def _files_below(folder: Path, damaged: list[str]) -> Iterator[Path]:
-    """Yield the files below a directory, sorted, without hidden directories and files such as .DS_Store.
+    """Yield the files below a directory, sorted.
 
+    Hidden directories are skipped, and so are hidden files such as .DS_Store, unless they end in .json.
     damaged: gets a message for each directory that cannot be read.
     """
 
-    def unreadable(error: OSError) -> None:
+    def report_unreadable(error: OSError) -> None:
         damaged.append(_skipped(Path(error.filename), _reason(error)))
 
-    for at, folders, names in os.walk(folder, onerror=unreadable):
-        folders[:] = sorted(name for name in folders if not name.startswith("."))
+    for parent, subdirectories, names in os.walk(folder, onerror=report_unreadable):
+        # os.walk() descends only into the directories that remain in this list.
+        subdirectories[:] = sorted(name for name in subdirectories if not name.startswith("."))
         for name in sorted(names):
             if not name.startswith(".") or name.lower().endswith(".json"):
-                yield Path(at, name)
+                yield Path(parent, name)
 
 
 def _read(path: Path) -> Export:
-    """Read and normalize an export, in any encoding that JSON allows."""
+    """Read and normalize an export. Raises OSError, ValueError or LabError if the file is not one."""
     if not stat.S_ISREG(path.stat().st_mode):  # reading a FIFO would block
         raise ValueError(Text("it is not a regular file"))
     if path.stat().st_size > MAX_BYTES:
@@ -144,13 +151,13 @@ def _exams(document: Export) -> list[exam_record.Sitting]:
 def _records(export: Export) -> dict[str, ExerciseRecord]:
     """Parse an export's records, whose fields are divided between its keys `exercises` and `activity`."""
 
-    def record(name: str, values: dict[str, Any]) -> ExerciseRecord:
+    def parse_record(name: str, entry: dict[str, Any]) -> ExerciseRecord:
         activity = export.get("activity", {}).get(name, {})
-        known = {field: value for field, value in values.items() if field != "state"}
-        known |= {field: activity[field] for field in ACTIVITY.intersection(activity)}
-        return ExerciseRecord.model_validate(known)
+        fields = {field: value for field, value in entry.items() if field != "state"}  # a derived value
+        fields |= {field: activity[field] for field in ACTIVITY.intersection(activity)}
+        return ExerciseRecord.model_validate(fields)
 
-    return {name: record(name, values) for name, values in export["exercises"].items()}
+    return {name: parse_record(name, entry) for name, entry in export["exercises"].items()}
 
 
 def _skipped(path: Path, reason: str) -> Text:
@@ -176,8 +183,9 @@ def _reason(error: Exception) -> str:
         return Text("it is not JSON (line {line})", line=error.lineno)
     if isinstance(error, KeyError):
         return Text("the key {key} is missing", key=error.args[0])
-    told = error.args[0] if error.args else None
-    return told if isinstance(told, Text) else Text("a value has the wrong type")
+    # A Text is one of labctl's own messages. Any other argument comes from a failed validation.
+    message = error.args[0] if error.args else None
+    return message if isinstance(message, Text) else Text("a value has the wrong type")
 
 
 def _hosts(exports: Iterable[Export]) -> list[str]:
@@ -190,13 +198,15 @@ def _merged(exports: Iterable[Export]) -> Export:
 
     The result is the newest export, with the best record of each exercise, and with all exams.
     """
-    by_age = sorted(exports, key=lambda export: str(export["exported"]))
+    oldest_first = sorted(exports, key=lambda export: str(export["exported"]))
     best: dict[str, ExerciseRecord] = {}
-    for document in by_age:
+    for document in oldest_first:
         for name, record in _records(document).items():
             if name not in best or _rank(record) >= _rank(best[name]):
                 best[name] = record
-    return {**by_age[-1], **entries(best), **exam_entries(exam_record.merged(*map(_exams, by_age)))}
+    newest = oldest_first[-1]
+    all_exams = exam_record.merged(*map(_exams, oldest_first))
+    return {**newest, **entries(best), **exam_entries(all_exams)}
 
 
 def _rank(record: ExerciseRecord) -> int:

@@ -28,26 +28,28 @@ FENCE_AGENT = re.compile(r"\bstonith create \S+ (fence_\w+)")
 def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
     """Collect the units, paths, programs and agents that the built-in exercises need in a family's image.
 
-    Only the exercises that the family supports count. machines: include those that need virtual machines.
-
-    Pass the result through image_contents.promised(), which drops the paths that an exercise creates.
+    Only the exercises that the family supports count. The result includes paths that an exercise creates
+    itself; image_contents.promised() drops those.
+    machines: include the exercises that need virtual machines.
     """
-    offered = [
+    supported = [
         exercise
         for exercise in catalog.load().exercises
         if not absent_from(family, exercise) and (machines or not needs_vms(exercise))
     ]
-    scripts = list(_scripts(offered))
-    text = "\n".join(scripts)
-    used_variables = set(variables.used(text))
-    checks = [check for exercise in offered for check in exercise.checks]
+    scripts = list(_scripts(supported))
+    all_scripts = "\n".join(scripts)
+    used_variables = set(variables.used(all_scripts))
+    checks = [check for exercise in supported for check in exercise.checks]
     used_variables |= {f"unit.{name}" for check in checks for name in texts_with_role(check, Role.UNIT)}
+    called_programs = frozenset(FENCE_AGENT.findall(all_scripts)).union(*map(programs, scripts))
+    providers_and_agents = [pair for pattern in AGENTS for pair in pattern.findall(all_scripts)]
     family_spec = load_family(family)
     return Contents(
         units=frozenset(unit for name, unit in family_spec.units.items() if f"unit.{name}" in used_variables),
         paths=frozenset(path for name, path in family_spec.paths.items() if f"path.{name}" in used_variables),
-        programs=frozenset(FENCE_AGENT.findall(text)).union(*map(programs, scripts)) - PACKAGE_TOOLS,
-        agents=frozenset(f"ocf:{found[1]}:{found[2]}" for form in AGENTS for found in form.finditer(text)),
+        programs=called_programs - PACKAGE_TOOLS,  # a script names the package tools of all families
+        agents=frozenset(f"ocf:{provider}:{agent}" for provider, agent in providers_and_agents),
     )
 
 

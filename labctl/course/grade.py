@@ -41,16 +41,18 @@ def grade(
     say: ProgressCallback = lambda _: None,
     warn: Callable[[str], object] = lambda _: None,
 ) -> list[PointResult]:
-    """The results of all checks, in the exercise's order.
+    """Grade an exercise, and return the results of all its checks, in the exercise's order.
 
-    proofs: also run the checks that disturb the lab. One is skipped if a check that it requires fails.
-    With them, no result of the nodes' monitors is reused.
-    wait: while checks fail and the lab is still changing, evaluate them again.
-    warn: receives what is doubtful, although no check need fail for it.
     Raises ActionFailed if labctl itself fails, because the results would blame the student.
+
+    proofs: also run the proofs, which are the checks that disturb the lab, e.g. by a reboot. All facts are
+    then gathered anew, instead of being reused from the nodes' monitors.
+    wait: while checks fail and the lab is still changing, evaluate them again.
+    say: receives each step of the grading; a long one is repeated as a reminder.
+    warn: receives warnings that fail no check by themselves, such as a stray address.
     """
-    with internal_failures.raising(lab_paths(env.lab.name)), reminding(say) as report:
-        return _grade(env, exercise, report, warn, proofs=proofs, wait=wait)
+    with internal_failures.raising(lab_paths(env.lab.name)), reminding(say) as say_with_reminders:
+        return _grade(env, exercise, say_with_reminders, warn, proofs=proofs, wait=wait)
 
 
 def _grade(
@@ -62,7 +64,12 @@ def _grade(
     proofs: bool,
     wait: bool,
 ) -> list[PointResult]:
-    """Evaluate the plain checks and explain their failures. Then run the proofs that they allow."""
+    """Evaluate the checks that change nothing, and explain their failures. Then run the proofs.
+
+    A proof is a check that disturbs the lab. It is skipped unless the checks that it needs have passed.
+    proofs: run the proofs, and gather all facts anew. False is a quick check.
+    wait: while checks fail and the lab is still changing, evaluate them again.
+    """
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
     if wait:
@@ -75,23 +82,24 @@ def _grade(
     for warning in stray_addresses(env.lab, observed.facts):
         warn(warning)
 
-    def evaluate_again(wanted: Sequence[Check]) -> list[PointResult]:
-        after, outcomes = _evaluate_until_stable(env, exercise, wanted, say, fresh=True)
-        return explain(env, exercise, after, outcomes, since=after.began, fresh=True)
+    def evaluate_again(checks: Sequence[Check]) -> list[PointResult]:
+        observed_again, outcomes = _evaluate_until_stable(env, exercise, checks, say, fresh=True)
+        return explain(env, exercise, observed_again, outcomes, since=observed_again.began, fresh=True)
 
     results: list[PointResult] = []
     with contextlib.closing(Prover(env, exercise, observed, evaluate_again, say)) as prover:
         for check in exercise.checks:
             if not isinstance(check, Proof):
                 results += [result for result in plain_results if result.id == check.id]
-            elif missing := _not_passed(results, check.prerequisites):
-                results.append(_blocked(check, missing))
-            elif undecided := [result.id for result in results if result.not_judged]:
-                results.append(_blocked(check, undecided))  # the lab has not recovered from that proof
+            elif unpassed := _not_passed(results, check.prerequisites):
+                results.append(_blocked(check, unpassed))
+            elif without_verdict := [result.id for result in results if result.not_judged]:
+                # An earlier proof ended without a verdict, so the lab may not have recovered from it.
+                results.append(_blocked(check, without_verdict))
             elif not proofs:
                 results.append(skipped(check, Text("Skipped in a quick check because it changes the lab.")))
             else:
-                internal_failures.check()
+                internal_failures.check()  # raises if labctl itself has failed in the meantime
                 results += _run_proof(env, exercise, prover, check)
     return [_for_learner(env, result) for result in results]
 
@@ -133,7 +141,11 @@ def _not_passed(results: list[PointResult], names: Iterable[str]) -> list[str]:
 def _evaluate_once(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], *, fresh: bool
 ) -> tuple[ExerciseFacts, list[PointResult]]:
-    """Observe the lab and evaluate each check once, in parallel as far as `requires` allows."""
+    """Observe the lab and evaluate each check once. Returns the facts, and the results in the checks' order.
+
+    The checks run in parallel, in rounds: a check waits until those in its `requires` have their results.
+    fresh: gather all facts anew, instead of reusing those of the nodes' monitors.
+    """
     observed = observe(env, exercise, fresh=fresh)
     results_by_id: dict[str, list[PointResult]] = {}
     pending = list(checks)
@@ -142,8 +154,10 @@ def _evaluate_once(
             pending_ids = {check.id for check in pending}
             ready = [check for check in pending if pending_ids.isdisjoint(check.requires)]
             earlier = [result for results in results_by_id.values() for result in results]
-            judged = pool.map(partial(_evaluate_unless_blocked, env, observed, earlier=earlier), ready)
-            results_by_id |= dict(zip((check.id for check in ready), judged, strict=True))
+            results_of_round = pool.map(
+                partial(_evaluate_unless_blocked, env, observed, earlier=earlier), ready
+            )
+            results_by_id |= dict(zip((check.id for check in ready), results_of_round, strict=True))
             pending = [check for check in pending if check.id not in results_by_id]
     return observed, [result for check in checks for result in results_by_id[check.id]]
 
@@ -160,8 +174,11 @@ def _evaluate_unless_blocked(
 def _evaluate_until_stable(
     env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback, *, fresh: bool
 ) -> tuple[ExerciseFacts, list[PointResult]]:
-    """Evaluate the checks until all pass or the lab has stopped changing. The last results count."""
-    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
+    """Evaluate the checks until all pass or the lab has stopped changing. Returns the last facts and results.
+
+    fresh: gather all facts anew, instead of reusing those of the nodes' monitors.
+    """
+    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)  # empty until the first evaluation
     results: list[PointResult] = []
     retries = 0
 
@@ -174,12 +191,12 @@ def _evaluate_until_stable(
         observed, results = _evaluate_once(env, exercise, checks, fresh=fresh)
         failed_ids = {result.id for result in results if result.failed}
         failing = [check for check in checks if check.id in failed_ids]
-        if not failing or any(check.final for check in failing):
+        if not failing or any(check.final for check in failing):  # waiting cannot fix a final check
             return ""
         reason = unsettled(observed, failing)
-        if not reason and retries < SLOW_RETRIES and (slow := too_slow(observed)):
+        if not reason and retries < SLOW_RETRIES and (slow_nodes := too_slow(observed)):
             retries += 1
-            return Text("slow response from {node}", node=", ".join(slow))
+            return Text("slow response from {node}", node=", ".join(slow_nodes))
         return reason
 
     wait_while(env, Text("the lab to become stable"), reason_to_wait, say, limit=STABLE_SECONDS, every=0.3)

@@ -27,7 +27,7 @@ def page(day: str, language: str) -> str:
     if day not in known:
         raise unknown(Text("guide"), day, known, fix=f"labctl guide {known[0]}", code="guide.not_found")
     if day == ERRATA:
-        # One file for both languages, each below a heading of its own.
+        # The file has two top-level headings: the English part comes first, and then the Korean one.
         english, korean = data_file("docs/reference/errata.md").read_text(encoding="utf-8").split("\n# ")
         return (f"# {korean}" if language == "ko" else english).rstrip()
     return (PAGES / f"{day}.{language}.md").read_text(encoding="utf-8").rstrip()
@@ -35,7 +35,9 @@ def page(day: str, language: str) -> str:
 
 def diagrams(markdown: str, language: str) -> dict[str, str]:
     """Return the SVG documents that a page shows, by their paths, with only this language's labels."""
+    # LABEL matches a Korean label (groups 1 and 2, without its systemLanguage) and the English one after it.
+    kept_label = r"\1\2" if language == "ko" else r"\3"
     return {
-        path: LABEL.sub(r"\1\2" if language == "ko" else r"\3", (PAGES / path).read_text(encoding="utf-8"))
+        path: LABEL.sub(kept_label, (PAGES / path).read_text(encoding="utf-8"))
         for path in re.findall(r"\]\((diagrams/[a-z-]+\.svg)\)", markdown)
     }

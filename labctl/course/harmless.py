@@ -31,10 +31,13 @@ crm_resource --wait --timeout={pace.start}
 
 
 def run_harmless_commands(env: ExerciseEnv, exercise: Exercise) -> None:
-    """Re-indent and touch files, sync corosync.conf, and erase the fencing and operation histories."""
-    # pcs is expensive, and the sync can only affect a check that reads the file.
-    sync = any("corosync.conf" in (getattr(check, "run", None) or "") for check in exercise.checks)
-    tidy = f"sync={'yes' if sync else ''}\n{TIDY}"
-    run_steps(
-        env, exercise, [ExerciseStep(on=(ALL,), run=REFORMAT), ExerciseStep(on=(ALL,), run=tidy, timeout=300)]
-    )
+    """Run commands that must not change a grade, so that a test can verify that they do not.
+
+    They re-indent and touch files, sync corosync.conf, and erase the fencing and operation histories.
+    """
+    # `pcs cluster sync` is slow, and can only affect a check whose command reads corosync.conf.
+    check_commands = [getattr(check, "run", None) or "" for check in exercise.checks]
+    needs_sync = any("corosync.conf" in command for command in check_commands)
+    reformat = ExerciseStep(on=(ALL,), run=REFORMAT)
+    tidy = ExerciseStep(on=(ALL,), run=f"sync={'yes' if needs_sync else ''}\n{TIDY}", timeout=300)
+    run_steps(env, exercise, [reformat, tidy])

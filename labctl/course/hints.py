@@ -22,7 +22,8 @@ class OpenPoint(NamedTuple):
 def points_of(exercise: Exercise) -> list[OpenPoint]:
     """Return all points that a hint may be for: the checks by task, and then the tasks without checks."""
     tasks = range(1, len(exercise.tasks) + 1)
-    checks = sorted(exercise.checks, key=lambda check: check.task or len(tasks) + 1)
+    after_last_task = len(tasks) + 1  # the position of a check that belongs to no task
+    checks = sorted(exercise.checks, key=lambda check: check.task or after_last_task)
     checked_tasks = {check.task for check in checks}
     unchecked = [OpenPoint("", task) for task in tasks if task not in checked_tasks]
     return [*(OpenPoint(check.id, check.task) for check in checks), *unchecked]
@@ -36,13 +37,13 @@ def revealed(paths: LabPaths, exercise: Exercise) -> list[int]:
 def reveal(paths: LabPaths, exercise: Exercise, points: Sequence[OpenPoint]) -> None:
     """Reveal the unused hint that best fits the most urgent point, and record it as used.
 
-    points: the most urgent first. Nothing happens if no hint fits any of them.
+    points: the checks and tasks that are still open, the most urgent first. Nothing happens if no hint fits.
     """
 
     def with_hint(known: CourseProgress) -> CourseProgress:
         shown = _revealed(paths, exercise, known)
-        left = {index: hint for index, hint in enumerate(exercise.hints) if index not in shown}
-        fitting = [index for point in points for index in _for_point(left, point)]
+        unused = {index: hint for index, hint in enumerate(exercise.hints) if index not in shown}
+        fitting = [index for point in points for index in _for_point(unused, point)]
         if not fitting:
             return known
         attempt_notes.update(paths, hints=(*shown, fitting[0]))
@@ -54,26 +55,28 @@ def reveal(paths: LabPaths, exercise: Exercise, points: Sequence[OpenPoint]) -> 
 
 
 def _for_point(hints: dict[int, Hint], point: OpenPoint) -> list[int]:
-    """Return the indexes of the hints that help with a point, the most relevant first.
+    """Return the indexes of the hints that help with an open check or task, the most relevant first.
 
-    A hint that names checks is more relevant the earlier it names this one. Any other hint fits if it names
-    the point's task, or no task.
+    A hint that lists checks fits if the point's check is among them; the earlier in that list, the more
+    relevant the hint. A hint without checks fits if it lists the point's task, or lists no task at all.
     """
-    distances = {}
+    rank_by_index = {}
     for index, hint in hints.items():
         if point.check in hint.checks:
-            distances[index] = hint.checks.index(point.check)
+            rank_by_index[index] = hint.checks.index(point.check)
         elif not hint.checks and (not hint.tasks or point.task in hint.tasks):
-            distances[index] = 0
-    return sorted(distances, key=distances.__getitem__)
+            rank_by_index[index] = 0
+    return sorted(rank_by_index, key=lambda index: rank_by_index[index])
 
 
 def _revealed(paths: LabPaths, exercise: Exercise, known: CourseProgress) -> list[int]:
-    """Return the indexes of the hints that this attempt has used, in that order.
+    """Return the indexes of the hints that this attempt has used, in the order of their use.
 
-    The student's record has only their number, and the notes say which they were. Without notes, as from an
-    older version, they are assumed to be the first ones.
+    The student's record only counts the hints, and the attempt's notes say which they were. If the notes list
+    too few, as after an upgrade from an older version, the exercise's first hints fill the gap.
     """
-    indexes = range(len(exercise.hints))
-    noted = [index for index in attempt_notes.load(paths).hints if index in indexes]
-    return list(dict.fromkeys([*noted, *indexes]))[: known.of(exercise.id).shown]
+    all_indexes = range(len(exercise.hints))
+    noted = [index for index in attempt_notes.load(paths).hints if index in all_indexes]
+    noted_first = list(dict.fromkeys([*noted, *all_indexes]))
+    used_count = known.of(exercise.id).shown
+    return noted_first[:used_count]

@@ -66,52 +66,72 @@ class _Command:
     def finding(self, line: int, code: str, message: str) -> Mistake:
         """Return the mistake for a line of this command, located in its script file or at its YAML key."""
         if self.where.file.endswith(script_files.SHELL):
-            return Mistake(Where(self.where.file, max(1, self.where.line + line - 1)), (), code, message)
+            line_in_file = max(1, self.where.line + line - 1)  # where.line is that of the command's line 1
+            return Mistake(Where(self.where.file, line_in_file), (), code, message)
         text = Text("line {line} of the command: {message}", line=line, message=message)
         return Mistake(self.where, self.path, code, text)
 
 
 def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> LintFindings:
-    """Check exercise files, and all exercises in directories. Raises UsageError if a path does not exist."""
+    """Check exercise files, and all exercises in directories. Raises UsageError if a path does not exist.
+
+    variables: the names that commands may use; None skips that check.
+    """
     sources, mistakes = _exercise_files(paths)
-    loaded, invalid = catalog.read_all(sources, variables, day_dirs=True)
-    if not invalid and catalog.OWN in map(Path.resolve, paths):  # the built-in course must teach its exam
+    loaded, exercise_mistakes = catalog.read_all(sources, variables, day_dirs=True)
+    is_built_in_course = catalog.OWN in map(Path.resolve, paths)
+    if is_built_in_course and not exercise_mistakes:  # it must teach everything that its exam can ask
         mistakes += reading.untaught([exercise for exercise, _ in loaded])
     trees = {exercise.id: tree for exercise, tree in loaded}
     mistakes += _missing_examples(loaded, sources)
-    unrecorded: list[Mistake] = []
+    missing_recordings: list[Mistake] = []
     for path, course_dir in _example_files(paths).items():
-        example, tree, errors_of_file = worked_example.read_file(path, course_dir, variables)
-        mistakes += errors_of_file
+        example, tree, example_mistakes = worked_example.read_file(path, course_dir, variables)
+        mistakes += example_mistakes
         if example and tree:
             trees[str(path)] = tree
-            unrecorded += _unrecorded(worked_example.ExampleFile(path, example))
+            missing_recordings += _unrecorded(worked_example.ExampleFile(path, example))
 
-    # Each distinct command is written to one file and checked once, however many exercises use it.
-    uses_by_source = _uses_by_source(trees)
     shellcheck = find_shellcheck()
+    syntax_errors, warnings = _check_commands(trees, shellcheck)
+    with_syntax_error = {command.exercise for command, _ in syntax_errors}
+    return LintFindings(
+        exercises=[exercise for exercise, _ in loaded if exercise.id not in with_syntax_error],
+        mistakes=[*mistakes, *exercise_mistakes, *dict.fromkeys(error for _, error in syntax_errors)],
+        warnings=[*dict.fromkeys(warnings), *missing_recordings],
+        shellcheck=shellcheck is not None,
+    )
+
+
+def _check_commands(
+    trees: Mapping[str, Item], shellcheck: str | None
+) -> tuple[list[tuple[_Command, Mistake]], list[Mistake]]:
+    """Check the shell commands in YAML trees. Returns bash's syntax errors, and ShellCheck's warnings.
+
+    trees: by the id of their exercise, or the path of their worked example.
+    shellcheck: the path of that program; None if it is not installed.
+    """
     with tempfile.TemporaryDirectory(prefix="labctl-lint-") as name:
         directory = Path(name)
+        # Each distinct command is written to one file and checked once, however many exercises use it.
         uses_by_file = {}
-        for index, (source, uses) in enumerate(uses_by_source.items()):
+        for index, (source, uses) in enumerate(_uses_by_source(trees).items()):
             (directory / str(index)).write_text(source + "\n", encoding="utf-8")
             uses_by_file[str(index)] = uses
         errors = list(_syntax_errors(directory, uses_by_file))
-        broken = {command.exercise for command, _ in errors}
-        valid = {file: uses for file, uses in uses_by_file.items() if uses[0].exercise not in broken}
+        # ShellCheck skips a command if the first exercise that uses it has a syntax error.
+        broken_exercises = {command.exercise for command, _ in errors}
+        valid = {
+            file: uses for file, uses in uses_by_file.items() if uses[0].exercise not in broken_exercises
+        }
         warnings = list(_warnings(shellcheck, directory, valid)) if shellcheck and valid else []
-    return LintFindings(
-        exercises=[exercise for exercise, _ in loaded if exercise.id not in broken],
-        mistakes=[*mistakes, *invalid, *dict.fromkeys(error for _, error in errors)],
-        warnings=[*dict.fromkeys(warnings), *unrecorded],
-        shellcheck=shellcheck is not None,
-    )
+    return errors, warnings
 
 
 def _exercise_files(paths: Sequence[Path]) -> tuple[dict[Path, Path], list[Mistake]]:
     """Find the exercise files among and below these paths. Raises UsageError if a path does not exist.
 
-    Returns each file with the directory for its scripts, and a mistake for each directory without any.
+    Returns each file with the directory for its scripts, and a mistake for each directory without exercises.
     """
     sources: dict[Path, Path] = {}
     mistakes: list[Mistake] = []
@@ -154,13 +174,16 @@ def _missing_examples(
     """Yield a mistake for each exercise whose `worked_example` names no existing file."""
     folders = {catalog.OWN, *sources.values()}
     days = {exercise.day for exercise, _ in loaded}
+    # If only one day's directory is linted, the examples may be elsewhere in the course above it.
     folders |= {catalog.whole_course(folder, day) for folder in folders for day in days}
-    known = {name for folder in folders for name in worked_example.paths_by_name(folder)}
+    example_names = {name for folder in folders for name in worked_example.paths_by_name(folder)}
     for exercise, tree in loaded:
         name = exercise.worked_example
-        if name and name not in known:
+        if name and name not in example_names:
             text = Text(
-                "there is no file {name}.example.yaml{near}", name=name, near=did_you_mean(name, known)
+                "there is no file {name}.example.yaml{near}",
+                name=name,
+                near=did_you_mean(name, example_names),
             )
             yield from tree.mistakes([(("worked_example",), "reference", text)])
 
@@ -185,7 +208,10 @@ def find_shellcheck() -> str | None:
 def _syntax_errors(
     directory: Path, files: Mapping[str, list[_Command]]
 ) -> Iterator[tuple[_Command, Mistake]]:
-    """The first message of `bash -n` for each file. An unterminated here-document counts as an error."""
+    """Run `bash -n` on each file, and yield its first error once for each use of the file's command.
+
+    files: the uses of each command, by the name of its file in `directory`.
+    """
     output = run(["bash", "-c", SYNTAX_CHECK, "bash", *files], timeout=TIMEOUT_SECONDS, cwd=directory).stdout
     for file, line, message in SYNTAX_ERROR.findall(output):
         for command in files[file]:
@@ -197,8 +223,8 @@ def _warnings(shellcheck: str, directory: Path, files: Mapping[str, list[_Comman
     options = ["--norc", "--shell=bash", "--severity=warning", f"--exclude={','.join(IGNORED)}"]
     argv = [shellcheck, *options, "--format=json1", *files]
     result = run(argv, timeout=TIMEOUT_SECONDS, check=False, cwd=directory)
-    if result.rc != 1:  # 1 means that there are findings: shellcheck(1), RETURN VALUES
-        result.required()
+    if result.rc != 1:  # 1 only means that there are findings: shellcheck(1), RETURN VALUES
+        result.required()  # raises unless the exit code is 0
     for comment in json.loads(result.stdout)["comments"]:
         code = f"SC{comment['code']}"
         for command in files[comment["file"]]:

@@ -23,29 +23,39 @@ SUGGESTED = re.compile(rf"({'|'.join([DEFAULT_LAB, 'vm', 'disks', 'nodes', *NEED
 
 
 def migrate(paths: LabPaths) -> None:
-    """Migrate this lab, and the caller's other labs with suggested names. Raises OSError, LabError."""
-    _migrate(paths, students.named())
-    if students.named():
+    """Move the progress in this lab's old-format file into a student's record. Raises OSError, LabError.
+
+    Unless the caller has named a student, the same is done for the caller's other labs whose names labctl has
+    suggested. A lab with any other name may belong to a classmate who shares the login.
+    """
+    named_student = students.named()
+    _migrate(paths, named_student)
+    if named_student:
         return
     for directory in labs_root().glob("*/"):
         if SUGGESTED.fullmatch(directory.name) and directory.name != paths.lab:
-            with contextlib.suppress(LabError):  # it is reported when that lab is used
-                other = lab_paths(directory.name)
-                if progress.of_lab(other).format < progress.FORMAT and _creator(other) == students.login():
-                    _migrate(other, "")
+            with contextlib.suppress(LabError):  # the error is reported when that lab is used
+                other_lab = lab_paths(directory.name)
+                has_old_format = progress.of_lab(other_lab).format < progress.FORMAT
+                if has_old_format and _creator(other_lab) == students.login():
+                    _migrate(other_lab, named_student="")
 
 
-def _migrate(paths: LabPaths, named: str) -> None:
-    """Move the record in one lab's old progress file to the student `named`, or else to the lab's creator."""
+def _migrate(paths: LabPaths, named_student: str) -> None:
+    """Move the record in a lab's old progress file to the named student, or else to the lab's creator."""
     if progress.of_lab(paths).format == progress.FORMAT:
         return
     with progress.locked(paths) as old:
-        if old.format == progress.FORMAT:  # another process was faster
+        if old.format == progress.FORMAT:  # another process has migrated it in the meantime
             return
-        student = named or _creator(paths)
+        student = named_student or _creator(paths)
         _adopt(paths.lab, old, student)
-        owned = {"student": student, "owner": student if old.exercises else "", "assigned": bool(named)}
-        new = old.model_copy(update={**owned, "format": progress.FORMAT})
+        ownership = {
+            "student": student,
+            "owner": student if old.exercises else "",
+            "assigned": bool(named_student),
+        }
+        new = old.model_copy(update={**ownership, "format": progress.FORMAT})
         progress.save(paths, progress.with_attempt(new))
 
 
@@ -54,41 +64,43 @@ def before_removal(paths: LabPaths, *, use_named: bool) -> Iterator[None]:
     """Save the record in a lab's old progress file, before the block removes the lab.
 
     If the disk is full, the record is saved after the block, which has freed space.
-    use_named: the record belongs to the student whom the caller names, if any.
+    use_named: give the record to the student whom the caller has named, if any, not to the lab's creator.
     """
     try:
         old = progress.FILE.read(paths.course)
-    except (BadFile, PermissionError) as error:  # a damaged or newer file must not prevent the removal
-        raise_if_unreadable(paths.course, error)
-        old = None
+    except (BadFile, PermissionError) as error:
+        raise_if_unreadable(paths.course, error)  # raises for a PermissionError: the record may be intact
+        old = None  # a damaged or newer file has no old record to save
     if old is None or old.format == progress.FORMAT:
         yield
         return
-    student = (use_named and students.named()) or _creator(paths)
-    postponed = True
+    named_student = students.named() if use_named else ""
+    student = named_student or _creator(paths)
+    is_saved = False
     with suppress_full_disk():
         _adopt(paths.lab, old, student)
-        postponed = False
+        is_saved = True
     yield
-    if postponed:
+    if not is_saved:
         _adopt(paths.lab, old, student)
 
 
 def _adopt(lab: str, old: CourseProgress, student: str) -> None:
     """Merge a lab's old record into the student's. It can be called again without harm.
 
-    A copy is kept, in case the record was another person's.
+    A copy of the old record is kept, in case it was another person's.
     """
     if not old.exercises:
         return
-    counted = {
+    # The old formats do not count the attempts that used the solution (`solves`), so it is 0 or 1.
+    converted = {
         name: record.model_copy(update={"solves": int(record.solved or record.helped)})
         for name, record in old.exercises.items()
     }
-    students.change(student, lambda record: record.merged(counted, old.cases))
-    copies = students_root() / "migrated"
-    copies.mkdir(exist_ok=True)
-    progress.FILE.write(copies / f"{lab}.json", old.model_dump(mode="json"))
+    students.change(student, lambda record: record.merged(converted, old.cases))
+    copies_dir = students_root() / "migrated"
+    copies_dir.mkdir(exist_ok=True)
+    progress.FILE.write(copies_dir / f"{lab}.json", old.model_dump(mode="json"))
     current().note(
         Text("The progress in lab {lab} was added to the record of {student}.", lab=lab, student=student)
     )
@@ -98,6 +110,7 @@ def _creator(paths: LabPaths) -> str:
     """The user who last started the lab through sudo (labctl.bubble.settings), or else the caller."""
     with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
         settings = json.loads((paths.conf / "bubble.json").read_text(encoding="utf-8"))
-        if uid := max(settings["callers"]):
+        uid = max(settings["callers"])  # root is listed, and beside it the user of sudo, if any
+        if uid:  # not root
             return pwd.getpwuid(uid).pw_name
     return students.login()

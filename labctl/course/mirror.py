@@ -53,7 +53,7 @@ fi
 def is_missing(env: ExerciseEnv, paths: LabPaths, *, is_running: bool) -> bool:
     """Return whether the nodes cannot reach a package mirror. The test does not change the lab.
 
-    Its result is stored, and reused for REUSE_SECONDS.
+    The result is stored, and reused for REUSE_SECONDS. is_running: the lab is up, so its nodes can be asked.
     """
     age = time.time() - _last_test(paths).get("at", 0)
     if 0 <= age < REUSE_SECONDS:
@@ -75,26 +75,27 @@ def usable_part(course: Catalog, paths: LabPaths) -> Catalog:
 
 
 def refusal(exercise: Exercise, lab: LabSpec, paths: LabPaths) -> HostLacks:
-    """The error for an exercise after is_missing() was true."""
-    flag = lab_flag(lab.name)
+    """Return the error for an exercise that needs a package mirror, after is_missing() has found none."""
+    lab_option = lab_flag(lab.name)
     if lab.isolated:
         fix = Text("use a lab whose file does not have `isolated: true`")
     else:
-        variable = VARIABLE if load_family(lab.family).suite else EL_VARIABLE
+        is_debian_based = bool(load_family(lab.family).suite)  # Enterprise Linux has no suite
+        variable = VARIABLE if is_debian_based else EL_VARIABLE
         fix = Text(
             "connect this host to the internet, or name a mirror with `{mirror}` or a proxy with `{proxy}`;"
             " then run `{up}`",
             mirror=f"export {variable}=URL",
             proxy="export http_proxy=URL https_proxy=URL",
-            up=f"labctl up{flag}",
+            up=f"labctl up{lab_option}",
         )
-    way_on = Text(
+    alternative = Text(
         "The lab was not changed. The other exercises need no mirror, and `{command}` continues with them.",
-        command=f"labctl exercise {'path' if exercise.path else exercise.day}{flag}",
+        command=f"labctl exercise {'path' if exercise.path else exercise.day}{lab_option}",
     )
     return HostLacks(
         Text("Exercise {id} installs packages, but the nodes cannot reach a package mirror.", id=exercise.id),
-        details=Joined("\n", filter(None, [_last_test(paths).get("output"), way_on])),
+        details=Joined("\n", filter(None, [_last_test(paths).get("output"), alternative])),
         fix=fix,
         code="exercise.no_mirror",
     )
@@ -111,24 +112,26 @@ def _was_missing(paths: LabPaths) -> bool:
 def _test(env: ExerciseEnv, *, is_running: bool) -> tuple[bool, str]:
     """Return whether a mirror is reachable, and otherwise the package manager's error, if there is one.
 
-    The previous exercise may have broken some nodes, so one success is enough.
+    The previous exercise may have broken some nodes, so one node's success is enough.
+    is_running: the lab is up. If it is not, or no node can run the test, the host's settings decide.
     """
     if env.lab.isolated:
         return False, ""
 
-    def ask(node: str) -> RunResult | None:
+    def run_test(node: str) -> RunResult | None:
         try:
             return env.node(node).run([*AS_LOGGED_IN, "bash", "-c", TEST], timeout=TEST_SECONDS, check=False)
         except LabError:
             return None
 
-    answers = in_parallel(ask, env.node_names) if is_running else []
-    attempts = [answer for answer in answers if answer is not None and answer.rc != UNTESTABLE]
-    if not attempts:
+    answers = in_parallel(run_test, env.node_names) if is_running else []
+    conclusive = [answer for answer in answers if answer is not None and answer.rc != UNTESTABLE]
+    if not conclusive:
         return _host_may_reach_mirror(), ""
-    if any(attempt.ok for attempt in attempts):
+    if any(result.ok for result in conclusive):
         return True, ""
-    return False, attempts[0].stderr.strip().partition("\n")[0]
+    first_error_line = conclusive[0].stderr.strip().partition("\n")[0]
+    return False, first_error_line
 
 
 def _host_may_reach_mirror() -> bool:

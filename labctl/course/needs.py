@@ -45,18 +45,22 @@ def unmet(exercise: Exercise, lab: LabSpec) -> str:
     """Name, for a message, all that the lab lacks to run this exercise; "" if it lacks nothing."""
     if not lab.cluster.enabled:
         return Text("a Pacemaker cluster")
-    if any(node.family not in ("", lab.family) or node.services != set(Service) for node in lab.nodes):
+    has_mixed_families = any(node.family not in ("", lab.family) for node in lab.nodes)
+    has_reduced_node = any(node.services != set(Service) for node in lab.nodes)
+    if has_mixed_families or has_reduced_node:
         return Text("nodes that all have the same, complete image")
     exercise = sizes.fitted(exercise, lab)
     lacks: list[str] = []
     vm_needs = sorted(NEED_VM.intersection(exercise.needs))
     if vm_needs and lab.has_containers:
         machines: str = Text("virtual machines")
-        if vm_needs != ["vm"]:  # say what they are needed for
+        if vm_needs != ["vm"]:  # name the needs, such as "dlm", unless the only one is "vm" itself
             machines = Joined("", [machines], end=f" ({', '.join(vm_needs)})")
         lacks.append(machines)
-    if absent := absent_from(lab.family, exercise):
-        lacks.append(Text("a node distribution that supports {capabilities}", capabilities=", ".join(absent)))
+    if unsupported := absent_from(lab.family, exercise):
+        lacks.append(
+            Text("a node distribution that supports {capabilities}", capabilities=", ".join(unsupported))
+        )
     if _lacks_disks(exercise, lab):
         lacks.append(Text("shared disks"))
     missing_nodes = _missing_nodes(exercise, lab)
@@ -65,9 +69,9 @@ def unmet(exercise: Exercise, lab: LabSpec) -> str:
             lacks.append(NEED_SCENARIO[scenario])
     elif missing_nodes:
         lacks += missing_nodes
-    elif cluster := _missing_cluster(exercise, lab):
-        lacks.append(cluster)
-    # Any other lack would also leave variables undefined, so they are named only by themselves.
+    elif missing_cluster := _missing_cluster(exercise, lab):
+        lacks.append(missing_cluster)
+    # Each lack above also leaves variables undefined, so those are reported only if nothing else is lacking.
     if not lacks and (undefined := _undefined_variables(exercise, lab)):
         lacks.append(Text("the addresses of the built-in lab ({names})", names=", ".join(undefined)))
     return Joined(", ", lacks) if lacks else ""
@@ -102,8 +106,10 @@ class OtherLab:
     @property
     def up(self) -> list[str]:
         """The arguments of labctl that create or start it."""
-        pairs = {"lab": self.name, **self.options}.items()
-        return ["up", *(word for key, value in pairs for word in (f"--{key.replace('_', '-')}", str(value)))]
+        arguments = ["up"]
+        for option, value in {"lab": self.name, **self.options}.items():
+            arguments += [f"--{option.replace('_', '-')}", str(value)]
+        return arguments
 
     @property
     def family_title(self) -> str:
@@ -125,36 +131,42 @@ def other_lab(
     *,
     is_auto: bool = False,
 ) -> OtherLab:
-    """Plan a second lab for an exercise that the learner's lab cannot run.
+    """Plan a second lab for an exercise that the learner's lab cannot run, which stays as it is.
 
-    That lab is not changed: its capabilities were fixed at its creation, and it holds the learner's work. An
-    existing lab with the suggested name is reused if it fits. Otherwise that name is skipped, because `up`
-    would not change that lab either.
+    An existing lab with the suggested name is reused if it can run the exercise. Otherwise the name gets a
+    number, because `up` cannot add capabilities to an existing lab.
 
-    existing: the labs of this host. name: replaces the suggested name. course: all exercises; a new lab of
-    VMs is sized for those of the same day, so that they can share it. is_auto: `auto` chose the family of the
-    learner's lab.
+    lab: the learner's lab.
+    existing: the labs of this host by name; None stands for one that cannot be used.
+    name: replaces the suggested name.
+    course: all exercises. A new lab of VMs is sized for those of the same day, so that they can share it.
+    is_auto: the family of the learner's lab was chosen automatically.
     """
     kind, options = _kind_and_options(exercise, lab)
     if needs_vms(exercise) and not scenario_of(exercise):
         options = {**MACHINES, **_shared_size(exercise, course)}
     for_vms = options.get("mode") == "vm"
     options["family"] = family_with(exercise.needs, lab.family, is_auto=is_auto, for_vms=for_vms)
-    stem = second_lab_name(lab.name, kind)
+    suggested = second_lab_name(lab.name, kind)
     taken = {**existing, lab.name: lab}
 
     def is_free_or_fits(candidate: str) -> bool:
-        other = taken.get(candidate)
-        return not unmet(exercise, other) if other else candidate not in taken
+        if candidate not in taken:
+            return True
+        existing_lab = taken[candidate]
+        return existing_lab is not None and not unmet(exercise, existing_lab)
 
     # There is one more candidate than there are labs, so at least one is free.
-    candidates = [stem, *(f"{stem}-{number}" for number in range(2, len(taken) + 2))]
+    candidates = [suggested, *(f"{suggested}-{number}" for number in range(2, len(taken) + 2))]
     name = name or next(filter(is_free_or_fits, candidates))
-    return OtherLab(name, {} if name in taken else options)
+    return OtherLab(name, {} if name in taken else options)  # an existing lab needs no options
 
 
 def proven_lab(exercise: Exercise, lab: LabSpec) -> OtherLab | None:
-    """Plan a second lab with a family that the course was tested with; None if this lab has one."""
+    """Plan a second lab for the exercise, with a proven family: one that the course was tested with.
+
+    Returns None if no proven family meets the exercise's needs, or if this lab's family is proven or `auto`.
+    """
     family = proven_family(exercise.needs)
     if not family or lab.family == AUTO or load_family(lab.family).proven:
         return None
@@ -170,9 +182,10 @@ def options_for(exercise: Exercise, lab: LabSpec) -> dict[str, str | int]:
 def require(exercise: Exercise, lab: LabSpec, plan: OtherLab | None = None, forecast: str = "") -> None:
     """Raise UsageError if the lab cannot run the exercise. The error offers a second lab.
 
-    plan: that lab; by default the one of other_lab(). forecast: what its virtual machines would take.
+    plan: the second lab; by default other_lab() plans it.
+    forecast: a sentence for the error about the resources that the second lab's virtual machines would use.
     """
-    if what := unmet(exercise, lab):
+    if lacking := unmet(exercise, lab):
         offer = Text(
             "The command below runs it in a second lab, and so does the option --yes. Lab {lab} is not"
             " changed, and your progress counts in both.",
@@ -180,7 +193,10 @@ def require(exercise: Exercise, lab: LabSpec, plan: OtherLab | None = None, fore
         )
         raise UsageError(
             Text(
-                "Exercise {id} needs {what}, which lab {lab} lacks.", id=exercise.id, what=what, lab=lab.name
+                "Exercise {id} needs {what}, which lab {lab} lacks.",
+                id=exercise.id,
+                what=lacking,
+                lab=lab.name,
             ),
             details=Joined(" ", filter(None, [offer, forecast])),
             fix=(plan or other_lab(exercise, lab)).command(exercise),
@@ -189,9 +205,10 @@ def require(exercise: Exercise, lab: LabSpec, plan: OtherLab | None = None, fore
 
 
 def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int]]:
-    """Return a word for the name of a lab that can run the exercise, and the options of `up` for that lab.
+    """Work out which kind of lab the exercise needs, and the options of `up` that create such a lab.
 
-    The word, such as "vm" or "disks", stands for the first requirement that is found.
+    The kind is a word for the new lab's name, such as "vm" or "disks". If several kinds apply, the first is
+    returned; if none does, it is "".
     """
     kinds = []
     options: dict[str, str | int] = {}
@@ -205,7 +222,8 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
             options["nodes"] = max(MIN_NODES, _required_node_count(exercise))
     elif _lacks_disks(exercise, lab):
         kinds.append("disks")
-        # For containers, `auto` may settle for no disks again, and only one lab of a host can have `lio`.
+        # Containers get the storage driver `userspace`: `auto` may choose no disks again, and only one lab
+        # of a host can use `lio`.
         options |= MACHINES if lab.has_vms else {"storage": "userspace"}
     if scenario := scenario_of(exercise):
         kinds.append(scenario)
@@ -216,7 +234,7 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
         options["nodes"] = count
     if not kinds and _undefined_variables(fitted, lab):
         kinds.append("built-in")
-    return next(iter(kinds), ""), options
+    return (kinds[0] if kinds else ""), options
 
 
 def _shared_size(exercise: Exercise, course: Iterable[Exercise]) -> dict[str, int]:
@@ -226,9 +244,10 @@ def _shared_size(exercise: Exercise, course: Iterable[Exercise]) -> dict[str, in
     shared_node_count = max(MIN_NODES, *map(_required_node_count, sharing))
     # An exercise that expects exactly four members cannot run in a larger lab.
     size = {"nodes": _required_node_count(exercise) if _counts_four_members(exercise) else shared_node_count}
-    memory = [other.memory for other in sharing if other.memory]
-    if len(memory) == len(sharing):  # any other exercise was written for the lab file's memory
-        size["vm_memory"] = max(memory)
+    # An exercise that states no memory needs the lab file's default, which then applies to all.
+    stated_memory = [other.memory for other in sharing if other.memory]
+    if len(stated_memory) == len(sharing):
+        size["vm_memory"] = max(stated_memory)
     return size
 
 
@@ -254,15 +273,15 @@ def _missing_nodes(exercise: Exercise, lab: LabSpec) -> list[str]:
 
 def _used_nodes(exercise: Exercise) -> list[str]:
     """List all nodes that an exercise uses: its key `nodes`, and any that a variable, step or check names."""
-    named = [name.partition(".")[0] for name in _variables(exercise)]
+    named = [variable.partition(".")[0] for variable in _variables(exercise)]  # as in node1.hostname
     named += [name for step in (*exercise.prepare, *exercise.solution) for name in step.on]
     named += [name for check in exercise.checks for name in texts_with_role(check, Role.NODE, Role.LAB_NODE)]
     return list(dict.fromkeys([*exercise.nodes, *sorted(filter(NUMBERED_NODE.fullmatch, named))]))
 
 
 def _missing_cluster(exercise: Exercise, lab: LabSpec) -> str:
-    """Describe the cluster with which the exercise starts, if the lab has no such cluster; else return ""."""
-    if exercise.start == "nodes":  # the learner builds the cluster
+    """Describe the cluster that the exercise needs at its start if the lab lacks it; otherwise return ""."""
+    if exercise.start == "nodes":  # it starts with bare nodes, and the learner builds the cluster
         return ""
     memberships = [{node.name for node in cluster.members} for cluster in lab.clusters]
     if _counts_four_members(exercise):
@@ -280,14 +299,15 @@ def _variables(exercise: Exercise) -> set[str]:
 
 
 def _undefined_variables(exercise: Exercise, lab: LabSpec) -> list[str]:
-    """List the variables that the exercise uses and the lab lacks.
+    """List the variables that the exercise uses and the lab does not define.
 
-    Only those for networks, disks, virtual addresses and nodes' addresses count, which a lab file may leave
-    out.
+    Only the kinds that depend on the lab file count: networks, disks, virtual addresses and nodes' addresses.
     """
-    known = {*of_lab(lab, {}), *(f"disk.{disk.name}" for disk in lab.storage.disks)}
-    kinds = {"vip", "subnet", "prefix", "interface", "disk", *(node.name for node in lab.nodes)}
-    return sorted(name for name in _variables(exercise) - known if name.partition(".")[0] in kinds)
+    defined = {*of_lab(lab, family={}), *(f"disk.{disk.name}" for disk in lab.storage.disks)}
+    counted_prefixes = {"vip", "subnet", "prefix", "interface", "disk", *(node.name for node in lab.nodes)}
+    return sorted(
+        name for name in _variables(exercise) - defined if name.partition(".")[0] in counted_prefixes
+    )
 
 
 def _has_scenario(lab: LabSpec, scenario: str) -> bool:
@@ -302,6 +322,7 @@ def _has_scenario(lab: LabSpec, scenario: str) -> bool:
 
 def _required_node_count(exercise: Exercise) -> int:
     """The smallest --nodes with which the exercise can run."""
-    exercise = sizes.smallest(exercise)
-    numbers = [int(found[0]) for name in _used_nodes(exercise) if (found := re.search(r"\d+$", name))]
-    return max([len(exercise.nodes), *numbers])
+    smallest = sizes.smallest(exercise)
+    # An exercise that uses node4 needs four nodes, even if it does not use all the others.
+    node_numbers = [int(match[0]) for name in _used_nodes(smallest) if (match := re.search(r"\d+$", name))]
+    return max([len(smallest.nodes), *node_numbers])

@@ -25,17 +25,20 @@ class NextExercise:
 
 
 def of_day(day: Iterable[Exercise], known: CourseProgress, lab: LabSpec) -> NextExercise:
-    """The day's active exercise, or else its first unpassed one that the lab can run."""
-    left = [exercise for exercise in day if not known.of(exercise.id).passed]
-    for candidate in left:
+    """Choose among a day's unpassed exercises: the active one, or else the first that the lab can run.
+
+    known: the learner's progress.
+    """
+    unpassed = [exercise for exercise in day if not known.of(exercise.id).passed]
+    for candidate in unpassed:
         if candidate.id == known.active:
             return NextExercise(candidate)
-    elsewhere: list[Exercise] = []
-    for candidate in left:
+    skipped: list[Exercise] = []
+    for candidate in unpassed:
         if _fits(candidate, lab):
-            return NextExercise(candidate, tuple(elsewhere))
-        elsewhere.append(candidate)
-    return NextExercise(None, tuple(elsewhere))
+            return NextExercise(candidate, tuple(skipped))
+        skipped.append(candidate)
+    return NextExercise(None, tuple(skipped))
 
 
 def path_ahead(course: Catalog, known: CourseProgress) -> tuple[Exercise, ...]:
@@ -44,9 +47,16 @@ def path_ahead(course: Catalog, known: CourseProgress) -> tuple[Exercise, ...]:
     That way, neither skipping ahead nor a new exercise at the path's beginning sends a learner back.
     """
     path = course.of_day(PATH)
-    passes = [(known.of(exercise.id).passed, number) for number, exercise in enumerate(path, start=1)]
-    _, position = max((entry for entry in passes if entry[0]), default=("", 0))
-    return (*path[position:], *path[:position])
+    # A pass is a time in ISO 8601, so the greatest is the latest.
+    passes = [
+        (passed_at, index)
+        for index, exercise in enumerate(path)
+        if (passed_at := known.of(exercise.id).passed)
+    ]
+    if not passes:
+        return path
+    _, last_passed = max(passes)
+    return (*path[last_passed + 1 :], *path[: last_passed + 1])
 
 
 def next_day(course: Catalog, known: CourseProgress, lab: LabSpec, day: str) -> str:
@@ -55,8 +65,8 @@ def next_day(course: Catalog, known: CourseProgress, lab: LabSpec, day: str) -> 
     The search begins at `day`, and wraps around.
     """
     days = course.days
-    here = days.index(day)
-    for candidate in (*days[here:], *days[:here]):
+    start = days.index(day)
+    for candidate in (*days[start:], *days[:start]):
         if any(
             not known.of(exercise.id).passed and _fits(exercise, lab) for exercise in course.of_day(candidate)
         ):
@@ -71,33 +81,33 @@ def instead_of(course: Catalog, known: CourseProgress, lab: LabSpec, declined: E
 
 
 def following(course: Catalog, known: CourseProgress, lab: LabSpec, chosen: Exercise) -> str:
-    """Return what to suggest after the exercise `chosen`: a day, the beginners' path, or "" at the end.
+    """Return the suggestion after the exercise `chosen`: a day, PATH (the beginners' path), or "" for none.
 
-    A learner who named an exercise of the path stays on it, unless they are working through its day.
+    A learner who chose an exercise of the path stays on the path, unless they are working through its day.
+    known: the learner's progress.
     """
     same_day = course.of_day(chosen.day)
     is_day_passed = all(known.of(exercise.id).passed for exercise in same_day)
     if not _fits(chosen, lab) and not is_day_passed:
-        return chosen.day  # they have a second lab, so the rest of the day is within reach
-    day = next_day(course, known, lab, chosen.day)
+        return chosen.day  # `chosen` needed a second lab, so the rest of its day is within reach
+    unfinished_day = next_day(course, known, lab, chosen.day)
     path = course.of_day(PATH)
     is_path_done = all(known.of(exercise.id).passed or not _fits(exercise, lab) for exercise in path)
     if is_path_done:
-        return day
-    # The student has chosen to follow the path or a day. Without that choice, it is guessed below.
-    if known.track:
-        return PATH if known.track == PATH else day
-    if chosen.path is None:
-        return day
-    started_beyond_path = set(known.exercises).difference(exercise.id for exercise in path)
-    works_through_day = started_beyond_path and _follows_order(same_day, known, lab, chosen)
-    return day if works_through_day else PATH
+        return unfinished_day
+    if known.track:  # the learner has said whether they follow the path or a day
+        return PATH if known.track == PATH else unfinished_day
+    if chosen.path is None:  # the exercise is not on the path
+        return unfinished_day
+    started_off_path = set(known.exercises).difference(exercise.id for exercise in path)
+    works_through_day = bool(started_off_path) and _follows_order(same_day, known, lab, chosen)
+    return unfinished_day if works_through_day else PATH
 
 
 def _follows_order(
     exercises: tuple[Exercise, ...], known: CourseProgress, lab: LabSpec, chosen: Exercise
 ) -> bool:
-    """Whether the exercise is in this list, and all earlier ones that the lab can run are passed."""
+    """Whether `chosen` is among the exercises, and all before it that the lab can run have been passed."""
     ids = [exercise.id for exercise in exercises]
     if chosen.id not in ids:
         return False

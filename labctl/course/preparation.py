@@ -62,9 +62,9 @@ def declared_steps(exercise: Exercise) -> list[PrepareStep]:
 
 
 def suspected_steps(exercise: Exercise) -> list[PrepareStep]:
-    """Return the steps of the preparation that look volatile, and do not declare whether they are.
+    """Return the preparation's steps that a reboot seems to undo, and that lack the key `volatile`.
 
-    A lesson has none, because it has no task that a boot could solve.
+    A lesson (an exercise with an experiment) has none, because it has no task that a reboot could solve.
     """
     if exercise.experiment:
         return []
@@ -89,14 +89,17 @@ def record_start(paths: LabPaths) -> None:
 def is_replaced(paths: LabPaths, exercise: Exercise) -> bool:
     """Whether the prepared nodes were replaced since the attempt began, e.g. by an older snapshot.
 
-    It is False if that does not matter: without a preparation, in a lesson, and in an exercise about
-    snapshots.
+    The result is False if a replacement does not matter: without a preparation, in a lesson, and in an
+    exercise about snapshots.
     """
+    # The only steps that run on the host are snapshot commands.
     about_snapshots = any(step.on == (HOST,) for step in (*exercise.prepare, *exercise.solution))
     if not exercise.prepare or about_snapshots or exercise.experiment:
         return False
     attempt = attempt_notes.beginning(paths)
-    return files.read(paths.prepared) == attempt and _stored(paths, attempt) is None
+    # The attempt was noted in two places. A restore keeps the note in the logs, but replaces the other one.
+    is_noted_in_logs = files.read(paths.prepared) == attempt
+    return is_noted_in_logs and _stored(paths, attempt) is None
 
 
 def load(paths: LabPaths) -> PreparationState:
@@ -115,20 +118,23 @@ def _stored(paths: LabPaths, attempt: str) -> PreparationState | None:
 
 
 def solved_checks(exercise: Exercise, results: Sequence[PointResult], before: Collection[str]) -> set[str]:
-    """Return the checks of `at_start`, which fail when the exercise starts, that pass now.
+    """Return the ids of the checks that failed at the exercise's start (`at_start`), and pass now.
 
-    before: those that passed earlier. They still count if they were skipped this time.
+    before: the ids that an earlier grading found solved. Such a check stays solved unless it has failed now.
     """
     solved = set()
-    for check in exercise.at_start:
-        statuses = {result.status for result in results if result.id == check}
-        if CheckStatus.FAILED not in statuses and (statuses == {CheckStatus.PASSED} or check in before):
-            solved.add(check)
+    for check_id in exercise.at_start:
+        statuses = {result.status for result in results if result.id == check_id}
+        passes_now = statuses == {CheckStatus.PASSED}
+        stays_solved = check_id in before and CheckStatus.FAILED not in statuses
+        if passes_now or stays_solved:
+            solved.add(check_id)
     return solved
 
 
 def record_grade(paths: LabPaths, exercise: Exercise, results: Sequence[PointResult]) -> None:
     """Remember what the student has solved, to tell it apart from what a later boot solves."""
+    # The boot file exists until the effects of a boot have been examined. That boot may have solved a check.
     if not is_volatile(exercise) or paths.boot.exists():
         return
     state = load(paths)
@@ -138,7 +144,10 @@ def record_grade(paths: LabPaths, exercise: Exercise, results: Sequence[PointRes
 
 
 def steps_to_repeat(exercise: Exercise, nodes: Collection[str], solved: Collection[str]) -> list[PrepareStep]:
-    """The volatile steps, limited to these nodes, without those whose fault the student has repaired."""
+    """Return the preparation's steps that a reboot of these nodes has undone, each limited to those nodes.
+
+    solved: the checks that the student has solved. A step that breaks one of them is not repeated.
+    """
     steps = []
     for step in declared_steps(exercise):
         targets = tuple(name for name in exercise.targets(step.on) if name in nodes)

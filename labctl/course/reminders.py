@@ -15,21 +15,28 @@ SILENT_SECONDS = 45.0
 
 @contextlib.contextmanager
 def reminding(say: ProgressCallback) -> Iterator[ProgressCallback]:
-    """Yield a callback that passes each step to `say`, and repeats it with its duration while it lasts."""
-    step, began = "", time.monotonic()
-    ended, lock = threading.Event(), threading.Lock()
+    """Yield a callback that passes each step's message to `say`.
+
+    While a step lasts, a thread repeats its message every SILENT_SECONDS, with the time that has elapsed.
+    """
+    step = ""
+    step_began = time.monotonic()
+    ended = threading.Event()
+    lock = threading.Lock()
 
     def report(message: str) -> None:
-        nonlocal step, began
+        nonlocal step, step_began
         with lock:
-            step, began = message, time.monotonic()
+            step, step_began = message, time.monotonic()
             say(message)
 
+    def seconds_to_next_reminder() -> float:
+        return SILENT_SECONDS - (time.monotonic() - step_began) % SILENT_SECONDS
+
     def remind() -> None:
-        # Wake up whenever the current step has lasted another SILENT_SECONDS.
-        while not ended.wait(SILENT_SECONDS - (time.monotonic() - began) % SILENT_SECONDS):
+        while not ended.wait(seconds_to_next_reminder()):
             with lock:
-                seconds = time.monotonic() - began
+                seconds = time.monotonic() - step_began
                 if step and seconds >= SILENT_SECONDS:
                     say(Text("{step} ({seconds:.0f} s so far)", step=step, seconds=seconds))
 
@@ -39,4 +46,4 @@ def reminding(say: ProgressCallback) -> Iterator[ProgressCallback]:
             yield report
         finally:
             ended.set()
-        reminders.result()
+        reminders.result()  # raises the thread's exception, if it had one

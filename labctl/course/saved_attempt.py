@@ -39,10 +39,10 @@ def load(paths: LabPaths, directory: Path) -> SavedAttempt:
     except DamagedFile:
         state = notes = None
     if state is None or not state.active:
-        name = directory.parent.name
+        snapshot = directory.parent.name
         raise BadFile(
-            Text("Snapshot {name} is damaged.", name=name),
-            fix=f"labctl snapshot delete {name} --lab {paths.lab}",
+            Text("Snapshot {name} is damaged.", name=snapshot),
+            fix=f"labctl snapshot delete {snapshot} --lab {paths.lab}",
             code="snapshot.damaged",
         )
     return SavedAttempt(directory, state, notes or AttemptNotes())
@@ -55,27 +55,30 @@ def reopen(paths: LabPaths, attempt: SavedAttempt) -> None:
     later attempt has used counts for this one, too.
     """
     saved, notes = attempt.state, attempt.notes
-    later_hints = attempt_notes.load(paths).hints if progress.of_lab(paths).active == saved.active else ()
-    kept = {
+    exercise_id = saved.active
+    is_same_exercise_active = progress.of_lab(paths).active == exercise_id
+    later_hints = attempt_notes.load(paths).hints if is_same_exercise_active else ()
+    changed_notes = {
         "format": attempt_notes.FORMAT,
         "began": notes.began or saved.attempt.started,
         "hints": tuple(dict.fromkeys([*notes.hints, *later_hints])),
     }
 
-    def activate(now: CourseProgress) -> CourseProgress:
-        used = saved.attempt
+    def activate(known: CourseProgress) -> CourseProgress:
         changes = record.changes_at_reopening(
-            now.of(saved.active), shown=used.shown, used_solution=used.helped
+            known.of(exercise_id), shown=saved.attempt.shown, used_solution=saved.attempt.helped
         )
-        resumed = now.with_record(saved.active, **changes)
+        resumed = known.with_record(exercise_id, **changes)
         fields = {name: getattr(saved, name) for name in ("active", "folders", "owner", "track", "home")}
+        # Empty `at` and `rest` say that the lab is no longer in an untouched start state.
         active = resumed.model_copy(update=fields | {"at": "", "rest": ""})
-        return active.with_case(saved.active, saved.attempt.case)
+        return active.with_case(exercise_id, saved.attempt.case)
 
     progress.change(paths, activate, saved.owner)
-    attempt_notes.save(paths, notes.model_copy(update=kept))
+    attempt_notes.save(paths, notes.model_copy(update=changed_notes))
+    # The lab's other files about the attempt become as they were saved, which may mean absent.
     for file in (paths.intent, paths.concealed, paths.loses_writes, paths.prepared, paths.boot):
-        if (copy := attempt.directory / file.name).exists():
-            files.write(file, copy.read_text())
+        if (saved_copy := attempt.directory / file.name).exists():
+            files.write(file, saved_copy.read_text())
         else:
             file.unlink(missing_ok=True)

@@ -33,29 +33,32 @@ def read(env: ExerciseEnv, since: str) -> dict[str, list[str]]:
     """
     began = epoch(since) if since else 0.0
     return {
-        name: found for name, history in _everywhere(env, READ).items() if (found := commands(history, began))
+        name: typed for name, history in _everywhere(env, READ).items() if (typed := commands(history, began))
     }
 
 
 def commands(history: str, began: float = 0.0) -> list[str]:
-    """Parse a timestamped history file, dropping immediate repeats and commands such as ls and cd."""
-    found: list[str] = []
+    """Return the commands in a timestamped history file, without immediate repeats and the likes of ls or cd.
+
+    began: earlier commands are dropped; in seconds since the epoch.
+    """
+    kept: list[str] = []
     _, *parts = TIME.split(history)  # the first part is from shells without timestamps
     # The parts alternate between a timestamp and its command.
-    for time, command in zip(parts[::2], parts[1::2], strict=True):
+    for timestamp, command in zip(parts[::2], parts[1::2], strict=True):
         words = command.split()
-        is_repeat = command.strip() in found[-1:]
-        if int(time) >= int(began) and words and words[0] not in IGNORED and not is_repeat:
-            found.append(command.strip())
-    return found
+        is_repeat = bool(kept) and command.strip() == kept[-1]
+        if int(timestamp) >= int(began) and words and words[0] not in IGNORED and not is_repeat:
+            kept.append(command.strip())
+    return kept
 
 
 def _everywhere(env: ExerciseEnv, script: str) -> dict[str, str]:
     """The output of a script on each node; "" where it could not be run."""
 
-    def on(name: str) -> str:
+    def output_on(name: str) -> str:
         with contextlib.suppress(LabError):
             return env.node(name).run(["sh", "-c", script], timeout=SECONDS, check=False).stdout
         return ""
 
-    return dict(zip(env.node_names, in_parallel(on, env.node_names), strict=True))
+    return dict(zip(env.node_names, in_parallel(output_on, env.node_names), strict=True))

@@ -106,7 +106,8 @@ class ShopRecords(Frozen):
         serving = {receipt.node for receipt in self.confirmed if receipt.at > self.now - RECENT_SECONDS}
         if not serving:
             return "stops"
-        return "stays" if self.servers[0] in serving else "moves"
+        first_server = self.servers[0]
+        return "stays" if first_server in serving else "moves"
 
     def outage(self, began: float) -> ledger.Gap:
         """Return the longest wait for a receipt since the fault at the time `began`.
@@ -160,22 +161,26 @@ class StoredShopView(Frozen):
 
 
 def installation() -> tuple[ExerciseStep, ...]:
-    """The steps that leave the shop running on node1."""
+    """Return the steps that install the lessons' web shop on all nodes, and start it in the cluster."""
     package = f"{DIRECTORY}/labctl/guest/scripts"
-    files = {f"{package}/{name}": scripts.source(name) for name in ("drill_log.py", "shop.py")}
-    files["/etc/systemd/system/shop.service"] = UNIT
-    copies = "".join(f"cat >{path} <<'END'\n{text}END\n" for path, text in files.items())
+    content_by_path = {f"{package}/{name}": scripts.source(name) for name in ("drill_log.py", "shop.py")}
+    content_by_path["/etc/systemd/system/shop.service"] = UNIT
+    write_files = "".join(f"cat >{path} <<'END'\n{text}END\n" for path, text in content_by_path.items())
     return (
-        ExerciseStep(on=(ALL,), run=f"mkdir -p {package}\n{copies}systemctl daemon-reload"),
+        ExerciseStep(on=(ALL,), run=f"mkdir -p {package}\n{write_files}systemctl daemon-reload"),
         ExerciseStep(on=("node1",), run=RESOURCES, settle=True),
     )
 
 
 def customers(seconds: float) -> Iterator[ExerciseStep]:
-    """The steps that start the customers. They end after this time, even if labctl is killed."""
+    """Yield the steps that start the shop's customers, which keep placing orders.
+
+    seconds: systemd stops the customers after this time, even if labctl is killed.
+    """
     start = f"systemd-run --quiet --collect --unit=customer --property=RuntimeMaxSec={seconds:.0f}"
     for number, (node, disk) in enumerate(CUSTOMERS.items(), start=1):
-        yield ExerciseStep(on=(node,), run=f"{start} {PROGRAM} order {{vip.web}} {disk} {number * 10**6}")
+        first_order = number * 10**6  # each customer has its own range of order numbers
+        yield ExerciseStep(on=(node,), run=f"{start} {PROGRAM} order {{vip.web}} {disk} {first_order}")
 
 
 def read(env: ExerciseEnv) -> ShopRecords:
@@ -192,21 +197,23 @@ def view_of(records: ShopRecords, began: float | None, off: Collection[str] = ()
     """Convert the records to each customer's periods of confirmed orders, lost orders and waiting.
 
     began: the time of the fault, once it is injected.
-    off: the nodes without power.
+    off: the nodes without power. A customer on such a node is not waiting.
+    All times in the result are seconds since the first order.
     """
-    opened = min((receipt.at for receipt in records.confirmed), default=records.now)
+    first_order_at = min((receipt.at for receipt in records.confirmed), default=records.now)
+    now = records.now - first_order_at
     views = []
     for node, receipts in zip(CUSTOMERS, records.receipts, strict=True):
-        periods = _periods(receipts, records.orders, opened)
-        last_answer, now = (periods[-1].end if periods else 0.0), records.now - opened
+        periods = _periods(receipts, records.orders, first_order_at)
+        last_answer = periods[-1].end if periods else 0.0
         if node not in off and now - last_answer >= ledger.OUTAGE_SECONDS:
             periods.append(ShopPeriod(state="waiting", server=None, begin=last_answer, end=now))
         views.append(
             CustomerView(node=node, is_off=node in off, confirmed=len(receipts), periods=tuple(periods))
         )
     return ShopView(
-        seconds=records.now - opened,
-        fault=None if began is None else began - opened,
+        seconds=now,
+        fault=None if began is None else began - first_order_at,
         outage=0.0 if began is None else round(records.outage(began).seconds, 1),
         confirmed=len(records.confirmed),
         lost=records.lost,
@@ -218,20 +225,20 @@ def _periods(receipts: Sequence[Receipt], orders: Collection[int], opened: float
     """Divide one customer's receipts into periods, with a waiting period for each outage.
 
     A period lasts while the same node answers with the same result.
-    orders: those on the shop's disk.
+    orders: the numbers of the orders on the shop's disk. A confirmed order that is missing there is lost.
     opened: the time of the first order, from which the periods count.
     """
     periods: list[ShopPeriod] = []
     for receipt in receipts:
-        at = receipt.at - opened
-        begin = periods[-1].end if periods else at
-        if at - begin >= ledger.OUTAGE_SECONDS:
-            periods.append(ShopPeriod(state="waiting", server=None, begin=begin, end=at))
-            begin = at
+        answered_at = receipt.at - opened
+        begin = periods[-1].end if periods else answered_at
+        if answered_at - begin >= ledger.OUTAGE_SECONDS:
+            periods.append(ShopPeriod(state="waiting", server=None, begin=begin, end=answered_at))
+            begin = answered_at
         state: Literal["confirmed", "lost"] = "confirmed" if receipt.order in orders else "lost"
         if periods and (periods[-1].state, periods[-1].server) == (state, receipt.node):
-            begin = periods.pop().begin
-        periods.append(ShopPeriod(state=state, server=receipt.node, begin=begin, end=at))
+            begin = periods.pop().begin  # extend the previous period
+        periods.append(ShopPeriod(state=state, server=receipt.node, begin=begin, end=answered_at))
     return periods
 
 

@@ -14,14 +14,18 @@ COMMAND_SECONDS: Final = 20.0
 
 
 def provide_pcs_timeouts(env: ExerciseEnv) -> None:
-    """Install the longer timeouts of pcs on the nodes that lack them. New nodes have them from the start."""
+    """In a slow lab, install longer timeouts for pcs on the nodes that lack them.
+
+    Only nodes that an older labctl has created lack them.
+    """
     if not env.is_slow:
         return
 
     def provide(name: str) -> None:
         node = env.node(name)
-        with contextlib.suppress(LabError):  # a node that is off may be the exercise
-            if not node.run(["test", "-x", PCS_SETUP], timeout=COMMAND_SECONDS, check=False).ok:
+        with contextlib.suppress(LabError):  # the exercise may have powered the node off
+            is_installed = node.run(["test", "-x", PCS_SETUP], timeout=COMMAND_SECONDS, check=False).ok
+            if not is_installed:
                 node.put(pcs_timeout_files(node.timeout_factor))
                 node.run([PCS_SETUP], timeout=COMMAND_SECONDS)
 

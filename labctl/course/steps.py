@@ -50,17 +50,17 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
     """
     try:
         for number, step in enumerate(steps):
-            if number:  # the step may fence a node that has not yet saved the files of the earlier ones
+            if number > 0:  # this step may fence a node, which would lose the earlier steps' unsaved files
                 flush_system_disks(env.engine, env.node_names)
             run_step(env, exercise, step)
     except StepFailed as error:
-        if other := proven_lab(exercise, env.lab):
-            error.fix = other.command(exercise)
+        if tested_lab := proven_lab(exercise, env.lab):
+            error.fix = tested_lab.command(exercise)
             advice = Text(
                 "The course has not been tested with {family}. The command below runs the exercise in a"
                 " second lab with {proven}; your progress counts in both.",
                 family=load_family(env.lab.family).title,
-                proven=other.family_title,
+                proven=tested_lab.family_title,
             )
         else:
             error.fix = REPORT
@@ -72,20 +72,20 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
 
 
 def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepOutput]:
-    """Run a step of the reference solution, as run_step() does.
+    """Run a step of the reference solution on all its nodes, and return their output. Raises LabError.
 
-    If it fails, either the student's changes or the nodes' family may be to blame, so its error has advice
-    for both.
+    If the step fails, either the student's changes or the nodes' family may be to blame, so the error has
+    advice for both.
     """
     try:
         return run_step(env, exercise, step)
     except StepFailed as error:
-        if other := proven_lab(exercise, env.lab):
+        if tested_lab := proven_lab(exercise, env.lab):
             advice = Text(
                 "If the solution also fails right after a reset, that is not your mistake: the course has not"
                 " been tested with {family}. Do the exercise in a second lab then: {command}",
                 family=load_family(env.lab.family).title,
-                command=other.command(exercise),
+                command=tested_lab.command(exercise),
             )
         else:
             advice = Text(
@@ -107,17 +107,18 @@ def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[S
 
 
 def _nodes_of(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> Sequence[str]:
-    """Return the nodes on which a step runs. With `running`, only those that run that resource count.
+    """Return the nodes on which a step runs.
 
-    Raises StepFailed if none does.
+    If the step's key `running` names a resource, only the nodes on which that resource is active count.
+    Raises StepFailed if there is no such node.
     """
     candidates = exercise.targets(step.on)
     if not step.running:
         return candidates
     argv = ["crm_resource", "--resource", step.running, "--locate", "--quiet"]
     located = env.node(candidates[0]).run(argv, timeout=UNLESS_SECONDS, check=False)
-    active = {name.partition(".")[0] for name in located.stdout.split()}
-    if nodes := [name for name in candidates if name in active]:
+    nodes_with_resource = {hostname.partition(".")[0] for hostname in located.stdout.split()}
+    if nodes := [name for name in candidates if name in nodes_with_resource]:
         return nodes
     message = Text(
         "An exercise step needs {resource}, which runs on none of {nodes}.",
@@ -128,7 +129,7 @@ def _nodes_of(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> Seque
 
 
 def _on_host(env: ExerciseEnv, command: str) -> StepOutput:
-    """Perform `labctl snapshot ACTION NAME`, the only command that crosscheck allows on the host."""
+    """Perform a step's command `labctl snapshot ACTION NAME`, the only kind that may run on the host."""
     *_, action, name = shlex.split(command)
     control = env.control
     if action == "delete" and name not in control.snapshots():
@@ -149,16 +150,18 @@ def _on_host(env: ExerciseEnv, command: str) -> StepOutput:
 
 
 def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str) -> StepOutput:
-    """Run a step in one node, unless its `unless` succeeds, and wait as its `until` and `settle` ask.
+    """Run a step on the node `name`, and wait for its effect. Raises StepFailed.
 
-    Raises StepFailed.
+    The step is skipped if its command `unless` succeeds. Afterwards, its command `until` is repeated until it
+    succeeds, and with `settle` the cluster must become idle.
     """
-    node, command = env.node(name), env.fill(step.run)
+    node = env.node(name)
+    command = env.fill(step.run)
     if step.unless:
         already_done = node.run(["bash", "-c", env.fill(step.unless)], timeout=UNLESS_SECONDS, check=False)
         if already_done.ok:
             return StepOutput(node=name, skipped=True, stdout="", stderr="")
-    login = AS_LOGGED_IN if exercise.needs_mirror else ()
+    login = AS_LOGGED_IN if exercise.needs_mirror else ()  # only a login shell has the proxy settings
     argv = [*login, "bash", "-e", "-o", "pipefail", "-c", command]
     result = node.run(argv, timeout=step.timeout, check=False)
     if result.ok and step.until:
@@ -169,7 +172,8 @@ def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str
             raise StepFailed(message, details=f"[root@{name}]# {command}\n# until: {condition}")
     if result.ok and step.settle:
         idle = wait_until_idle(node, timeout_factor=env.engine.timeout_factor, timeout=step.timeout)
-        result = result if idle.ok else idle
+        if not idle.ok:
+            result = idle  # it is reported below as the step's failure
     if not result.ok:
         output = (result.stderr.strip() or result.stdout.strip())[-MAX_OUTPUT:]
         message = Text("An exercise step failed on {node} (exit code {rc}).", node=name, rc=result.rc)

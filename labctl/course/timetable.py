@@ -27,13 +27,13 @@ def days(course: Catalog) -> list[ScheduledDay]:
 
     An exercise that is in no day's core is optional on the day that its id names.
     """
-    core = load(Path(__file__).with_suffix(".yaml"), RootModel[dict[str, list[str]]]).root
-    scheduled = {name for names in core.values() for name in names}
+    core_ids_by_day = load(Path(__file__).with_suffix(".yaml"), RootModel[dict[str, list[str]]]).root
+    all_core_ids = {name for names in core_ids_by_day.values() for name in names}
     timetable = [
         ScheduledDay(
             day,
-            tuple(map(course.find, core.get(day, ()))),
-            tuple(exercise for exercise in course.of_day(day) if exercise.id not in scheduled),
+            core=tuple(map(course.find, core_ids_by_day.get(day, ()))),
+            optional=tuple(exercise for exercise in course.of_day(day) if exercise.id not in all_core_ids),
         )
         for day in course.days
     ]

@@ -90,7 +90,7 @@ class ExampleFile:
     def recording(self) -> Recording | None:
         """Read the example's recorded output.
 
-        Returns None if it is missing, unreadable, or from other commands.
+        Returns None if the recording is missing or unreadable, or if the example's commands have changed.
         """
         recording = RECORDING_FILE.read(self.recording_path)
         if recording is None:
@@ -107,8 +107,8 @@ def paths_by_name(folder: Path) -> dict[str, Path]:
 
 def load(name: str, course_dir: Path | None = None) -> ExampleFile:
     """The example in a teacher's directory, or else the built-in one of this name. Raises BadFile."""
-    added = _find(name, course_dir) if course_dir else None
-    if example := added or _built_in(name):
+    teachers_example = _find(name, course_dir) if course_dir else None
+    if example := teachers_example or _built_in(name):
         return example
     raise BadFile(
         Text("There is no worked example {name!r}.", name=name),
@@ -123,10 +123,11 @@ def _built_in(name: str) -> ExampleFile | None:
 
 
 def _find(name: str, folder: Path) -> ExampleFile | None:
+    """Read the example with this name below a directory; None if there is none. Raises BadFile."""
     path = paths_by_name(folder).get(name)
     if path is None:
         return None
-    example, _, mistakes = read_file(path, folder, None)
+    example, _, mistakes = read_file(path, folder, variables=None)
     if example is None or mistakes:
         raise catalog.bad_course(mistakes)
     return ExampleFile(path, example)
@@ -153,13 +154,15 @@ def _problems(example: WorkedExample, variables: Collection[str] | None) -> Iter
     for key in ("prepare", "steps", "failure"):
         steps += [((key, number), step) for number, step in enumerate(getattr(example, key))]
     for where, step in steps:
-        allowed = crosscheck.HOST_COMMANDS if where[0] == "prepare" else HOST_COMMANDS
+        # The steps that the reader sees may also list the snapshots, which HOST_COMMANDS adds.
+        is_preparation = where[0] == "prepare"
+        allowed = crosscheck.HOST_COMMANDS if is_preparation else HOST_COMMANDS
         yield from crosscheck.host_step(where, step, allowed)
         yield from crosscheck.step_nodes(where, step, example.nodes)
     if variables is not None:
         known = frozenset(variables)
-        for where, words in _texts_with_variables(example, steps):
-            yield from ((where, "variable", problem) for problem in unknown_variables(words, known))
+        for where, text in _texts_with_variables(example, steps):
+            yield from ((where, "variable", problem) for problem in unknown_variables(text, known))
 
 
 def _texts_with_variables(
@@ -168,7 +171,7 @@ def _texts_with_variables(
     """Every text in which variables are filled, with its key path."""
     yield ("intro",), f"{example.intro.en} {example.intro.ko}"
     for where, step in steps:
-        for key, value in step:
+        for key, value in step:  # a pydantic model iterates over its fields
             if isinstance(value, Bilingual):
                 yield (*where, key), f"{value.en} {value.ko}"
             elif isinstance(value, str):

@@ -15,85 +15,94 @@ from labctl.course.files.check_types import (
 )
 from labctl.diagnose.checks.cluster import best, trouble, views
 from labctl.pacemaker.corosync_status import Corosync
+from labctl.pacemaker.status import ClusterView
 
 
 @from_lab_facts
 def membership(observed: ExerciseFacts, check: ClusterCheck) -> list[str]:
     """Report how the cluster differs from a healthy one with exactly the expected members."""
     problems = list(_membership_problems(observed, check))
-    return [check.found.text] if problems and check.found else problems
+    custom_message = check.found  # the exercise's author may replace the problems by one message
+    return [custom_message.text] if problems and custom_message else problems
 
 
 def _membership_problems(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
     """Yield each difference from a healthy cluster, as seen by the member with the best view of it."""
     for name in check.members:
-        if why := silent(observed, name):
-            yield why
-    seen = {name: view for name, view in views(observed.lab, observed.facts).items() if name in check.members}
-    view = best(observed.lab, seen)
-    if view is None:
+        if no_answer := silent(observed, name):
+            yield no_answer
+    all_views = views(observed.lab, observed.facts)
+    member_views = {name: view for name, view in all_views.items() if name in check.members}
+    best_view = best(observed.lab, member_views)
+    if best_view is None:
         yield no_cluster(check.members)
         return
     yield from _name_problems(observed, check)
-    if not view.quorate:
+    if not best_view.quorate:
         yield Text("the cluster has no quorum")
-    if not view.dc:
+    if not best_view.dc:
         yield Text("no DC is elected")
-    dcs = sorted({view.dc for view in seen.values() if view.dc})
+    dcs = sorted({view.dc for view in member_views.values() if view.dc})
     if len(dcs) > 1:
         yield Text("the nodes report different DCs: {names}", names=", ".join(dcs))
-    known = {node.name: node for node in view.nodes}
-    wanted = [observed.lab.node(name).hostname for name in check.members]
-    for name in wanted:
-        node = known.pop(name, None)
-        if node is None and short(name) in known:
-            del known[short(name)]
+    yield from _node_problems(observed, check, best_view)
+
+
+def _node_problems(observed: ExerciseFacts, check: ClusterCheck, view: ClusterView) -> Iterator[str]:
+    """Report each expected member that is missing from the cluster or not online, and each extra member."""
+    unmatched = {node.name: node for node in view.nodes}
+    expected_hostnames = [observed.lab.node(name).hostname for name in check.members]
+    for hostname in expected_hostnames:
+        node = unmatched.pop(hostname, None)
+        if node is None and short(hostname) in unmatched:
+            del unmatched[short(hostname)]
             yield Text(
                 "{short} is in the cluster under its short name instead of {name}",
-                name=name,
-                short=short(name),
+                name=hostname,
+                short=short(hostname),
             )
         elif node is None:
-            yield Text("{name} is not in the cluster", name=name)
-        elif state := trouble(node):
-            ended = not node.online and _is_pacemaker_stopped(observed, name)
-            yield (
-                Text(
+            yield Text("{name} is not in the cluster", name=hostname)
+        elif abnormal_state := trouble(node):
+            if not node.online and _is_pacemaker_stopped(observed, hostname):
+                yield Text(
                     "the cluster is not started on {name} (`systemctl status pacemaker` there shows more)",
-                    name=name,
+                    name=hostname,
                 )
-                if ended
-                else Text("{name} is {found}, not online", name=name, found=state)
-            )
-    for name in known:
+            else:
+                yield Text("{name} is {found}, not online", name=hostname, found=abnormal_state)
+    for name in unmatched:
         yield Text("{name} is an extra member of the cluster", name=name)
 
 
 @from_lab_facts
 def quorum(observed: ExerciseFacts, check: QuorumCheck) -> Iterator[str]:
-    """Report unless exactly one partition has quorum. A node without a running corosync has none."""
+    """Report a problem unless exactly one partition has quorum, and has the size that the check requires."""
     daemons = _corosyncs(observed, observed.targets(check))
-    groups = {frozenset(corosync.members.values()) for corosync in daemons if corosync.quorate}
-    if not groups:
+    quorate_partitions = {frozenset(corosync.members.values()) for corosync in daemons if corosync.quorate}
+    if not quorate_partitions:
         yield Text("no node has quorum")
-    elif len(groups) > 1:
-        parts = sorted(" ".join(sorted(map(short, group))) for group in groups)
-        yield Text("several partitions have quorum: {groups}", groups=", ".join(parts))
-    elif check.members is not None and len(found := next(iter(groups))) != check.members:
-        words = {"right": check.members, "found": len(found)}
-        yield Text("the quorate partition has {found} nodes, not {right}", **words)
+    elif len(quorate_partitions) > 1:
+        listed = sorted(" ".join(sorted(map(short, members))) for members in quorate_partitions)
+        yield Text("several partitions have quorum: {groups}", groups=", ".join(listed))
+    else:
+        (partition,) = quorate_partitions
+        required_size = check.members
+        if required_size is not None and len(partition) != required_size:
+            words = {"right": required_size, "found": len(partition)}
+            yield Text("the quorate partition has {found} nodes, not {right}", **words)
 
 
 @from_lab_facts
 def fencing(observed: ExerciseFacts, check: FencingCheck) -> Iterator[str]:
     """Report unsafe cluster options. Every node's view counts, because there may be several clusters."""
     nodes = observed.targets(check)
-    seen = [view for name, view in views(observed.lab, observed.facts).items() if name in nodes]
-    if not seen:
+    node_views = [view for name, view in views(observed.lab, observed.facts).items() if name in nodes]
+    if not node_views:
         yield no_cluster(nodes)
-    if not check.allow_disabled and not all(view.stonith for view in seen):
+    if not check.allow_disabled and not all(view.stonith for view in node_views):
         yield FENCING_DISABLED
-    if any(view.no_quorum == "ignore" for view in seen):
+    if any(view.no_quorum == "ignore" for view in node_views):
         yield QUORUM_IGNORED
 
 

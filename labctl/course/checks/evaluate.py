@@ -18,15 +18,20 @@ from labctl.course.files.roles import with_variables
 
 
 def evaluator_of(check_type: type[BaseCheck]) -> Evaluator[Any]:
-    """Import the evaluator that a check type names. Raises TypeError if it has none of its own."""
+    """Import the evaluator that a check type names in its attribute `evaluator`, as "MODULE.FUNCTION".
+
+    Raises TypeError if the type names none, or if that function is no evaluator for this type.
+    """
     type_name = check_type.__name__
-    if "evaluator" not in vars(check_type):
+    if "evaluator" not in vars(check_type):  # an inherited one does not count
         raise TypeError(f"{type_name} does not name its evaluator")
     module, _, function = check_type.evaluator.rpartition(".")
     evaluator = getattr(importlib.import_module(f"{__package__}.{module}"), function, None)
     if not isinstance(evaluator, Evaluator):
         raise TypeError(f"{check_type.evaluator} is missing, or has no decorator of checks/evaluator.py")
-    if {type_name, check_type}.isdisjoint(evaluator.function.__annotations__.values()):
+    # An annotation is the class itself, or its name if the module postpones the evaluation of annotations.
+    annotated_types = list(evaluator.function.__annotations__.values())
+    if check_type not in annotated_types and type_name not in annotated_types:
         raise TypeError(f"{check_type.evaluator} has no parameter of the type {type_name}")
     return evaluator
 

@@ -36,7 +36,10 @@ class Evaluator(Generic[AnyCheck]):
 def from_node_facts(
     find_problems: Callable[[ExerciseFacts, AnyCheck, NodeSpec, NodeFacts], Iterable[str]],
 ) -> Evaluator[AnyCheck]:
-    """Judge each of the check's nodes by the problems in its facts. A node that does not answer fails."""
+    """Make an evaluator from a function that finds the problems in one node's facts.
+
+    The evaluator returns a result for each of the check's nodes. A node that has not answered fails.
+    """
 
     def results(_env: ExerciseEnv, observed: ExerciseFacts, check: AnyCheck) -> list[PointResult]:
         by_node = []
@@ -45,7 +48,7 @@ def from_node_facts(
             if isinstance(facts, NodeFacts):
                 problems = list(find_problems(observed, check, observed.lab.node(name), facts))
             else:
-                problems = [silent(observed, name)]
+                problems = [silent(observed, name)]  # says that the node does not answer, and why
             by_node.append(result(observed, check, name, problems))
         return by_node
 
@@ -53,7 +56,7 @@ def from_node_facts(
 
 
 def from_lab_facts(find_problems: Callable[[ExerciseFacts, AnyCheck], Iterable[str]]) -> Evaluator[AnyCheck]:
-    """Judge the lab as a whole by the problems in the facts of its nodes."""
+    """Make an evaluator with a single result from a function that finds problems in all nodes' facts."""
 
     def results(_env: ExerciseEnv, observed: ExerciseFacts, check: AnyCheck) -> list[PointResult]:
         return [result(observed, check, None, list(find_problems(observed, check)))]
@@ -64,7 +67,7 @@ def from_lab_facts(find_problems: Callable[[ExerciseFacts, AnyCheck], Iterable[s
 def by_query(
     query: Callable[[ExerciseEnv, ExerciseFacts, AnyCheck], list[PointResult]],
 ) -> Evaluator[AnyCheck]:
-    """Judge by a function that asks the lab, without changing it, and builds the results itself."""
+    """Make an evaluator from a function that queries the lab, without changing it, and builds the results."""
     return Evaluator(query, query)
 
 

@@ -19,7 +19,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import EventPattern, EventsCheck
 from labctl.diagnose.checks.timeline import sentence
 
-SIMILAR = 2  # how many events of the missing kind a failure names
+MAX_SIMILAR = 2  # how many events of the missing kind a failure names
 Resolver = Callable[[str], frozenset[str]]  # from an exercise's name of a resource to the ids in the journal
 
 
@@ -34,7 +34,8 @@ def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> 
     programs = frozenset(event.program for event in (*check.happened, *check.never) if event.program)
     journals: dict[str, list[str]] = {}
 
-    def read(name: str) -> str:
+    def read_journal(name: str) -> str:
+        """Add a node's lines to `journals`. Returns why they cannot be read, or "" on success."""
         if reason := silent(observed, name):
             return reason
         try:
@@ -45,31 +46,39 @@ def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> 
             return unanswered(name, error)
         return ""
 
-    unread = list(filter(None, in_parallel(read, observed.targets(check))))
+    read_errors = list(filter(None, in_parallel(read_journal, observed.targets(check))))
     records = journal.records(journals, {name: _node_names(observed, name) for name in journals}, programs)
-    found = list(differences(records, check.happened, check.never, _resolver(env, observed, check)))
-    if found and check.found is not None:
-        found = [check.found.text]
-    # The other journals can prove that something happened, but not that it did not.
-    return [*unread, *found] if found or check.never else []
+    mismatches = list(differences(records, check.happened, check.never, _resolver(env, observed, check)))
+    if not mismatches and not check.never:
+        # The readable journals have all required events. An unread one could only hide a forbidden event.
+        return []
+    custom_message = check.found
+    if mismatches and custom_message is not None:
+        mismatches = [custom_message.text]
+    return [*read_errors, *mismatches]
 
 
 def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
-    """Return the nodes' names by corosync's node id, which is all that its log has.
+    """Map corosync's node ids to hostnames, for reading the log of `node`, in which corosync has only ids.
 
-    The node's own corosync.conf counts first. The lab supplies the names of nodes that were removed from it.
+    The node's corosync.conf takes precedence. The lab's description adds nodes that were removed from it.
     """
     facts = observed.answered.get(node)
     nodelist = facts.corosync.nodelist if facts and facts.corosync else {}
-    configured = {number: name for number, (name, _) in nodelist.items()}
-    return {node.node_id or node.index: node.hostname for node in observed.lab.nodes} | configured
+    from_corosync = {node_id: hostname for node_id, (hostname, _) in nodelist.items()}
+    from_lab = {spec.node_id or spec.index: spec.hostname for spec in observed.lab.nodes}
+    return from_lab | from_corosync
 
 
 def _resolver(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> Resolver:
-    """Return a function that looks up the check's resource names in the live CIB."""
+    """Return a function that maps a resource's name in the check to the ids of its primitives.
+
+    The name is looked up in the live CIB. If it is not found there, it is assumed to be an id.
+    """
     members = cluster_nodes(observed, check)
-    cib = ET.Element("cib")  # without a cluster, a name can only be an id
-    if members and any(pattern.resource or pattern.running for pattern in (*check.happened, *check.never)):
+    names_resources = any(pattern.resource or pattern.running for pattern in (*check.happened, *check.never))
+    cib = ET.Element("cib")  # it stays empty if the live one is not needed, or cannot be read
+    if members and names_resources:
         with contextlib.suppress(LabError):
             cib = observed.cib(env.node(members[0]))
     return lambda name: primitives_of(cib, name) or frozenset({name})
@@ -81,22 +90,31 @@ def differences(
     never: Sequence[EventPattern],
     resolve: Resolver,
 ) -> Iterator[str]:
-    """Report the first missing event of `happened`, or else each event of `never` that has occurred."""
+    """Report the first required event that is missing, or else each forbidden event that has occurred.
+
+    records: the journals' events, oldest first.
+    happened: the patterns of the required events, in their required order.
+    never: the patterns of the forbidden events.
+    resolve: maps a resource's name in a pattern to its ids in the journals.
+    """
     position = 0  # each event must come after the one that has matched the pattern before it
     for number, pattern in enumerate(happened):
         later = range(position, len(records))
         index = next((index for index in later if _fits(records[index], pattern, resolve)), None)
         if index is None:
-            yield _missing(records[position:], pattern, happened[number - 1] if number else None, resolve)
+            previous = happened[number - 1] if number > 0 else None
+            yield _missing(records[position:], pattern, previous, resolve)
             return
         position = index + 1
     # Search backwards for the latest occurrence of the whole sequence. Forbidden events count only from its
     # beginning, so that a learner can try again.
-    since = len(records) if happened else 0
+    sequence_start = len(records) if happened else 0
     for pattern in reversed(happened):
-        since = max(index for index in range(since) if _fits(records[index], pattern, resolve))
+        sequence_start = max(
+            index for index in range(sequence_start) if _fits(records[index], pattern, resolve)
+        )
     for pattern in never:
-        if forbidden := [record for record in records[since:] if _fits(record, pattern, resolve)]:
+        if forbidden := [record for record in records[sequence_start:] if _fits(record, pattern, resolve)]:
             yield _sentence(forbidden[0])
 
 
@@ -125,19 +143,21 @@ def _missing(
 ) -> str:
     """Say that an event is missing, and name the latest similar ones, such as a start on another node.
 
-    records: the events after the one that has matched `previous`, the pattern before this one.
+    pattern: describes the missing event.
+    previous: the pattern of the event that had to precede it, if any.
+    records: the events since that preceding one.
     """
     text = (
         Text("no {event} after the {previous}", event=_noun(pattern), previous=_noun(previous))
         if previous
         else Text("no {event} since the exercise started", event=_noun(pattern))
     )
-    similar = [
-        record for record in records if pattern.event != "logged" and _same_kind(record, pattern, resolve)
-    ]
+    if pattern.event == "logged":  # the program's other messages would explain nothing
+        return text
+    similar = [record for record in records if _same_kind(record, pattern, resolve)]
     if not similar:
         return text
-    sentences = Joined(", ", dict.fromkeys(map(_sentence, similar[-SIMILAR:])))
+    sentences = Joined(", ", dict.fromkeys(map(_sentence, similar[-MAX_SIMILAR:])))
     return Text("{missing} (only: {events})", missing=text, events=sentences)
 
 

@@ -61,7 +61,9 @@ class ExerciseFacts:
 
     def targets(self, check: BaseCheck) -> tuple[str, ...]:
         """Return the nodes on which a check is evaluated."""
-        return self.nodes if check.on in (None, ("all",)) else check.on or ()
+        if check.on is None or check.on == ("all",):
+            return self.nodes
+        return check.on
 
 
 @dataclass(frozen=True)
@@ -89,16 +91,18 @@ def result(
 ) -> PointResult:
     """Build a check's result, which has passed if there are no problems.
 
-    node: None for a result of the whole lab.  is_symptom: see PointResult.
+    node: None for a result of the whole lab.
+    is_symptom: the failure may only be the consequence of a resource that is down.
     """
-    point = check.point.text
+    point = check.point.text  # the expected state, in words
     if not problems:
         return PointResult(check.id, node, CheckStatus.PASSED, point, expected=point, task=check.task)
-    look = check.look.replace("{node}", node or observed.targets(check)[0])
-    hint = for_lab(observed.lab.name, "labctl up" if _is_off(observed, node) else look)
+    # The hint is a command: the check's own, which shows more, or the one that powers the node on.
+    look_command = check.look.replace("{node}", node or observed.targets(check)[0])
+    hint = for_lab(observed.lab.name, "labctl up" if _is_off(observed, node) else look_command)
     shown = problems[:MAX_PROBLEMS]
-    if more := len(problems) - len(shown):
-        shown.append(Text("and {count} more", count=more))
+    if omitted := len(problems) - len(shown):
+        shown.append(Text("and {count} more", count=omitted))
     return PointResult(
         check.id,
         node,

@@ -18,19 +18,25 @@ def reports(failures: Sequence[PointResult]) -> list[str]:
 
 
 def merged(failures: Sequence[PointResult]) -> list[str]:
-    """Return each of the check's own findings once, after the nodes to which it applies."""
-    nodes: dict[str, list[str]] = {}
+    """Merge one check's failures on several nodes: each finding once, prefixed with the nodes that have it.
+
+    Findings that quote the cluster or a log (`reports`) are left out, because they name their nodes already.
+    """
+    nodes_by_finding: dict[str, list[str]] = {}
     for failure in failures:
         for finding in failure.found:
             if finding not in failure.reports:
-                nodes.setdefault(finding, []).extend(filter(None, [failure.node]))
+                affected = nodes_by_finding.setdefault(finding, [])
+                if failure.node:  # a result of the whole lab has no node
+                    affected.append(failure.node)
     return [
         Joined(": ", [", ".join(names), finding]) if _needs_prefix(finding, names) else finding
-        for finding, names in nodes.items()
+        for finding, names in nodes_by_finding.items()
     ]
 
 
 def _needs_prefix(finding: str, nodes: Sequence[str]) -> bool:
+    """Whether the nodes must be named before a finding, because the finding does not begin with its node."""
     if not nodes or NAMES_ITS_NODE.match(finding):
         return False
     return len(nodes) > 1 or not finding.startswith((f"{nodes[0]} ", f"{nodes[0]}:"))

@@ -23,25 +23,29 @@ def fingerprint(facts: Facts) -> Fingerprint:
     }
 
 
-def _of_node(fact: NodeFacts) -> dict[str, Any]:
+def _of_node(facts: NodeFacts) -> dict[str, Any]:
     """Return one node's fingerprint. Its lists are sorted, so that two fingerprints can be compared."""
-    view, corosync = fact.cluster, fact.corosync
+    view, corosync = facts.cluster, facts.corosync
     return {
-        "hostname": fact.hostname,
-        **{f"unit {name}": _unit(fact, name, unit) for name, unit in sorted(fact.units.items())},
-        "failed": sorted(fact.failed_units),
-        "legs": {name: (nic.up, sorted(nic.addresses)) for name, nic in sorted(fact.nics.items())},
-        "gateway": fact.gateway,
-        "names": {name: list(found) for name, found in sorted(fact.names.items())},
-        "sources": sorted(source.address for source in fact.sources),
-        "mounts": sorted(point for point in fact.mounts if not point.startswith(("/proc", "/sys", "/run"))),
+        "hostname": facts.hostname,
+        **{f"unit {name}": _unit(facts, name, unit) for name, unit in sorted(facts.units.items())},
+        "failed": sorted(facts.failed_units),
+        "legs": {name: (nic.up, sorted(nic.addresses)) for name, nic in sorted(facts.nics.items())},
+        "gateway": facts.gateway,
+        "names": {name: list(resolved) for name, resolved in sorted(facts.names.items())},
+        "sources": sorted(source.address for source in facts.sources),
+        "mounts": sorted(
+            mount_point
+            for mount_point in facts.mounts
+            if not mount_point.startswith(("/proc", "/sys", "/run"))
+        ),
         # A container sees every loop device of the host, other labs' as well.
-        "blocks": {name: size for name, size in sorted(fact.blocks.items()) if not name.startswith("loop")},
-        "corosync_conf": fact.corosync_conf,
+        "blocks": {name: size for name, size in sorted(facts.blocks.items()) if not name.startswith("loop")},
+        "corosync_conf": facts.corosync_conf,
         "nodelist": sorted(name for name, _ in corosync.nodelist.values()) if corosync else [],
         "online": sorted(view.online) if view else [],
         "resources": sorted(resource.id for resource in view.resources) if view else [],
-        "pcs_hosts": list(fact.pcs_hosts or ()),
+        "pcs_hosts": list(facts.pcs_hosts or ()),
     }
 
 
@@ -50,8 +54,9 @@ def _unit(fact: NodeFacts, name: str, unit: Unit) -> str:
 
     A unit that starts late counts as active while it is starting, so that callers need not wait for it.
     """
-    coming = f"{name}.service" in LATE_UNITS.intersection(fact.jobs)
-    return f"{'active' if coming else unit.active}, {unit.enabled}"
+    service = f"{name}.service"
+    is_about_to_start = service in LATE_UNITS and service in fact.jobs
+    return f"{'active' if is_about_to_start else unit.active}, {unit.enabled}"
 
 
 def differences(before: Fingerprint, after: Fingerprint) -> list[str]:
@@ -68,5 +73,6 @@ def digest(facts: Facts) -> str:
     """Return a hash of the fingerprint and the CIB, or "" if a node does not respond."""
     if not facts or not all(isinstance(fact, NodeFacts) for fact in facts.values()):
         return ""
-    whole = [fingerprint(facts), sorted({fact.cib for fact in facts.values() if isinstance(fact, NodeFacts)})]
-    return hashlib.sha256(json.dumps(whole, sort_keys=True).encode()).hexdigest()
+    cibs = sorted({fact.cib for fact in facts.values() if isinstance(fact, NodeFacts)})
+    content = [fingerprint(facts), cibs]
+    return hashlib.sha256(json.dumps(content, sort_keys=True).encode()).hexdigest()

@@ -55,9 +55,10 @@ ASSUMED: Final = (Guarantee("fencing"), Guarantee("quorum"))
 
 
 def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
-    """Store which guarantees hold at the exercise's start, for side_effects(). Raises LabError.
+    """Store the guarantees that hold at the exercise's start, such as "web runs" or "node1 can be fenced".
 
-    It first waits for the resources, which may still be starting after a restore.
+    The closing check, side_effects(), later reports those that were lost. This function first waits for the
+    resources, which may still be starting after a restore. Raises LabError.
     """
     if not exercise.has_closing_check:
         return
@@ -73,19 +74,24 @@ def side_effects(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) 
 
 
 def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> list[str]:
-    """Compare the guarantees of the exercise's start with the lab as it is now."""
+    """Report the guarantees, such as "web runs", that held at the exercise's start and no longer do."""
+    # An attempt that an older labctl has started has no recorded guarantees.
     before = attempt_notes.load(lab_paths(env.lab.name)).guarantees or ASSUMED
-    members = [held.name for held in before if held.aspect == "online" and _counts(held, check)]
-    if members and not views(observed.lab, observed.facts):
-        return [no_cluster(members)]
+    were_online = [held.name for held in before if held.aspect == "online" and _is_judged(held, check)]
+    is_any_cluster_running = bool(views(observed.lab, observed.facts))
+    if were_online and not is_any_cluster_running:
+        return [no_cluster(were_online)]
     try:
-        return losses(before, observed.guarantees.get(None, lambda: assess(env, observed)), check)
+        # Several checks share one assessment, which is cached under the key None.
+        now = observed.guarantees.get(None, lambda: assess(env, observed))
+        return losses(before, now, check)
     except LabError as error:
         return [Text("the nodes cannot be examined: {found}", found=error.message)]
 
 
 def has_stranded_resource(observed: ExerciseFacts) -> bool:
     """Whether side_effects() has found a resource without another node to move to."""
+    # This reads the assessment that side_effects() has cached under the key None. Without one, it is empty.
     assessed = observed.guarantees.get(None, dict)
     return any(problem for guarantee, problem in assessed.items() if guarantee.aspect == "movable")
 
@@ -94,42 +100,56 @@ def losses(before: Collection[Guarantee], now: Mapping[Guarantee, str], check: I
     """Return a finding for each node or resource that has lost a guarantee.
 
     Only its first loss in the order of ASPECTS is reported, because the later ones often follow from it.
-    before: the guarantees that held at the start.  now: the result of assess().
+    before: the guarantees that held at the start.
+    now: the guarantees that apply now, each with its problem, or "" if it holds.
     """
+    # A strict check also requires the aspects in STRICT if they did not hold at the start.
     lost = {
         guarantee: problem
         for guarantee, problem in now.items()
         if problem and (guarantee in before or (check.strict and guarantee.aspect in STRICT))
     }
+    # The aspects in GONE are also lost by no longer being listed, e.g. "running" for a stopped resource.
     for guarantee in before:
-        is_consequence = guarantee.aspect in OF_RUNNING and Guarantee("running", guarantee.name) not in now
-        if guarantee not in now and guarantee.aspect in GONE and not is_consequence:
+        has_stopped = Guarantee("running", guarantee.name) not in now
+        follows_from_stop = guarantee.aspect in OF_RUNNING and has_stopped
+        if guarantee not in now and guarantee.aspect in GONE and not follows_from_stop:
             lost[guarantee] = GONE[guarantee.aspect].with_values(name=guarantee.name, other=guarantee.other)
-    first: dict[str, str] = {}
+    first_loss_by_subject: dict[str, str] = {}
     for guarantee in sorted(lost, key=lambda loss: (ASPECTS.index(loss.aspect), loss)):
-        if _counts(guarantee, check):
-            first.setdefault(guarantee.name or guarantee.aspect, lost[guarantee])
-    return list(first.values())
+        if _is_judged(guarantee, check):
+            subject = guarantee.name or guarantee.aspect  # a guarantee of the whole cluster has no name
+            first_loss_by_subject.setdefault(subject, lost[guarantee])
+    return list(first_loss_by_subject.values())
 
 
-def _counts(guarantee: Guarantee, check: IntactCheck) -> bool:
+def _is_judged(guarantee: Guarantee, check: IntactCheck) -> bool:
     """Whether the check's keys `ignore` and `only` leave this guarantee to be judged."""
-    words = {*guarantee, f"{guarantee.aspect} {guarantee.name}"}
-    return words.isdisjoint(check.ignore) and not (check.only and words.isdisjoint(check.only))
+    # Both keys may name a guarantee by its aspect, by a node or resource, or as "ASPECT NAME".
+    names = {guarantee.aspect, guarantee.name, guarantee.other, f"{guarantee.aspect} {guarantee.name}"}
+    is_ignored = not names.isdisjoint(check.ignore)
+    is_selected = not check.only or not names.isdisjoint(check.only)
+    return is_selected and not is_ignored
 
 
 def assess(env: ExerciseEnv, observed: ExerciseFacts) -> dict[Guarantee, str]:
     """Return each guarantee that applies to the lab, with its problem or "". Raises LabError."""
-    # Two clusters may use one name. A problem in either counts.
-    return dict(sorted(_assessments(env, observed), key=lambda assessment: bool(assessment[1])))
+    # A guarantee occurs twice if two clusters use the same name. A problem in either one counts, so those
+    # with a problem are sorted last, where they overwrite the others in the dict.
+    problems_last = sorted(_assessments(env, observed), key=lambda assessment: bool(assessment[1]))
+    return dict(problems_last)
 
 
 def _assessments(env: ExerciseEnv, observed: ExerciseFacts) -> Iterator[Assessment]:
-    """Assess the machines, and then each cluster. A guarantee may occur more than once."""
-    clusters = [roster for roster in rosters(observed.lab, observed.facts) if roster.reference]
+    """Yield each guarantee of the machines, and then of each running cluster, with its problem or "".
+
+    A guarantee may occur more than once.
+    """
+    # A roster describes one cluster. Its `reference` is the node to ask, or None if Pacemaker runs on none.
+    running_rosters = [roster for roster in rosters(observed.lab, observed.facts) if roster.reference]
     yield from nodes.of_machines(observed)
-    yield from files.of_files(env, observed, clusters)
-    for roster in clusters:
+    yield from files.of_files(env, observed, running_rosters)
+    for roster in running_rosters:
         yield from nodes.of_members(observed, roster)
         yield from fencing.of_fencing(observed, roster)
         if roster.reference and roster.view:

@@ -12,7 +12,6 @@ import logging
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from itertools import starmap
 
 from labctl.base.errors import LabError
 from labctl.base.host_names import short
@@ -72,20 +71,21 @@ def mark_start(env: ExerciseEnv, exercise: Exercise) -> None:
 
 @contextlib.contextmanager
 def excluded(env: ExerciseEnv, exercise: Exercise) -> Iterator[None]:
-    """Exclude the events of the block from later gradings, so that a proof does not count as the learner."""
+    """Keep later gradings from taking the events during the block, e.g. a proof's, for the learner's."""
     began = _now(env, exercise) if _needs_events(exercise) else ""
     try:
         yield
     finally:
-        if began:
+        if began:  # empty if no check reads events, or if no node has told the time
             _exclude_since(env, exercise, began)
 
 
 def exclude_boot(env: ExerciseEnv, exercise: Exercise) -> None:
     """Exclude the events since labctl powered the lab on. Raises LabError."""
     if _needs_events(exercise):
-        boots = in_parallel(lambda name: env.node(name).run(BOOT_TIME, timeout=SECONDS), exercise.nodes)
-        _exclude_since(env, exercise, str(min(float(boot.stdout) for boot in boots)))
+        answers = in_parallel(lambda name: env.node(name).run(BOOT_TIME, timeout=SECONDS), exercise.nodes)
+        earliest_boot = min(float(answer.stdout) for answer in answers)
+        _exclude_since(env, exercise, str(earliest_boot))
 
 
 def _exclude_since(env: ExerciseEnv, exercise: Exercise, began: str) -> None:
@@ -106,7 +106,10 @@ def _now(env: ExerciseEnv, exercise: Exercise) -> str:
 
 
 def _write(env: ExerciseEnv, exercise: Exercise, line: str, *, script: str = WRITE) -> None:
-    """Write a line to the journal of each of the exercise's nodes that responds."""
+    """Write a line to the journal of each of the exercise's nodes that responds.
+
+    script: the shell code that writes it, which gets the line as $0.
+    """
 
     def write(name: str) -> None:
         try:
@@ -118,10 +121,11 @@ def _write(env: ExerciseEnv, exercise: Exercise, line: str, *, script: str = WRI
 
 
 def lines_of(env: ExerciseEnv, node: str, programs: Collection[str]) -> list[str]:
-    """Return a node's journal lines with cluster events, and all of these programs. Raises LabError."""
-    wanted = (TAG, *programs)
-    markers = "\n".join([*EVENT_MARKERS, *PLACEMENT_MARKERS, *(f" {name}[" for name in wanted)])
-    argv = ["bash", "-c", FILTERED, markers, *JOURNAL, *(f"--identifier={name}" for name in wanted)]
+    """Return a node's journal lines: cluster events, and all from labctl or `programs`. Raises LabError."""
+    identifiers = (TAG, *programs)
+    # FILTERED runs the journal command, and keeps the lines that contain one of the markers.
+    markers = "\n".join([*EVENT_MARKERS, *PLACEMENT_MARKERS, *(f" {name}[" for name in identifiers)])
+    argv = ["bash", "-c", FILTERED, markers, *JOURNAL, *(f"--identifier={name}" for name in identifiers)]
     return env.node(node).run(argv, timeout=SECONDS).stdout.splitlines()
 
 
@@ -144,42 +148,51 @@ def records(
             *read_placements(lines),
         )
     ]
+    # labctl's own lines mark the exercise's start, and the end of each period of proofs.
     marks = [event for event, _ in reports if (event.kind, event.about) == ("logged", TAG)]
     start = max((mark.at for mark in marks if STARTED.fullmatch(mark.reason)), default=0.0)
-    tests = [(float(since[1]), mark.at) for mark in marks if (since := TESTED.fullmatch(mark.reason))]
-    return [
-        record
-        for record in _with_running(starmap(_record, merged(reports)))
-        if record.event.at > start and not any(begin <= record.event.at <= end for begin, end in tests)
-    ]
+    proof_periods = [(float(match[1]), mark.at) for mark in marks if (match := TESTED.fullmatch(mark.reason))]
+
+    def counts(at: float) -> bool:
+        return at > start and not any(begin <= at <= end for begin, end in proof_periods)
+
+    # Several nodes may log the same event. merged() keeps its first report, and sorts by time.
+    all_records = (_record(event, reporter) for event, reporter in merged(reports))
+    return [record for record in _with_running(all_records) if counts(record.event.at)]
 
 
 def _record(event: LogEvent, reporter: str) -> ExerciseEvent:
-    """Find the node that an event is about. reporter: the node whose journal has it."""
+    """Pair an event with the lab's name of the node that it is about. reporter: the node that logged it."""
     if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
         return ExerciseEvent(replace(event, about=reporter), reporter)
-    return ExerciseEvent(event, short(event.about if event.kind in OF_NODES else event.node))
+    # An event of a node, such as a fencing, has that node in `about`. Otherwise, `about` is not a node.
+    hostname = event.about if event.kind in OF_NODES else event.node
+    return ExerciseEvent(event, short(hostname))
 
 
 def _with_running(ordered: Iterable[ExerciseEvent]) -> Iterator[ExerciseEvent]:
     """Add to each event the resources that were running on its node at that moment.
 
-    They are tracked through the events. Those that serve only this tracking are not yielded.
+    The running resources are worked out from the earlier events. Four kinds of events serve only that
+    purpose, and are not yielded: "active" and "inactive" (a probe's result), "leaves" (the scheduler plans
+    to stop or move a resource) and "to-fence".
     """
-    running: dict[str, set[str]] = {}  # by node
-    unclean: set[str] = set()  # the nodes that are about to be fenced
+    running_by_node: dict[str, set[str]] = {}
+    about_to_be_fenced: set[str] = set()
     for record in ordered:
         kind, resource = record.event.kind, record.event.about
-        here = running.setdefault(record.node, set())
+        running_here = running_by_node.setdefault(record.node, set())
         if kind not in ("active", "inactive", "leaves", "to-fence"):
-            yield replace(record, running=frozenset(here))
-        # A virtual machine that loses power also loses its last lines, so the scheduler's view counts, too.
-        if kind in ("started", "active") or (kind == "leaves" and record.node in unclean):
-            here.add(resource)
+            yield replace(record, running=frozenset(running_here))
+        # A machine that loses power may lose the line about a resource's start. But if the scheduler plans
+        # to take a resource off a node that is about to be fenced, the resource was running there.
+        ran_on_lost_node = kind == "leaves" and record.node in about_to_be_fenced
+        if kind in ("started", "active") or ran_on_lost_node:
+            running_here.add(resource)
         elif kind in ("stopped", "inactive"):
-            here.discard(resource)
+            running_here.discard(resource)
         elif kind == "to-fence":
-            unclean.add(record.node)
+            about_to_be_fenced.add(record.node)
         elif kind == "fenced":
-            unclean.discard(record.node)
-            here.clear()
+            about_to_be_fenced.discard(record.node)
+            running_here.clear()

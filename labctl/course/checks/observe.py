@@ -16,9 +16,10 @@ PROBE_SECONDS = 15.0
 
 
 def observe(env: ExerciseEnv, exercise: Exercise, *, fresh: bool = True) -> ExerciseFacts:
-    """Gather the facts that the exercise's checks judge. fresh: see gather().
+    """Gather the facts that the exercise's checks judge.
 
-    A closing check examines all nodes of the lab, and the others only those of the exercise.
+    They cover the exercise's nodes, or all nodes of the lab if its closing check looks for side effects.
+    fresh: run every tool anew. Otherwise, the nodes' monitors reuse the results that cannot have changed.
     """
     nodes = env.node_names if exercise.has_closing_check else exercise.nodes
     facts = _gather(env, nodes, _judged_units(env, exercise), fresh=fresh)
@@ -33,17 +34,23 @@ def gather_facts(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:
 def _judged_units(env: ExerciseEnv, exercise: Exercise) -> list[str]:
     """List the units that the exercise's checks, its closing check and the diagnosis look at.
 
-    systemd loads each inactive unit to report on it. Asking for all would double a probe's time.
+    The other units are left out: systemd must load an inactive unit to report on it, so asking for all of
+    them would double a probe's time.
     """
-    checked = {name for check in exercise.checks for name in texts_with_role(check, Role.UNIT)}
+    named_by_checks = {
+        logical_name for check in exercise.checks for logical_name in texts_with_role(check, Role.UNIT)
+    }
     return [
         unit
-        for name, unit in env.units.items()
-        if name in checked or name in SERVICES or unit.removesuffix(".service") in UNITS
+        for logical_name, unit in env.units.items()
+        if logical_name in named_by_checks
+        or logical_name in SERVICES
+        or unit.removesuffix(".service") in UNITS
     ]
 
 
 def _gather(env: ExerciseEnv, nodes: Iterable[str], units: Iterable[str], *, fresh: bool) -> Facts:
+    """Probe the nodes, and ask for the state of these units. Template units (NAME@) are left out."""
     names = [unit.removesuffix(".service") for unit in units if "@" not in unit]
     return gather(
         env.engine, env.lab, tuple(nodes), timeout=PROBE_SECONDS, fresh=fresh, units=names, hardware=False

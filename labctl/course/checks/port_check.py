@@ -37,28 +37,31 @@ def try_port(
     counts as open if the firewall lets the source through.
     """
 
-    def run(node: NodeAccess, *words: object) -> str:
+    def run_port_script(node: NodeAccess, *words: object) -> str:
         argv = ["python3", "-IS", "-c", scripts.source("port.py"), *map(str, words), str(timeout_factor)]
         answer = node.run(argv, timeout=SECONDS, check=False)
         if not answer.ok:  # the script exits with 0 whatever the port answers
             raise ActionFailed(_reason(answer))
         return answer.stdout.strip()
 
-    def connect() -> tuple[str, str]:
-        client_port, _, outcome = run(source, "connect", protocol, address, port).partition(" ")
+    def connect_from_source() -> tuple[str, str]:
+        client_port, _, outcome = run_port_script(source, "connect", protocol, address, port).partition(" ")
         return client_port, outcome
 
     try:
-        outcome = connect()[1] if protocol == "tcp" else ""
-        # A refusal comes from a firewall or from a port without a service, and UDP need not answer at all.
+        outcome = connect_from_source()[1] if protocol == "tcp" else ""
+        # A refusal may come from a firewall or from a port without a service, and UDP need not answer at all.
+        # So in both cases, connect while a watcher on the target notes whether the packet gets through.
         if protocol == "udp" or outcome.startswith(REFUSED):
-            watcher = run(target, "watch", protocol, port)
-            client_port, outcome = connect()
-            if run(target, "ask", watcher, client_port) == "open":
+            watcher = run_port_script(target, "watch", protocol, port)
+            client_port, outcome = connect_from_source()
+            if run_port_script(target, "ask", watcher, client_port) == "open":
                 outcome = "open"
     except LabError as error:
         return "untried", error.message
-    return ("open", "") if outcome == "open" else ("closed", recognised(outcome, SOCKETS))
+    if outcome == "open":
+        return "open", ""
+    return "closed", recognised(outcome, SOCKETS)  # a known error message becomes translatable
 
 
 def _reason(failure: RunResult) -> str:

@@ -12,9 +12,12 @@ MESSAGE = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
 
 
 def reported(stderr: str) -> str:
-    """Return the message that a script has passed to `problem`, or "" if it has not called it."""
-    said = MESSAGE.search(stderr)
-    return InlineTranslation(said[1], ko=said[2]) if said else ""
+    """Return the message that a script has passed to the shell function `problem`, or "" if there is none."""
+    match = MESSAGE.search(stderr)
+    if match is None:
+        return ""
+    english, korean = match.groups()
+    return InlineTranslation(english, ko=korean)
 
 
 def reason(stderr: str) -> str:

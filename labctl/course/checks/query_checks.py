@@ -74,16 +74,16 @@ def password(env: ExerciseEnv, observed: ExerciseFacts, check: PasswordCheck) ->
 @by_query
 def login(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck) -> list[PointResult]:
     """Log in from the source to each node."""
-    if reason := silent(observed, check.source):
-        return [result(observed, check, check.source, [reason])]
+    if no_answer := silent(observed, check.source):
+        return [result(observed, check, check.source, [no_answer])]
     return _for_each_node(observed, check, partial(_login_problems, env, observed, check))
 
 
 @by_query
 def port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck) -> list[PointResult]:
     """Connect from the source to the port of each node."""
-    if reason := silent(observed, check.source):
-        return [result(observed, check, check.source, [reason])]
+    if no_answer := silent(observed, check.source):
+        return [result(observed, check, check.source, [no_answer])]
     return _for_each_node(observed, check, partial(_port_problems, env, observed, check))
 
 
@@ -105,8 +105,8 @@ def _for_each_node(
     """Judge the check's nodes in parallel. A node that has not answered the probe fails without a query."""
 
     def result_of(node: str) -> PointResult:
-        reason = silent(observed, node)
-        return result(observed, check, node, [reason] if reason else find_problems(node))
+        no_answer = silent(observed, node)
+        return result(observed, check, node, [no_answer] if no_answer else find_problems(node))
 
     return in_parallel(result_of, observed.targets(check))
 
@@ -123,47 +123,56 @@ def _passed_anywhere(observed: ExerciseFacts, check: CommandCheck, results: list
 def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, node: str) -> PointResult:
     """Run the check's command on one node, and judge its exit code and output.
 
-    A failure counts as a mere symptom, unless the command has explained it by calling `problem`.
+    The command may explain its failure by calling the shell function `problem`. Any other failure of the
+    command is marked as a symptom, whose cause is looked for later.
     """
 
     def failed(problem: str, *, is_symptom: bool = False) -> PointResult:
         return result(observed, check, node, [problem], is_symptom=is_symptom)
 
-    if why := silent(observed, node):
-        return failed(why)
-    short = check.run if "\n" not in check.run and len(check.run) <= MAX_SHOWN_COMMAND else ""
-    what = Text("`{run}`", run=short) if short else Text("the check's command")
-    right = _expected_output(check) if short else ""
+    if no_answer := silent(observed, node):
+        return failed(no_answer)
+    # A long command is not shown to the learner, and neither is the output that it should have.
+    is_shown = "\n" not in check.run and len(check.run) <= MAX_SHOWN_COMMAND
+    command_name = Text("`{run}`", run=check.run) if is_shown else Text("the check's command")
+    expected_output = _expected_output(check) if is_shown else ""
+    # PROBLEM defines that shell function.
     script = PROBLEM + check.run if "problem " in check.run else check.run
     try:
         answer = env.node(node).run(["bash", "-c", script], timeout=check.timeout, check=False)
     except LabError as error:
-        if isinstance(error, TimedOut):  # the node ends the command itself, so the host is overloaded
+        # A slow command is ended inside the node (answer.timed_out). TimedOut means that even this
+        # answer came too late, so the host is overloaded.
+        if isinstance(error, TimedOut):
             observed.late.add(node)
         return failed(unanswered(node, error))
     if answer.timed_out:
         seconds = f"{scaled(check.timeout, observed):.0f}"
         # A timeout never passes, whatever exit code the check expects.
-        late = Text(
+        timeout_message = Text(
             "{what} timed out after {seconds} s; the lab is busy, so run the check again",
-            what=what,
+            what=command_name,
             seconds=seconds,
         )
-        return failed(late, is_symptom=True)
+        return failed(timeout_message, is_symptom=True)
     if problem := reported(answer.stderr):
         return failed(problem)
     if check.rc is not None and answer.rc != check.rc:
         output = answer.stderr.strip() or answer.stdout
-        return failed(_found(check, what, right, output, answer.rc), is_symptom=True)
+        return failed(
+            _describe_failure(check, command_name, expected_output, output, answer.rc), is_symptom=True
+        )
     if any(_output_differs(check, answer.stdout)):
-        return failed(_found(check, what, right, answer.stdout, None), is_symptom=True)
+        return failed(
+            _describe_failure(check, command_name, expected_output, answer.stdout, None), is_symptom=True
+        )
     return result(observed, check, node, [])
 
 
 def _expected_output(check: CommandCheck) -> str:
     """Return the expected output if it is a single line, or else ""."""
-    right = (check.contains or check.equals or "").strip()
-    return "" if "\n" in right else right
+    expected = (check.contains or check.equals or "").strip()
+    return "" if "\n" in expected else expected
 
 
 def _output_differs(check: CommandCheck, output: str) -> Iterator[bool]:
@@ -178,39 +187,49 @@ def _output_differs(check: CommandCheck, output: str) -> Iterator[bool]:
         yield re.search(check.matches, output, re.DOTALL | re.MULTILINE) is None
 
 
-def _found(check: CommandCheck, what: str, right: str, output: str, rc: int | None) -> str:
-    """Describe how a command has failed.
+def _describe_failure(
+    check: CommandCheck, command_name: str, expected_output: str, output: str, wrong_rc: int | None
+) -> str:
+    """Describe how a check's command has failed.
 
-    what: names the command.  right: the expected output, if it may be shown.
-    rc: the exit code if it is the wrong one; None if only the output differs.
+    expected_output: "" if it is not to be shown.
+    wrong_rc: the exit code if it is not the expected one; None if only the output differs.
     """
-    if check.found is not None:
-        return check.found.text
-    if names := UNTRUSTED.findall(output):
+    if (custom_message := check.found) is not None:
+        return custom_message.text
+    if untrusted_nodes := UNTRUSTED.findall(output):
         return Text(
             "pcs cannot authenticate to {names}; run `pcs host auth -u hacluster {names}` on a cluster node",
-            names=" ".join(dict.fromkeys(names)),
+            names=" ".join(dict.fromkeys(untrusted_nodes)),
         )
-    text = _shortened(output if rc is None else _error_line(output))
-    if rc is not None and text and check.rc == 0:
-        return Text("{what} failed: {found}", what=what, found=text)
-    if rc is not None:
-        found = Joined("", [f"{rc} (", text, ")"]) if text else rc
-        return Text("{what} exited with {found} instead of {right}", what=what, right=check.rc, found=found)
-    if right:
-        words = {"right": right, "found": text or Text("nothing")}
-        return Text("instead of {right}, {what} printed: {found}", what=what, **words)
-    return Text("{what} printed: {found}", what=what, found=text or Text("nothing"))
+    excerpt = _shortened(output if wrong_rc is None else _error_line(output))
+    if wrong_rc is not None and excerpt and check.rc == 0:
+        return Text("{what} failed: {found}", what=command_name, found=excerpt)
+    if wrong_rc is not None:
+        rc_with_excerpt = Joined("", [f"{wrong_rc} (", excerpt, ")"]) if excerpt else wrong_rc
+        return Text(
+            "{what} exited with {found} instead of {right}",
+            what=command_name,
+            right=check.rc,
+            found=rc_with_excerpt,
+        )
+    if expected_output:
+        words = {"right": expected_output, "found": excerpt or Text("nothing")}
+        return Text("instead of {right}, {what} printed: {found}", what=command_name, **words)
+    return Text("{what} printed: {found}", what=command_name, found=excerpt or Text("nothing"))
 
 
 def _error_line(output: str) -> str:
-    """Return the line of a failed command's output that tells most about the error, or else all of it."""
+    """Return the line of a failed command's output that best explains the error.
+
+    Without an informative warning or error, it returns the whole output.
+    """
     errors = [line for line in output.splitlines() if is_warning(line) and weight(line)]
     return max(errors, key=weight, default=output)
 
 
 def _shortened(output: str) -> str:
-    """Put the output on one line. Of a long one, only the end remains, or the title of a web page."""
+    """Put the output on one line. If that is too long, return only its end, or the title if it is HTML."""
     text = " | ".join(output.strip().splitlines())
     if len(text) <= MAX_OUTPUT:
         return text
@@ -237,56 +256,58 @@ def _login_problems(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck
     """Try a key login from the source to one node, by its short and by its full name."""
     node = observed.lab.node(name)
     problems: list[str] = []
-    for word in (node.name, node.hostname):
+    for host in (node.name, node.hostname):
         connect_timeout = f"ConnectTimeout={scaled(CONNECT_SECONDS, observed):.0f}"
-        argv = [*SSH, "-o", connect_timeout, f"{check.user}@{word}", "true"]
+        argv = [*SSH, "-o", connect_timeout, f"{check.user}@{host}", "true"]
         try:
             answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
         except LabError as error:
             return [unanswered(check.source, error)]
         if not answer.ok:
-            if problem := _without_key(env, check, word):
+            if problem := _missing_key_problem(env, check, host):
                 return [problem]
-            output = answer.stderr.strip().splitlines()[-1:] or [str(answer.rc)]
+            error_lines = answer.stderr.strip().splitlines()
+            reason = error_lines[-1].strip() if error_lines else str(answer.rc)
             problems.append(
                 Text(
                     "key login from {source} to {user}@{name} fails: {found}",
                     user=check.user,
-                    name=word,
+                    name=host,
                     source=check.source,
-                    found=output[0].strip(),
+                    found=reason,
                 )
             )
     return problems
 
 
-def _without_key(env: ExerciseEnv, check: LoginCheck, word: str) -> str:
-    """Explain a failed login if ssh on the source has no key to offer. Otherwise return ""."""
-    argv = ["bash", "-c", UNUSED_KEYS, f"{check.user}@{word}"]
+def _missing_key_problem(env: ExerciseEnv, check: LoginCheck, host: str) -> str:
+    """Explain a failed login to `host` if ssh on the check's source has no key to offer; else return ""."""
+    argv = ["bash", "-c", UNUSED_KEYS, f"{check.user}@{host}"]
     try:
         answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
     except LabError:
         return ""
+    # The script fails if ssh has a key to offer. Otherwise it prints the private keys that ssh ignores.
     if not answer.ok:
         return ""
-    if not (unused := answer.stdout.split()):
+    if not (unused_keys := answer.stdout.split()):
         return Text("root on {source} has no ssh key", source=check.source)
     return Text(
         "ssh on {source} does not use {keys}: it only tries names such as id_ed25519, and those of the option"
         " IdentityFile",
         source=check.source,
-        keys=", ".join(unused),
+        keys=", ".join(unused_keys),
     )
 
 
 def _port_problems(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str) -> list[str]:
-    """Connect to one node's port, and report if it is open or closed against the expectation."""
+    """Connect to the check's port on the node `name`, and report unless it is open or closed as expected."""
     address = str(observed.lab.node(name).address(observed.lab.cluster.links[0]))
     # A node's firewall does not block the node itself, so the source's ports are tested from another one.
     source = (
         check.source if name != check.source else next(other for other in observed.nodes if other != name)
     )
-    state, why = try_port(
+    state, reason = try_port(
         env.node(source),
         env.node(name),
         address,
@@ -294,43 +315,44 @@ def _port_problems(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, 
         check.protocol,
         timeout_factor=observed.timeout_factor,
     )
-    words = {"protocol": check.protocol.upper(), "port": check.port, "source": source, "found": why}
+    words = {"protocol": check.protocol.upper(), "port": check.port, "source": source, "found": reason}
     if state == "untried":
         return [Text("port {port} could not be tested: {found}", **words)]
-    if (state == "open") is check.open:
+    is_open = state == "open"
+    if is_open == check.open:
         return []
-    return [
-        (
-            Text("{protocol} port {port} is not reachable from {source} ({found})", **words)
-            if check.open
-            else Text("{protocol} port {port} is reachable from {source}", **words)
-        )
-    ]
+    if check.open:
+        return [Text("{protocol} port {port} is not reachable from {source} ({found})", **words)]
+    return [Text("{protocol} port {port} is reachable from {source}", **words)]
 
 
 def _cib_problems(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str]:
-    """Count the XPath's matches. Without any, show the values or entries that the CIB has instead."""
-    running = cluster_nodes(observed, check)
-    if not running:
+    """Search the CIB with the check's XPath, and report a wrong number of matches.
+
+    If nothing matches, the findings show the value or the similar entries that the CIB has instead.
+    """
+    members = cluster_nodes(observed, check)
+    if not members:
         return [no_cluster(observed.targets(check))]
-    node, xpath = env.node(running[0]), check.xpath
+    node, xpath = env.node(members[0]), check.xpath
     try:
-        if check.effective:
+        if check.effective:  # search the settings that are in effect, however they were written
             search = partial(xpaths.in_document, node, effective_cib(observed.cib(node)))
         else:
             search = partial(xpaths.in_live_cib, node)
-        found = search(xpath)
+        matches = search(xpath)
     except LabError as error:
         return [Text("the configuration (CIB) cannot be read: {found}", found=error.message)]
-    if len(found) == check.count or (check.count is None and found):
+    is_count_right = len(matches) >= 1 if check.count is None else len(matches) == check.count
+    if is_count_right:
         return []
-    actual = [] if found else _actual_values(search, xpath)
-    nearest = [] if found or actual else _nearest_entries(observed.answered[node.name], xpath)
-    if check.found is not None:
-        return [check.found.text, *actual, *nearest]
-    if not found:
-        return actual or [Text("the cluster configuration has no matching entry"), *nearest]
-    ids = ", ".join(element.get("id", element.tag) for element in found)
+    wrong_values = [] if matches else _actual_values(search, xpath)
+    similar_entries = [] if matches or wrong_values else _nearest_entries(observed.answered[node.name], xpath)
+    if (custom_message := check.found) is not None:
+        return [custom_message.text, *wrong_values, *similar_entries]
+    if not matches:
+        return wrong_values or [Text("the cluster configuration has no matching entry"), *similar_entries]
+    ids = ", ".join(element.get("id", element.tag) for element in matches)
     return [Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)]
 
 
@@ -344,36 +366,39 @@ def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> lis
 
     For `//nvpair[@name='a'][@value='1']`, it searches `//nvpair[@name='a']`, and shows that `value`.
     """
-    last = LAST_COMPARISON.fullmatch(xpath.strip())
-    if last is None or "|" in xpath or last["attribute"] in IDENTIFYING:
+    comparison = LAST_COMPARISON.fullmatch(xpath.strip())
+    # A union (|) has no single last comparison. Another id or name means another element, not a wrong value.
+    if comparison is None or "|" in xpath or comparison["attribute"] in IDENTIFYING:
         return []
     try:
-        elements = search(last["rest"])
+        elements = search(comparison["rest"])
     except LabError:
         return []
-    attribute = last["attribute"]
-    return [
-        Text(
-            "{what} is {found}, not {right}",
-            what=element.get("name") if element.tag == "nvpair" and attribute == "value" else attribute,
-            found=value,
-            right=last["value"],
-        )
-        for element in elements[:1]
-        if (value := element.get(attribute)) is not None
-    ]
+    if not elements:
+        return []
+    element = elements[0]
+    attribute = comparison["attribute"]
+    actual = element.get(attribute)
+    if actual is None:
+        return []
+    is_option_value = element.tag == "nvpair" and attribute == "value"
+    setting = element.get("name") if is_option_value else attribute
+    return [Text("{what} is {found}, not {right}", what=setting, found=actual, right=comparison["value"])]
 
 
 def _restore_problems(env: ExerciseEnv, observed: ExerciseFacts, check: RestoredCheck) -> list[str]:
-    """Report unless the snapshot exists, and the lab was last restored from it after it was taken."""
-    age = env.control.snapshots().get(check.snapshot)
-    if age is None:
+    """Report unless the snapshot exists, and the lab was last restored from it after it was taken.
+
+    After the restore, the check's nodes must also answer.
+    """
+    snapshot_age = env.control.snapshots().get(check.snapshot)
+    if snapshot_age is None:
         return [Text("the lab has no snapshot {name}", name=check.snapshot)]
     if check.only_exists:
         return []
-    last, since = env.control.restored()
-    if last != check.snapshot or since >= age:
+    last_restored, restore_age = env.control.restored()
+    if last_restored != check.snapshot or restore_age >= snapshot_age:
         return [
             Text("the lab has not been restored from snapshot {name} since it was taken", name=check.snapshot)
         ]
-    return [why for name in observed.targets(check) if (why := silent(observed, name))]
+    return [no_answer for name in observed.targets(check) if (no_answer := silent(observed, name))]

@@ -41,7 +41,8 @@ def wait_while(
 ) -> bool:
     """Wait while busy() returns a reason, and report each new one. Returns False after a timeout.
 
-    limit, every: nominal seconds for the whole wait, and between two calls.
+    what: names the awaited state, e.g. "the lab to become stable".
+    limit, every: the seconds for the whole wait, and between two calls. Both grow in a slow lab.
     """
     reported = ""
 
@@ -61,12 +62,12 @@ def wait_while(
 
 def await_stable(env: ExerciseEnv, exercise: Exercise) -> ExerciseFacts:
     """Wait until a lab that has just booted stops changing. Returns its last state. Raises LabError."""
-    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
+    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)  # empty until busy() has run
 
     def busy() -> str:
         nonlocal observed
         observed = observe(env, exercise)
-        return unsettled(observed, ()) or ", ".join(too_slow(observed))
+        return unsettled(observed, wrong=()) or ", ".join(too_slow(observed))
 
     wait_while(env, Text("the lab to become stable"), busy, lambda _: None, limit=SETTLE_SECONDS, every=1)
     return observed
@@ -90,13 +91,15 @@ def recovered(
 def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> str:
     """Return why the next proof cannot start yet, or "" if it can.
 
-    A node fenced from its disk stays out of the cluster until it reboots, so a proof that reboots it does not
-    wait for it.
+    before: the lab before the first proof. The nodes that were up then must be back.
+    The exception is a node on which Pacemaker has stopped for good, e.g. after it was fenced from its disk.
+    Only a reboot brings it back, so it is not awaited if the next proof reboots it.
     """
-    out = [name for name in proof.on or () if proof.reboot and _stays_out(observed, name)]
-    if missing := [name for name in away(before, observed) if name not in out]:
+    to_be_rebooted = (proof.on or ()) if proof.reboot else ()
+    not_awaited = [name for name in to_be_rebooted if _stays_out(observed, name)]
+    if missing := [name for name in away(before, observed) if name not in not_awaited]:
         return Text("{node} has not finished rebooting", node=", ".join(missing))
-    return unsettled(observed, (), out=out)
+    return unsettled(observed, wrong=(), out=not_awaited)
 
 
 def _stays_out(observed: ExerciseFacts, name: str) -> bool:
@@ -110,11 +113,13 @@ def _stays_out(observed: ExerciseFacts, name: str) -> bool:
 
 def away(before: ExerciseFacts, observed: ExerciseFacts) -> list[str]:
     """Return the nodes that have stopped responding or gone offline since `before`."""
-    return [
-        node.name
-        for node in before.lab.nodes
-        if any(has(before, node.name) and not has(observed, node.name) for has in (_answers, _online))
-    ]
+
+    def has_left(name: str) -> bool:
+        if _answers(before, name) and not _answers(observed, name):
+            return True
+        return _online(before, name) and not _online(observed, name)
+
+    return [node.name for node in before.lab.nodes if has_left(node.name)]
 
 
 def _answers(observed: ExerciseFacts, name: str) -> bool:
@@ -124,43 +129,46 @@ def _answers(observed: ExerciseFacts, name: str) -> bool:
 def _online(observed: ExerciseFacts, name: str) -> bool:
     """Whether the node is online in its cluster and not about to be fenced."""
     node = observed.lab.node(name)
-    seen = best_view(observed.lab.cluster_of(node), observed.facts)
-    return seen is not None and any(
-        entry.name == node.hostname and entry.online and not entry.unclean for entry in seen.nodes
+    view = best_view(observed.lab.cluster_of(node), observed.facts)
+    return view is not None and any(
+        entry.name == node.hostname and entry.online and not entry.unclean for entry in view.nodes
     )
 
 
 def too_slow(observed: ExerciseFacts) -> list[str]:
     """Return the nodes on which a command of the probe or of a check has timed out."""
+    # `late` has the nodes with a check's timeout. `silent` has the reason for each failed tool of the probe.
     return [
         name
         for name, fact in observed.answered.items()
-        if name in observed.late or any(TIMED_OUT in why for why in fact.silent.values())
+        if name in observed.late or any(TIMED_OUT in reason for reason in fact.silent.values())
     ]
 
 
 def still_booting(observed: ExerciseFacts) -> list[str]:
     """Return the nodes that were powered on recently, and whose systemd has jobs or does not answer yet."""
-    longest = scaled(NODE_STARTS, observed)
-    recent = {name: fact for name, fact in observed.answered.items() if fact.uptime < longest}
+    max_boot_seconds = scaled(NODE_STARTS, observed)
+    recent = {name: fact for name, fact in observed.answered.items() if fact.uptime < max_boot_seconds}
     return [name for name, fact in recent.items() if fact.jobs or not fact.booted]
 
 
 def coming_back(observed: ExerciseFacts) -> list[str]:
     """Return the unresponsive nodes that fencing has rebooted recently, and that should return soon."""
-    names = {node.hostname: node.name for node in observed.lab.nodes if node.name not in observed.answered}
-    # The history has the nodes' time, which may differ from the host's.
-    ahead = max((fact.clock[0] for fact in observed.answered.values()), default=0.0)
-    now, longest = time.time() + ahead, scaled(RETURN_SECONDS, observed)
+    # The fencing history has the nodes' time, which may be ahead of the host's.
+    clock_offset = max((fact.clock[0] for fact in observed.answered.values()), default=0.0)
+    now_on_nodes = time.time() + clock_offset
+    max_return_seconds = scaled(RETURN_SECONDS, observed)
     history = [event for view in views(observed.lab, observed.facts).values() for event in view.fencings]
-    last = {event.target: event for event in sorted(history, key=lambda event: event.at)}
-    return [
-        name
-        for host, name in names.items()
-        if (event := last.get(host))
-        and abs(now - event.at) < longest
-        and (event.action, event.status) == ("reboot", "success")
-    ]
+    latest_fencing = {event.target: event for event in sorted(history, key=lambda event: event.at)}
+
+    def was_just_rebooted(hostname: str) -> bool:
+        event = latest_fencing.get(hostname)
+        if event is None or (event.action, event.status) != ("reboot", "success"):
+            return False
+        return abs(now_on_nodes - event.at) < max_return_seconds
+
+    unresponsive = [node for node in observed.lab.nodes if node.name not in observed.answered]
+    return [node.name for node in unresponsive if was_just_rebooted(node.hostname)]
 
 
 def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
@@ -173,9 +181,9 @@ def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[
         return Text("{node} is booting after being fenced", node=", ".join(fenced))
     if booting := still_booting(observed):
         return Text("{node} is still booting", node=", ".join(booting))
-    seen = views(observed.lab, observed.facts)
+    cluster_views = views(observed.lab, observed.facts)
     is_joining = any(_joining(observed, fact) for name, fact in observed.answered.items() if name not in out)
-    if is_joining or any(_is_in_transition(observed, view) for view in seen.values()):
+    if is_joining or any(_is_in_transition(observed, view) for view in cluster_views.values()):
         return Text("the cluster is still busy")
     return Text("chronyd has just started") if _is_synchronising(observed, wrong) else ""
 
@@ -188,15 +196,17 @@ def _is_in_transition(observed: ExerciseFacts, view: ClusterView) -> bool:
     return any(node.pending for node in view.nodes)
 
 
-def _is_synchronising(observed: ExerciseFacts, wrong: Sequence[Check]) -> bool:
+def _is_synchronising(observed: ExerciseFacts, failed_checks: Sequence[Check]) -> bool:
     """Whether a chronyd has just started, and has yet to select the server that a failed check expects."""
-    servers = [check.time_server for check in wrong if check.time_server]
+    servers = [check.time_server for check in failed_checks if check.time_server]
     addresses = {str(observed.lab.node(name).address(observed.lab.cluster.links[0])) for name in servers}
     for fact in observed.answered.values():
         daemon = fact.unit("chronyd", "chrony")
-        # Waiting does not bring a source that is not configured.
-        coming = any(source.address in addresses and source.state != "*" for source in fact.sources)
-        if coming and daemon is not None and daemon.age < scaled(CHRONY_STARTS, observed):
+        # The server must be among chronyd's sources, or waiting cannot help. "*" marks the selected source.
+        is_server_pending = any(
+            source.address in addresses and source.state != "*" for source in fact.sources
+        )
+        if is_server_pending and daemon is not None and daemon.age < scaled(CHRONY_STARTS, observed):
             return True
     return False
 
@@ -204,14 +214,15 @@ def _is_synchronising(observed: ExerciseFacts, wrong: Sequence[Check]) -> bool:
 def _joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
     """Whether the node's Pacemaker has just started or is about to, and is not online yet."""
     daemon = fact.unit("pacemaker")
-    # Without crm_mon, the node would never be seen online.
-    if daemon is None or os.strerror(errno.ENOENT) in fact.silent.get("crm_mon", ""):
-        return False
+    lacks_crm_mon = os.strerror(errno.ENOENT) in fact.silent.get("crm_mon", "")  # the probe's error for it
+    if daemon is None or lacks_crm_mon:
+        return False  # the node would never be seen online, so waiting is useless
     if daemon.active not in ("active", "activating"):
         starts_at_boot = fact.corosync_conf and daemon.enabled == "enabled"
         return starts_at_boot and fact.uptime < scaled(CLUSTER_STARTS, observed)
     if daemon.active == "active" and daemon.age >= scaled(CLUSTER_STARTS, observed):
-        return False
+        return False  # it has had enough time to join
     node = next((node for node in observed.lab.members if node.hostname == fact.hostname), None)
-    seen = best_view(observed.lab.cluster_of(node) if node else observed.lab, observed.facts)
-    return seen is None or not seen.dc or fact.hostname not in seen.online
+    cluster = observed.lab.cluster_of(node) if node else observed.lab  # the learner may have renamed the node
+    view = best_view(cluster, observed.facts)
+    return view is None or not view.dc or fact.hostname not in view.online

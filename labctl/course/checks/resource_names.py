@@ -11,16 +11,23 @@ PRIMITIVES = ("primitive",)  # has operations, and can fail
 
 
 def resource_of(cib: ET.Element, name: str, kinds: Collection[str] = (*PRIMITIVES, "group", "clone")) -> str:
-    """Return the id of the resource with this id, agent type or parameter value, or "" if there is none."""
+    """Return the id of the resource that has `name` as its id, agent type or a parameter's value, or "".
+
+    kinds: the CIB tags of the resources to consider.
+    """
     configuration = CibConfiguration(cib)
-    resources = {key: element for key, element in configuration.resources().items() if element.tag in kinds}
+    resources = {
+        resource_id: element
+        for resource_id, element in configuration.resources().items()
+        if element.tag in kinds
+    }
     if name in resources:
         return name
-    for key, element in resources.items():
-        values = configuration.declared(element, PARAMETERS).values()
+    for resource_id, element in resources.items():
+        parameter_values = configuration.declared(element, PARAMETERS).values()
         # systemd:mariadb.service is the same agent as systemd:mariadb.
-        if name in (configuration.agent(element).type.removesuffix(".service"), *values):
-            return key
+        if name in (configuration.agent(element).type.removesuffix(".service"), *parameter_values):
+            return resource_id
     return ""
 
 

@@ -32,30 +32,36 @@ PARALLEL_SIMULATIONS = 2  # they share one node's processors
 
 @by_query
 def scheduler(env: ExerciseEnv, observed: ExerciseFacts, check: SchedulerCheck) -> list[PointResult]:
-    """Simulate the check's conditions on one of its nodes."""
+    """Simulate the check's conditions on the first of its nodes on which a cluster is running."""
     if members := cluster_nodes(observed, check):
-        found = problems(observed, check, env.node(members[0]))
+        findings = problems(observed, check, env.node(members[0]))
     else:
-        found = [no_cluster(observed.targets(check))]
-    return [result(observed, check, None, found, is_symptom=True)]
+        findings = [no_cluster(observed.targets(check))]
+    return [result(observed, check, None, findings, is_symptom=True)]
 
 
 def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -> list[str]:
-    """Return how the simulation differs from the check's expectations. node: any cluster member."""
+    """Return how the scheduler's simulation differs from the check's expectations.
+
+    The differences are followed by a likely cause: the resources' constraints that have no effect.
+    node: any cluster member, on which the simulation runs.
+    """
     try:
         cib = observed.cib(node)
-        problems = list(_Evaluation(observed, check, node, cib).answers())
+        differences = list(_Evaluation(observed, check, node, cib).problems())
     except LabError as error:
         return [Text("the scheduler simulation failed: {found}", found=error.message)]
-    if not problems:
+    if not differences:
         return []
-    said = [check.found.text] if check.found is not None else list(dict.fromkeys(problems))
-    return [*said, *ineffective_constraints(cib, _constrained_ids(cib, check))]
+    custom_message = check.found  # the exercise's author may replace the differences by one message
+    findings = [custom_message.text] if custom_message is not None else list(dict.fromkeys(differences))
+    return [*findings, *ineffective_constraints(cib, _constrained_ids(cib, check))]
 
 
 def _constrained_ids(cib: ET.Element, check: SchedulerCheck) -> set[str]:
     """Return the ids of the resources that a check places, with their groups, clones and members."""
-    configuration, ids = CibConfiguration(cib), set()
+    configuration = CibConfiguration(cib)
+    ids: set[str] = set()
     for name in _placed_names(check):
         if (element := configuration.resources().get(resource_of(cib, name))) is not None:
             ids.update(configuration.members(element))
@@ -68,7 +74,7 @@ def _placed_names(check: SchedulerCheck) -> list[str]:
 
 
 def ineffective_constraints_on(node: NodeAccess) -> list[str]:
-    """Describe the constraints in the node's cluster that have no effect. Without a cluster, it is []."""
+    """Describe the constraints in the node's cluster that have no effect; none if the CIB is unreadable."""
     try:
         return list(ineffective_constraints(live_cib(node)))
     except LabError:
@@ -81,16 +87,17 @@ class _Evaluation:
     def __init__(
         self, observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess, cib: ET.Element
     ) -> None:
-        self._scene = observed
+        self._observed = observed
         self._check = check
         self._node = node
         self._cib = copy.deepcopy(cib)
         members = CibConfiguration(cib).cluster_nodes()
-        self._hosts = {
+        # The cluster knows each node either by its short name or by its hostname.
+        self._cluster_names = {
             spec.name: spec.name if spec.name in members else spec.hostname for spec in observed.lab.nodes
         }
 
-    def answers(self) -> Iterator[str]:
+    def problems(self) -> Iterator[str]:
         """Simulate each situation that the check describes, and yield the problems."""
         check, cib = self._check, self._cib
         missing = [name for name in _placed_names(check) if not resource_of(cib, name)]
@@ -99,96 +106,112 @@ class _Evaluation:
         if missing:
             yield Text("the cluster has no resource {name}", name=", ".join(dict.fromkeys(missing)))
             return
-        if check.forget:
+        if check.forget:  # these options are removed from the copy of the CIB
             forget(cib, re.compile("|".join(f"{re.escape(name)}$" for name in check.forget)))
-        yield from self._allowed()
-        yield from self._unwatched()
-        yield from self._not_restarted()
-        if not any((check.where, check.prefers, check.scores, check.steps, check.moved)):
-            return
-        case: list[str] = []
+        yield from self._eligibility_problems()
+        yield from self._monitor_problems()
+        yield from self._restart_problems()
+        if any((check.where, check.prefers, check.scores, check.steps, check.moved)):
+            yield from self._problems_under_conditions()
+
+    def _problems_under_conditions(self) -> Iterator[str]:
+        """Simulate the check's stopped resources, failed resource and lost nodes, and yield the problems.
+
+        Each problem is prefixed with the conditions under which it occurs.
+        """
+        check, cib = self._check, self._cib
+        conditions: list[str] = []
         for resource in check.stopped:
             stop(cib, resource_of(cib, resource))
-            case.append(Text("with {resource} stopped", resource=resource))
-        options: list[str] = []
+            conditions.append(Text("with {resource} stopped", resource=resource))
+        failure_options: list[str] = []  # for crm_simulate
         if check.failed is not None:
-            options += failure(cib, resource_of(cib, check.failed, PRIMITIVES))
-            case.append(Text("after a failure of {resource}", resource=check.failed))
-        for down in itertools.combinations(check.down, check.down_count or len(check.down)):
-            lost = [Text("without {nodes}", nodes=", ".join(down))] if down else []
-            events = [*(f"--node-down={self._hosts[name]}" for name in down), *options]
+            failure_options += failure(cib, resource_of(cib, check.failed, PRIMITIVES))
+            conditions.append(Text("after a failure of {resource}", resource=check.failed))
+        # All nodes of `down` are lost at once, or else each choice of `down_count` of them. If `down` is
+        # empty, the loop runs once, with no node lost.
+        for lost_nodes in itertools.combinations(check.down, check.down_count or len(check.down)):
+            node_loss = [Text("without {nodes}", nodes=", ".join(lost_nodes))] if lost_nodes else []
+            all_conditions = [*node_loss, *conditions]
+            options = [*(f"--node-down={self._cluster_names[name]}" for name in lost_nodes), *failure_options]
             if check.moved is None:
-                yield from _prefixed([*lost, *case], self._differs(simulate(self._node, cib, events)))
+                yield from _prefixed(all_conditions, self._differences(simulate(self._node, cib, options)))
             else:
-                yield from self._everywhere(check.moved, [*lost, *case], events)
+                yield from self._problems_on_each_node(check.moved, all_conditions, options)
 
-    def _everywhere(self, moved: str, case: list[str], options: list[str]) -> Iterator[str]:
-        """Simulate the resource on each eligible node in turn.
+    def _problems_on_each_node(self, moved: str, conditions: list[str], options: list[str]) -> Iterator[str]:
+        """Simulate the resource `moved` on each node that can run it, and yield the problems of each case.
 
-        Its failures are cleared first: the ban after a failed start would hide a wrong constraint.
+        conditions: describe the simulated situation, as a prefix for the problems.
+        options: those of crm_simulate that create this situation.
         """
-        resource, ran = resource_of(self._cib, moved), False
+        resource = resource_of(self._cib, moved)
+        # Clear its failures, because the ban after a failed start would hide a wrong constraint.
         never_failed(self._cib, resource)
-        for name in self._scene.nodes:
-            there = copy.deepcopy(self._cib)
-            move(there, resource, self._hosts[name])
-            then = simulate(self._node, there, options)
-            if then.where.get(resource):
-                ran = True
-                with_it = Text("with {resource} on {node}", resource=moved, node=name)
-                yield from _prefixed([*case, with_it], self._differs(then))
-        if not ran:
+        runs_somewhere = False
+        for name in self._observed.nodes:
+            cib = copy.deepcopy(self._cib)
+            move(cib, resource, self._cluster_names[name])
+            simulation = simulate(self._node, cib, options)
+            if simulation.where.get(resource):
+                runs_somewhere = True
+                placement = Text("with {resource} on {node}", resource=moved, node=name)
+                yield from _prefixed([*conditions, placement], self._differences(simulation))
+        if not runs_somewhere:
             yield Text("{resource} would run nowhere", resource=moved)
 
-    def _allowed(self) -> Iterator[str]:
+    def _eligibility_problems(self) -> Iterator[str]:
         """Report each node of `may` on which a resource cannot run, and each of `never` on which it can."""
-        cases = [
-            (resource, name, wanted)
-            for wanted, nodes_of in ((True, self._check.may), (False, self._check.never))
-            for resource, nodes in nodes_of.items()
-            for name in nodes
-        ]
+        # Each case is a resource, a node, and whether the resource must be able to run there.
+        cases = [(resource, name, True) for resource, nodes in self._check.may.items() for name in nodes]
+        cases += [(resource, name, False) for resource, nodes in self._check.never.items() for name in nodes]
 
         def problem(case: tuple[str, str, bool]) -> str:
-            resource, name, wanted = case
-            if can_run(self._node, self._cib, resource_of(self._cib, resource), self._hosts[name]) is wanted:
+            resource, name, must_be_able = case
+            resource_id = resource_of(self._cib, resource)
+            if can_run(self._node, self._cib, resource_id, self._cluster_names[name]) is must_be_able:
                 return ""
-            if wanted:
+            if must_be_able:
                 return Text("{resource} cannot run on {node}", resource=resource, node=name)
             return Text("{resource} can run on {node}", resource=resource, node=name)
 
         with ThreadPool(PARALLEL_SIMULATIONS) as pool:
             return filter(None, list(pool.map(problem, cases)))
 
-    def _unwatched(self) -> Iterator[str]:
-        """Report resources without a recurring monitor, or without one of the required interval."""
+    def _monitor_problems(self) -> Iterator[str]:
+        """Report resources without a recurring monitor, or without one of the interval that `every` requires.
+
+        Each resource's first start is simulated, because the scheduler then lists all its monitors.
+        """
         for name in dict.fromkeys([*self._check.watched, *self._check.every]):
-            resource, cib = resource_of(self._cib, name, PRIMITIVES), copy.deepcopy(self._cib)
+            resource = resource_of(self._cib, name, PRIMITIVES)
+            cib = copy.deepcopy(self._cib)
             never_ran(cib, resource)
-            then = simulate(self._node, cib)
-            if not then.where.get(resource):  # disabled or unmanaged, whatever its operations are
+            simulation = simulate(self._node, cib)
+            if not simulation.where.get(resource):  # disabled or unmanaged, whatever its operations are
                 yield Text("{resource} would run nowhere", resource=name)
-            elif f"{resource} monitor" not in then.steps:
+            elif f"{resource} monitor" not in simulation.steps:
                 yield Text(
                     "{resource} has no monitor operation, so the cluster would not notice its failure",
                     resource=resource,
                 )
-            elif name in self._check.every and self._check.every[name] not in then.monitors[resource]:
+            elif name in self._check.every and self._check.every[name] not in simulation.monitors[resource]:
                 yield Text(
                     "{resource} is monitored every {found} s, not every {right} s",
                     resource=resource,
-                    found=", ".join(f"{seconds:g}" for seconds in sorted(then.monitors[resource])),
+                    found=", ".join(f"{seconds:g}" for seconds in sorted(simulation.monitors[resource])),
                     right=self._check.every[name],
                 )
 
-    def _not_restarted(self) -> Iterator[str]:
+    def _restart_problems(self) -> Iterator[str]:
         """Report resources that a failed monitor does not make the cluster stop and start again."""
         for name in self._check.restarts:
             resource = resource_of(self._cib, name, PRIMITIVES)
-            if not (options := failure(self._cib, resource)):
+            failure_options = failure(self._cib, resource)  # they make crm_simulate fail the active monitor
+            if not failure_options:
                 yield Text("{resource} is not running with a monitor operation", resource=resource)
                 continue
-            steps = simulate(self._node, self._cib, options).steps
+            steps = simulate(self._node, self._cib, failure_options).steps
             if not {f"{resource} stop", f"{resource} start"} <= set(steps):
                 yield Text(
                     "the cluster would not restart {resource} after a failure; see the `on-fail` option of "
@@ -196,58 +219,77 @@ class _Evaluation:
                     resource=resource,
                 )
 
-    def _differs(self, then: Simulation) -> Iterator[str]:
+    def _differences(self, simulation: Simulation) -> Iterator[str]:
         """Report how one simulation differs from the check's `where`, `prefers`, `scores` and `steps`."""
-        for resource, right in self._check.where.items():
-            yield from self._placed(then, resource, right)
+        for resource, place in self._check.where.items():
+            yield from self._placement_problems(simulation, resource, place)
+        yield from self._preference_problems(simulation)
+        yield from self._score_problems(simulation)
+        yield from self._order_problems(simulation)
+
+    def _preference_problems(self, simulation: Simulation) -> Iterator[str]:
+        """Report each resource in the check's `prefers` whose score is not highest on that node alone."""
         for resource, node in self._check.prefers.items():
-            down = {self._hosts[name] for name in self._check.down}  # they keep their scores
-            scores = then.scores.get(resource_of(self._cib, resource), {})
-            left = {name: score for name, score in scores.items() if name not in down}
-            best = [name for name in left if left[name] == max(left.values())]
-            if best != [self._hosts[node]]:
+            # A lost node keeps its score in the simulation, so it must be left out.
+            lost_nodes = {self._cluster_names[name] for name in self._check.down}
+            all_scores = simulation.scores.get(resource_of(self._cib, resource), {})
+            scores = {name: score for name, score in all_scores.items() if name not in lost_nodes}
+            best_nodes = [name for name, score in scores.items() if score == max(scores.values())]
+            if best_nodes != [self._cluster_names[node]]:
                 yield Text(
                     "{resource} does not prefer {node}; its score is highest on {found}",
                     resource=resource,
                     node=node,
-                    found=", ".join(map(short, best)),
-                )
-        for resource, nodes in self._check.scores.items():
-            scores = then.scores.get(resource_of(self._cib, resource), {})
-            for node, score in nodes.items():
-                value = scores.get(self._hosts[node], 0)
-                if value != elements.score(str(score)):
-                    shown = elements.score_text(value)
-                    words = {"resource": resource, "node": node, "right": score, "found": shown}
-                    yield Text("the score of {resource} on {node} is {found}, not {right}", **words)
-        if self._check.steps:
-            steps = [step for step in then.steps if step in self._check.steps]
-            if steps != list(self._check.steps):
-                actual, right = ", ".join(steps) or Text("nothing"), ", ".join(self._check.steps)
-                yield Text(
-                    "the cluster's actions would be: {found} (instead of: {right})", found=actual, right=right
+                    found=", ".join(map(short, best_nodes)),
                 )
 
-    def _placed(self, then: Simulation, resource: str, right: str) -> Iterator[str]:
+    def _score_problems(self, simulation: Simulation) -> Iterator[str]:
+        """Report each score of a resource on a node that differs from the one in the check's `scores`."""
+        for resource, expected_scores in self._check.scores.items():
+            actual_scores = simulation.scores.get(resource_of(self._cib, resource), {})
+            for node, expected in expected_scores.items():
+                actual = actual_scores.get(self._cluster_names[node], 0)
+                if actual != elements.score(str(expected)):  # `expected` may be "INFINITY"
+                    actual_text = elements.score_text(actual)
+                    words = {"resource": resource, "node": node, "right": expected, "found": actual_text}
+                    yield Text("the score of {resource} on {node} is {found}, not {right}", **words)
+
+    def _order_problems(self, simulation: Simulation) -> Iterator[str]:
+        """Report unless the simulation has the actions of the check's `steps`, in that order.
+
+        Its other actions are ignored.
+        """
+        expected = list(self._check.steps)
+        actual = [step for step in simulation.steps if step in expected]
+        if actual != expected:
+            yield Text(
+                "the cluster's actions would be: {found} (instead of: {right})",
+                found=", ".join(actual) or Text("nothing"),
+                right=", ".join(expected),
+            )
+
+    def _placement_problems(self, simulation: Simulation, resource: str, expected: str) -> Iterator[str]:
         """Report a resource that the simulation does not put where the check expects it.
 
-        right: a node, another resource whose nodes it must share, `somewhere` or `nowhere`.
+        expected: a node, another resource whose nodes it must share, `somewhere` or `nowhere`.
         """
-        at = then.where.get(resource_of(self._cib, resource), frozenset())
-        words = {"resource": resource, "found": ", ".join(sorted(map(short, at)))}
-        if right == "nowhere":
-            if at:
+        actual_nodes = simulation.where.get(resource_of(self._cib, resource), frozenset())
+        words = {"resource": resource, "found": ", ".join(sorted(map(short, actual_nodes)))}
+        if expected == "nowhere":
+            if actual_nodes:
                 yield Text("{resource} would run on {found}", **words)
-        elif not at:
+        elif not actual_nodes:
             yield Text("{resource} would run nowhere", resource=resource)
-        elif right in self._hosts:
-            if at != {self._hosts[right]}:
-                yield Text("{resource} would run on {found} and not on {right}", **words, right=right)
-        elif right != "somewhere" and not at <= then.where.get(resource_of(self._cib, right), frozenset()):
-            yield Text("{resource} would run on {found}, and {right} would not", **words, right=right)
+        elif expected in self._cluster_names:  # a node
+            if actual_nodes != {self._cluster_names[expected]}:
+                yield Text("{resource} would run on {found} and not on {right}", **words, right=expected)
+        elif expected != "somewhere":  # another resource
+            nodes_of_other = simulation.where.get(resource_of(self._cib, expected), frozenset())
+            if not actual_nodes <= nodes_of_other:
+                yield Text("{resource} would run on {found}, and {right} would not", **words, right=expected)
 
 
-def _prefixed(case: list[str], problems: Iterable[str]) -> Iterator[str]:
+def _prefixed(conditions: list[str], problems: Iterable[str]) -> Iterator[str]:
     """Put the simulated conditions, such as "without node1", before each problem."""
     for problem in problems:
-        yield Joined(": ", [Joined(", ", case), problem]) if case else problem
+        yield Joined(": ", [Joined(", ", conditions), problem]) if conditions else problem

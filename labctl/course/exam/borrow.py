@@ -46,13 +46,14 @@ class ExerciseTrees:
         return Text("there is no exercise {name!r}{near}", name=name, near=did_you_mean(name, known))
 
     def _read(self, name: str) -> Item | None:
-        """Return the tree of the exercise with this id, or None.
+        """Read the YAML tree of the exercise with the id `name`. Returns None if it is missing or invalid.
 
         Errors in its file are added to `mistakes`.
         """
+        file_stem = name.rpartition("/")[2]  # the id is DAY/NAME, and the file is NAME.yaml
         for path, folder in self._files:
-            if path.stem == name.rpartition("/")[2]:
-                exercise, tree, mistakes = catalog.read_file(path, folder, None, day_dirs=False)
+            if path.stem == file_stem:
+                exercise, tree, mistakes = catalog.read_file(path, folder, variables=None, day_dirs=False)
                 self.mistakes += mistakes
                 if exercise and exercise.id == name:
                     return tree
@@ -60,15 +61,15 @@ class ExerciseTrees:
 
 
 def expand(root: Item, exercises: ExerciseTrees) -> tuple[Item, list[Mistake]]:
-    """Replace every `use` in an exam's tree by the checks or steps that it names.
+    """Replace every `use` entry in an exam's YAML tree by the exercise's checks or steps that it names.
 
     Returns the new tree, and the errors in those references.
     """
     borrower = _Borrower(exercises)
-    root = borrower.in_lists(root, (), ("prepare",))
+    root = borrower.in_lists(root, path=(), keys=("prepare",))
     if isinstance(root.value, Mapping) and (tasks := _list(root, "tasks")):
         expanded = [
-            borrower.in_lists(task, ("tasks", number), ("solution", "checks"))
+            borrower.in_lists(task, path=("tasks", number), keys=("solution", "checks"))
             for number, task in enumerate(tasks)
         ]
         root = replace(root, value={**root.value, "tasks": _with_items(root.value["tasks"], expanded)})
@@ -83,47 +84,52 @@ class _Borrower:
         self.mistakes: list[Mistake] = []
 
     def in_lists(self, owner: Item, path: KeyPath, keys: Sequence[str]) -> Item:
-        """Return `owner`, an exam or a task, with every `use` in its lists `keys` expanded.
+        """Return a copy of `owner` with each `use` entry replaced by the steps or checks that it names.
 
+        owner: the YAML tree of an exam or of a task.
         path: the owner's place in the file, for errors.
+        keys: the names of the owner's lists to expand.
         """
         if not isinstance(owner.value, Mapping):
             return owner
-        entries, words = dict(owner.value), _substitutions(owner.value)
+        entries = dict(owner.value)
+        substitutions = _substitutions(owner.value)
         for key in keys:
             if items := _list(owner, key):
-                expanded = [
-                    part
-                    for number, item in enumerate(items)
-                    for part in self._expanded(item, (*path, key, number, KEY), key, words)
-                ]
+                expanded: list[Item] = []
+                for number, item in enumerate(items):
+                    expanded += self._expanded(item, (*path, key, number, KEY), key, substitutions)
                 entries[key] = _with_items(entries[key], expanded)
         return replace(owner, value=entries)
 
-    def _expanded(self, item: Item, path: KeyPath, key: str, words: Mapping[str, str]) -> list[Item]:
-        """Return the steps or checks that a list item with `use` stands for; any other item is kept.
+    def _expanded(self, item: Item, path: KeyPath, key: str, inherited: Mapping[str, str]) -> list[Item]:
+        """Return the steps or checks that a list item borrows from an exercise with its key `use`.
 
-        Keys beside `use` override those of the borrowed items.
-        key: the name of the item's list.
-        words: the owner's substitutions (`replace`).
+        An item without `use` is returned as it is. Keys beside `use` override those of the borrowed items.
+
+        path: the item's place in the file, for errors.
+        key: the name of the item's list, such as "checks".
+        inherited: the text substitutions of the enclosing task. The item's key `replace` adds to them.
         """
         if not isinstance(item.value, Mapping) or KEY not in item.value:
             return [item]
-        use, words = item.value[KEY], {**words, **_substitutions(item.value)}
+        use = item.value[KEY]
+        item_substitutions = _substitutions(item.value)
         overrides = {name: entry for name, entry in item.value.items() if name != KEY}
-        if _substitutions(overrides):  # an invalid one stays, and is reported
+        if item_substitutions:  # a `replace` without valid entries stays, so that the validation reports it
             del overrides["replace"]
         try:
             sources = self._sources(str(use.item.value), key)
         except LookupError as error:
             self.mistakes.append(Mistake(use.where, path, "reference", error.args[0]))
             return []
-        copies = [_copied(source, use.where, words).value for source in sources]
-        return [
-            replace(item, value={name: copy[name] for name in copy if name not in NOT_BORROWED} | overrides)
-            for copy in copies
-            if isinstance(copy, Mapping)
-        ]
+        borrowed = []
+        for source in sources:
+            entries = _copied(source, use.where, {**inherited, **item_substitutions}).value
+            if isinstance(entries, Mapping):
+                kept = {name: entry for name, entry in entries.items() if name not in NOT_BORROWED}
+                borrowed.append(replace(item, value=kept | overrides))
+        return borrowed
 
     def _sources(self, reference: str, key: str) -> Sequence[Item]:
         """Look up the steps or the check that a reference such as `day1/cluster:2` names.
@@ -133,21 +139,23 @@ class _Borrower:
         Raises LookupError with the message for the user.
         """
         match = REFERENCE.fullmatch(reference)
-        name, part = match.groups() if match else (reference, None)
-        tree = self._exercises.get(name)
+        exercise_id, label = match.groups() if match else (reference, None)
+        tree = self._exercises.get(exercise_id)
         if tree is None:
-            raise LookupError(self._exercises.unknown(name))
+            raise LookupError(self._exercises.unknown(exercise_id))
         items = _list(tree, key)
         if key == "checks":
-            parts = {str(entry.item.value): check for check in items if (entry := _entries(check).get("id"))}
-        else:
-            parts = {str(number): step for number, step in enumerate(items, start=1)}
-        if part is None and key != "checks":
+            by_label = {
+                str(id_entry.item.value): check for check in items if (id_entry := _entries(check).get("id"))
+            }
+        elif label is None:
             return items
-        if part not in parts:
-            valid = ", ".join(f"{name}:{known}" for known in parts) or name
+        else:
+            by_label = {str(number): step for number, step in enumerate(items, start=1)}
+        if label is None or label not in by_label:
+            valid = ", ".join(f"{exercise_id}:{known_label}" for known_label in by_label) or exercise_id
             raise LookupError(Text("must be one of: {names}", names=valid))
-        return [parts[part]]
+        return [by_label[label]]
 
 
 def _entries(item: Item) -> Entries:
@@ -169,17 +177,20 @@ def _substitutions(owner: Entries) -> dict[str, str]:
     return {old: new.item.value for old, new in given.items() if old and isinstance(new.item.value, str)}
 
 
-def _copied(item: Item, where: Where, words: Mapping[str, str]) -> Item:
-    """Copy a tree, with `words` replaced in its strings, and with `where` as the position of every part.
+def _copied(item: Item, where: Where, substitutions: Mapping[str, str]) -> Item:
+    """Copy a YAML tree, with substitutions in its strings, and `where` as the position of every part.
 
-    Where two words overlap, the longer one is replaced.
+    substitutions: the new text for each old one. If two old texts match at one place, the longer one wins.
     """
     value = item.value
     if isinstance(value, tuple):
-        value = tuple(_copied(child, where, words) for child in value)
+        value = tuple(_copied(child, where, substitutions) for child in value)
     elif isinstance(value, Mapping):
-        value = {key: MappingEntry(where, _copied(entry.item, where, words)) for key, entry in value.items()}
-    elif isinstance(value, str) and words:
-        pattern = "|".join(map(re.escape, sorted(words, key=len, reverse=True)))
-        value = re.sub(pattern, lambda match: words[match[0]], value)
+        value = {
+            key: MappingEntry(where, _copied(entry.item, where, substitutions))
+            for key, entry in value.items()
+        }
+    elif isinstance(value, str) and substitutions:
+        pattern = "|".join(map(re.escape, sorted(substitutions, key=len, reverse=True)))
+        value = re.sub(pattern, lambda match: substitutions[match[0]], value)
     return replace(item, where=where, value=value)

@@ -20,16 +20,16 @@ OPTION: Final = re.compile(r"(?<=\s)[a-z][\w-]*=")
 def gaps(exam: Exam, exercises: Iterable[Exercise]) -> Iterator[Problem]:
     """Yield a problem for each task of the exam that the beginners' path does not prepare for.
 
-    The exercises in a task's `repeat` must be on the path. Together, their solutions must use every program,
-    pcs command and pcs option that the task's solution uses.
+    A task's `repeat` lists the exercises that teach it, which must be on the path. Together, their solutions
+    must use every program, pcs command and pcs option that the task's solution uses.
     """
-    path = {exercise.id: exercise for exercise in exercises if exercise.path is not None}
+    on_path = {exercise.id: exercise for exercise in exercises if exercise.path is not None}
     for number, task in enumerate(exam.tasks):
         where = ("tasks", number, "repeat")
-        if absent := [name for name in task.repeat if name not in path]:
+        if absent := [name for name in task.repeat if name not in on_path]:
             yield where, "coverage", Text("the beginners' path lacks {names}", names=", ".join(absent))
             continue
-        taught = _techniques(step for name in task.repeat for step in path[name].solution)
+        taught = _techniques(step for name in task.repeat for step in on_path[name].solution)
         if untaught := sorted(_techniques(task.solution) - taught):
             yield where, "coverage", Text("none of these exercises uses {names}", names=", ".join(untaught))
 

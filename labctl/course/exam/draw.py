@@ -15,12 +15,13 @@ MAX_SAMPLES = 20
 
 
 def draw(exam: Exam, seed: int, lab: LabSpec) -> Exam:
-    """Draw the paper for a seed. Raises UsageError if the lab has no free address for a value.
+    """Draw the paper for a seed: one variant of the exam, with its values and alternative tasks chosen.
 
-    A hash ranks the options, because the `random` module may choose differently in another Python.
+    Raises UsageError if the lab has no free address for a value.
     """
 
     def pick(name: str, options: Sequence[str]) -> str:
+        # A hash ranks the options, because the `random` module may choose differently in another Python.
         return min(options, key=lambda option: hashlib.sha256(f"{seed}:{name}:{option}".encode()).digest())
 
     def options_of(name: str, value: ExamValue) -> Sequence[str]:
@@ -28,7 +29,8 @@ def draw(exam: Exam, seed: int, lab: LabSpec) -> Exam:
             return value.options
         addresses = _free_addresses(value, lab)
         # Values with the same definition get different addresses, so each needs one.
-        if len(addresses) < list(exam.values.values()).count(value):
+        needed_count = list(exam.values.values()).count(value)
+        if len(addresses) < needed_count:
             raise UsageError(
                 Text(
                     "Lab {lab} has no free address for the exam's value {name} in network {network}.",
@@ -45,13 +47,15 @@ def draw(exam: Exam, seed: int, lab: LabSpec) -> Exam:
 
 
 def samples(exam: Exam) -> Iterator[Exam]:
-    """Yield papers for linting, which together have every task and the first words of each `one_of`.
+    """Yield sample papers for linting. Paper number N takes option N of each value and of each task.
 
-    There is no lab, so a value that stands for an address remains a host number.
+    Together they contain every alternative task, and up to MAX_SAMPLES words of each value's `one_of`. There
+    is no lab, so a value that stands for an address remains a host number.
     """
     options = {name: value.options for name, value in exam.values.items()}
     word_counts = [min(len(value.one_of), MAX_SAMPLES) for value in exam.values.values()]
-    for index in range(max([*word_counts, *map(len, exam.choices)])):
+    alternative_counts = [len(alternatives) for alternatives in exam.choices]
+    for index in range(max([*word_counts, *alternative_counts])):
         yield _paper(exam, _picking_nth(index), options)
 
 
@@ -74,10 +78,11 @@ def _paper(
         taken = {word for other, word in values.items() if exam.values[other] == value}
         values[name] = pick(name, [option for option in options[name] if option not in taken])
     tasks: list[ExamTask] = []
-    for choice in exam.choices:
-        by_id = {task.id: task for task in choice}
-        chosen = by_id[pick(choice[0].id, list(by_id))]
+    for alternatives in exam.choices:
+        by_id = {task.id: task for task in alternatives}
+        chosen = by_id[pick(alternatives[0].id, list(by_id))]
         tasks.append(chosen.model_copy(update={"instead_of": None, "replace": {}}))
+    # A paper has nothing left to draw, so it keeps neither the values' definitions nor any alternatives.
     return exam.model_copy(update={"values": {}, "tasks": tuple(tasks)}).with_values(values)
 
 
@@ -86,7 +91,8 @@ def _free_addresses(value: ExamValue, lab: LabSpec) -> list[str]:
     subnet = next((network.subnet for network in lab.networks if network.name == value.network), None)
     if subnet is None:
         return []
-    used = set(of_lab(lab, {}).values())
-    # The first address is the gateway's.
-    hosts = [str(subnet[n]) for n in map(int, value.options) if 1 < n < subnet.num_addresses - 1]
-    return [address for address in hosts if address not in used]
+    used = set(of_lab(lab, family={}).values())  # the lab's variables include all of its addresses
+    # Number 0 is the network's address, 1 is the gateway, and the last is the broadcast address.
+    host_numbers = [number for number in map(int, value.options) if 1 < number < subnet.num_addresses - 1]
+    addresses = [str(subnet[number]) for number in host_numbers]
+    return [address for address in addresses if address not in used]

@@ -30,7 +30,7 @@ PLAIN_WORD: Final = re.compile(r"[\w/][\w:./-]{0,199}", re.ASCII)
 
 @contextlib.contextmanager
 def tolerating_a_broken_lab() -> Iterator[None]:
-    """Ignore labctl's errors in the block. The checks will report what the student has broken."""
+    """Ignore a LabError in the block, except a cancellation. The checks will report what is broken."""
     try:
         yield
     except Cancelled:
@@ -40,15 +40,20 @@ def tolerating_a_broken_lab() -> Iterator[None]:
 
 
 def as_built(env: ExerciseEnv, paper: Exam) -> Exam:
-    """Return the paper with each `actual` value set to what the student has really used.
+    """Return the paper with its variables `actual.*` set to the names that the student has really used.
 
-    The first node that has any candidates decides. Without candidates, the expected value stays.
+    Each becomes the candidate that is closest to the expected name, from the first node that has candidates.
+    If no node has any, the expected name stays.
     """
     values: dict[str, str] = {}
     for name, value in paper.actual.items():
         expected = env.fill(value.expected, shell=False)
-        answers = (_candidates(env, node, value, values) for node in paper.nodes)
-        values[name] = closest(expected, next(filter(None, answers), []))
+        candidates: list[str] = []
+        for node in paper.nodes:
+            candidates = _candidates(env, node, value, earlier=values)
+            if candidates:
+                break
+        values[name] = closest(expected, candidates)
     return paper.with_actual(values)
 
 
@@ -64,19 +69,20 @@ def closest(expected: str, candidates: Iterable[str]) -> str:
 def _candidates(env: ExerciseEnv, node: str, value: ActualValue, earlier: dict[str, str]) -> list[str]:
     """Ask a node which words the student may have used for a value. A node that fails gives none.
 
-    earlier: the `actual` values found so far, which the query may contain.
+    value: has the query, which is either a command (`run`) or an XPath for the CIB.
+    earlier: the values found so far, which the query may contain as variables.
     """
     # The earlier values are plain words. The lab's variables need quoting in a command, but not in an XPath.
     query = fill(value.run or value.xpath, earlier, shell=False)
     query = env.fill(query, shell=bool(value.run))
-    member = env.node(node)
+    access = env.node(node)
     with tolerating_a_broken_lab():
         if value.run:
-            return member.run(["bash", "-c", query], timeout=QUERY_SECONDS, check=False).stdout.splitlines()
+            return access.run(["bash", "-c", query], timeout=QUERY_SECONDS, check=False).stdout.splitlines()
         if value.effective:
-            matches = xpaths.in_document(member, effective_cib(live_cib(member)), query)
+            matches = xpaths.in_document(access, effective_cib(live_cib(access)), query)
         else:
-            matches = xpaths.in_live_cib(member, query)
+            matches = xpaths.in_live_cib(access, query)
         return [word for element in matches if (word := element.get(value.attribute))]
     return []
 
@@ -86,17 +92,21 @@ def judge_and_repair(
 ) -> Iterator[list[PointResult]]:
     """Judge the checks that have a repair, in order, and repair each one that fails.
 
-    It yields a check's results before it makes that repair. After a repair, the remaining checks are judged
+    A check's results are yielded before its repair is made. After a repair, the remaining checks are judged
     again, because they may have failed only as a consequence.
+    judge: grades an exercise, and returns the results of its checks.
     """
     results: Sequence[PointResult] = ()
     for number, repair in enumerate(paper.repairs):
         if not results:
-            results = judge(paper.with_checks(later.check for later in paper.repairs[number:]))
+            remaining_checks = [remaining.check for remaining in paper.repairs[number:]]
+            results = judge(paper.with_checks(remaining_checks))
         verdicts = [result for result in results if result.id == repair.check]
         yield verdicts
-        if any(verdict.failed for verdict in verdicts) and _repair(env, paper, repair):
-            results = ()  # they are out of date
+        if any(verdict.failed for verdict in verdicts):
+            may_have_changed_lab = _repair(env, paper, repair)
+            if may_have_changed_lab:
+                results = ()  # the next round judges again
 
 
 def _repair(env: ExerciseEnv, paper: Exam, repair: ExamRepair) -> bool:
@@ -107,5 +117,5 @@ def _repair(env: ExerciseEnv, paper: Exam, repair: ExamRepair) -> bool:
     with tolerating_a_broken_lab():
         for number, step in enumerate(paper.targeted(repair.steps)):
             if all(result.skipped for result in run_step(env, paper.as_exercise(), step)):
-                return number > 0
-    return True
+                return number > 0  # only an earlier step can have changed anything
+    return True  # all steps have run, or one has failed, possibly halfway

@@ -54,7 +54,8 @@ class ExamValue(Frozen):
     @model_validator(mode="after")
     def _has_options(self) -> Self:
         has_range = self.first is not None and self.last is not None
-        if bool(self.one_of) == has_range or (self.one_of and self.network):
+        has_both_or_neither = bool(self.one_of) == has_range
+        if has_both_or_neither or (self.one_of and self.network):  # `network` applies only to a range
             raise ValueError(Text("requires either `one_of`, or `first` and `last`"))
         if has_range and not 1 <= len(self._numbers) <= MAX_OPTIONS:
             raise ValueError(Text("the range must have 1 to {most} numbers", most=MAX_OPTIONS))
@@ -158,7 +159,7 @@ class Exam(Frozen):
 
     @property
     def total(self) -> int:
-        return sum(task.total for task, *_ in self.choices)
+        return sum(alternatives[0].total for alternatives in self.choices)  # they have equal totals
 
     @property
     def pass_mark(self) -> int:
@@ -194,13 +195,19 @@ class Exam(Frozen):
         return self.model_copy(update={"tasks": tasks, "prepare": prepare})
 
     def targeted(self, parts: Iterable[Targeted]) -> tuple[Targeted, ...]:
-        """Return steps or checks with the student's nodes in place of "all", which has no servers."""
-        on = {"on": self.nodes}
-        return tuple(part.model_copy(update=on) if part.on in (None, (ALL,)) else part for part in parts)
+        """Return the steps or checks, with those for all nodes limited to the student's nodes.
+
+        That keeps them off the exam's servers.
+        """
+        return tuple(
+            part.model_copy(update={"on": self.nodes}) if part.on in (None, (ALL,)) else part
+            for part in parts
+        )
 
     def with_checks(self, ids: Iterable[str]) -> Exercise:
         """Convert a paper to an exercise that has only these checks, and those that they require."""
-        exercise, wanted = self.as_exercise(), set(ids)
+        exercise = self.as_exercise()
+        wanted = set(ids)
         # A check requires only earlier ones, so one pass from the end finds all that are needed.
         for check in reversed(exercise.checks):
             if check.id in wanted:
@@ -216,13 +223,15 @@ class Exam(Frozen):
         at_boot: True keeps only the checks that are judged right after the reboot, and False only the others.
         Both leave out the checks that have a repair, which are judged apart. None keeps all.
         """
-        repaired = set() if at_boot is None else {repair.check for repair in self.repairs}
-        checks = [
-            check
-            for task in self.tasks
-            for check in task.checks
-            if at_boot in (None, check.id in task.at_boot) and check.id not in repaired
-        ]
+        with_repair = {repair.check for repair in self.repairs}
+
+        def is_kept(task: ExamTask, check: Check) -> bool:
+            if at_boot is None:
+                return True
+            is_judged_at_boot = check.id in task.at_boot
+            return is_judged_at_boot == at_boot and check.id not in with_repair
+
+        checks = [check for task in self.tasks for check in task.checks if is_kept(task, check)]
         return Exercise.model_construct(
             id=f"exam/{self.id}",
             title=self.title,

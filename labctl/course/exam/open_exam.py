@@ -46,8 +46,9 @@ class OpenExam(Frozen):
 
     @property
     def oldest_format(self) -> int:
-        """The oldest format that has all keys which this exam uses, so that older versions can read it."""
+        """The number of the oldest file format that has all keys which this exam uses."""
         checks = [check for task in self.paper.tasks for check in task.checks]
+        # Only some types of checks have the keys `effective` and `service`, hence getattr().
         for part in (*checks, *self.paper.actual.values()):
             if getattr(part, "effective", False) or getattr(part, "service", None):
                 return 4
@@ -70,10 +71,12 @@ def load(paths: LabPaths) -> OpenExam | None:
         return None
     with students.locked(paths.exam):
         exam = students.read_or_set_aside(FILE, paths.exam)
-        recorded = students.load(exam.student).exams if exam else ()
-        graded = {sitting.started for sitting in recorded if sitting.submitted}
-        if exam and exam.sitting.started in graded:
-            paths.exam.unlink()  # close() was interrupted, or the lab is an older copy
+        if exam is None:
+            return None
+        sittings = students.load(exam.student).exams
+        is_graded = any(sitting.submitted and sitting.started == exam.sitting.started for sitting in sittings)
+        if is_graded:  # the file is a leftover: close() was interrupted, or the lab is an older copy
+            paths.exam.unlink()
             return None
     return exam
 

@@ -29,8 +29,8 @@ OWN_VALUES: Final = "exam."
 def read(path: Path, folders: Sequence[Path] = (), variables: Collection[str] | None = None) -> Exam:
     """Read and validate an exam file. Raises BadFile with all of its errors.
 
-    folders: a teacher's course directories, from which the exam may borrow. variables: the names that a lab
-    provides. None skips the checks of references, which the tests run for the built-in exam.
+    folders: a teacher's course directories, from whose exercises the exam may borrow steps and checks.
+    variables: the names that a lab provides. With None, the exam's references are not checked.
     """
     exam, mistakes = _read(path, folders, variables)
     if exam is None or mistakes:
@@ -41,7 +41,7 @@ def read(path: Path, folders: Sequence[Path] = (), variables: Collection[str] | 
 
 
 def untaught(exercises: Sequence[Exercise]) -> list[Mistake]:
-    """Report what the built-in exam can ask, although these exercises' path does not teach it."""
+    """Report the tasks of the built-in exam that the beginners' path among these exercises does not teach."""
     root, mistakes = read_tree(BUILT_IN, most=catalog.MAX_BYTES)
     return root.mistakes(coverage.gaps(read(BUILT_IN), exercises)) if root else mistakes
 
@@ -49,7 +49,11 @@ def untaught(exercises: Sequence[Exercise]) -> list[Mistake]:
 def _read(
     path: Path, folders: Sequence[Path], variables: Collection[str] | None
 ) -> tuple[Exam | None, list[Mistake]]:
-    """Return the exam, or None if it is not a valid model, and the errors in its file."""
+    """Return the exam, or None if it is not a valid model, and the errors in its file.
+
+    folders: a teacher's course directories, from whose exercises the exam may borrow steps and checks.
+    variables: the names that a lab provides. With None, the exam's references are not checked.
+    """
     root, mistakes = read_tree(path, most=catalog.MAX_BYTES)
     if root is None:
         return None, mistakes
@@ -71,7 +75,10 @@ def _read(
 
 
 def _problems_in_actual(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
-    """Report unknown variables in the key `actual`. A value's query may use the `actual` values before it."""
+    """Report unknown variables in the exam's key `actual`, whose entries find the names that a student used.
+
+    An entry's query (`run` or `xpath`) may also use the entries before it as variables.
+    """
     known = frozenset({*variables, *exam.values})
     for number, (name, value) in enumerate(exam.actual.items()):
         earlier = list(exam.actual)[:number]
@@ -84,7 +91,7 @@ def _problems_in_actual(exam: Exam, variables: Collection[str]) -> Iterator[Prob
 
 
 def _problems_in_values(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
-    """Report wrong names and networks in the key `values`, and values that have too few options."""
+    """Report wrong names and networks in an exam's random values, and values with too few options."""
     for name, value in exam.values.items():
         where = ("values", name)
         if not name.startswith(OWN_VALUES) and name not in variables:
@@ -93,20 +100,18 @@ def _problems_in_values(exam: Exam, variables: Collection[str]) -> Iterator[Prob
             text = Text("the lab has no network {name!r}{near}", name=value.network, near="")
             yield (*where, "network"), "network", text
         # Values with the same definition must get different options.
-        if (count := list(exam.values.values()).count(value)) > len(value.options):
-            yield (
-                where,
-                "value",
-                Text("{count} values share these options, so they need as many", count=count),
-            )
+        count = list(exam.values.values()).count(value)
+        if count > len(value.options):
+            text = Text("{count} values share these options, so they need as many", count=count)
+            yield where, "value", text
 
 
 def _problems_in_tasks(exam: Exam, exercises: borrow.ExerciseTrees) -> Iterator[Problem]:
     """Report the errors of each task, including the exercises in its `repeat` that do not exist."""
     for number, task in enumerate(exam.tasks):
         earlier = exam.tasks[:number]
-        for key, code, text in _problems_in_task(exam, task, earlier):
-            yield ("tasks", number, *key), code, text
+        for path_in_task, code, text in _problems_in_task(exam, task, earlier):
+            yield ("tasks", number, *path_in_task), code, text
         for name in task.repeat:
             if exercises.get(name) is None:
                 yield ("tasks", number, "repeat"), "reference", exercises.unknown(name)
@@ -118,26 +123,26 @@ def _problems_in_task(exam: Exam, task: ExamTask, earlier: Sequence[ExamTask]) -
         yield ("id",), "duplicate", Text("the id {id} is used twice", id=task.id)
     if task.objective not in exam.objectives:
         yield ("objective",), "reference", Text("must be one of: {names}", names=", ".join(exam.objectives))
-    if task.instead_of is not None:
+    if task.instead_of is not None:  # it is an alternative to that task, and must be worth as much
         totals = {other.id: other.total for other in earlier if other.instead_of is None}
         if task.instead_of not in totals:
             yield ("instead_of",), "reference", Text("must name an earlier task that has no `instead_of`")
         elif (total := totals[task.instead_of]) != task.total:
             text = Text("must add up to {total}, as in task {id}", total=total, id=task.instead_of)
             yield ("points",), "value", text
-    ids = [check.id for check in task.checks]
-    references = {
+    check_ids = [check.id for check in task.checks]
+    checks_named_by_key = {
         "points": list(task.points),
         "at_boot": list(task.at_boot),
         "counts_for": list(task.counts_for),
         "repairs": [repair.check for repair in task.repairs],
     }
-    if any(name in task.points or part not in task.points for name, part in task.counts_for.items()):
+    if any(source in task.points or target not in task.points for source, target in task.counts_for.items()):
         yield ("counts_for",), "reference", Text("must lead from checks without points to checks with points")
-    for key, names in references.items():
+    for key, names in checks_named_by_key.items():
         for name in names:
-            if name not in ids:
-                text = Text("there is no check {name!r}{near}", name=name, near=did_you_mean(name, ids))
+            if name not in check_ids:
+                text = Text("there is no check {name!r}{near}", name=name, near=did_you_mean(name, check_ids))
                 yield (key,), "reference", text
 
 
@@ -150,34 +155,39 @@ def _problems_in_papers(exam: Exam, variables: Collection[str]) -> Iterator[Prob
         yield ("values",), "value", Text("a value is not valid where it is used: {reason}", reason=reason)
         return
     for paper in papers:
-        # An exercise has no key for these steps, so they are checked as its `cleanup`.
+        # as_exercise() leaves out the steps below, so they are put into `cleanup` to get them checked.
         repair_steps = (step for repair in paper.repairs for step in repair.steps)
         other_steps = paper.targeted((*paper.recover, *paper.solution, *repair_steps))
         exercise = paper.as_exercise().model_copy(update={"cleanup": other_steps})
         problems = [*crosscheck(exercise, Path(f"{paper.id}.yaml"), variables), *_problems_in_phases(paper)]
         places = _places_in_exam(exam, paper)
         for (key, *rest), code, text in problems:
-            if key in places:
-                index, *below = rest
-                yield (*places[key][int(index)], *below), code, text
+            if key in places:  # the error is in an item of a list, which the exam has elsewhere
+                index, *path_in_item = rest
+                yield (*places[key][int(index)], *path_in_item), code, text
             else:
-                yield ("intro" if key == "aim" else key, *rest), code, text
+                exam_key = "intro" if key == "aim" else key  # the exercise's aim is the exam's intro
+                yield (exam_key, *rest), code, text
 
 
 def _places_in_exam(exam: Exam, paper: Exam) -> dict[str | int, list[KeyPath]]:
-    """For the lists of the exercise that is made from a paper, return each item's key path in the exam."""
+    """Return where the items of a paper's exercise are in the exam file, so that errors can point there.
+
+    A paper is checked as an exercise. For each of that exercise's lists, the result has the key path of every
+    item in the exam. The list `cleanup` holds the exam's steps of `recover`, the solutions and the repairs.
+    """
     number_by_id = {task.id: number for number, task in enumerate(exam.tasks)}
     texts: list[KeyPath] = []
     checks: list[KeyPath] = []
     solution: list[KeyPath] = []
     repairs: list[KeyPath] = []
     for task in paper.tasks:
-        at = ("tasks", number_by_id[task.id])
-        texts.append((*at, "text"))
-        checks += [(*at, "checks", index) for index in range(len(task.checks))]
-        solution += [(*at, "solution", index) for index in range(len(task.solution))]
+        task_path = ("tasks", number_by_id[task.id])
+        texts.append((*task_path, "text"))
+        checks += [(*task_path, "checks", index) for index in range(len(task.checks))]
+        solution += [(*task_path, "solution", index) for index in range(len(task.solution))]
         for number, repair in enumerate(task.repairs):
-            repairs += [(*at, "repairs", number, "steps", index) for index in range(len(repair.steps))]
+            repairs += [(*task_path, "repairs", number, "steps", index) for index in range(len(repair.steps))]
     recover: list[KeyPath] = [("recover", index) for index in range(len(paper.recover))]
     return {"tasks": texts, "checks": checks, "cleanup": [*recover, *solution, *repairs]}
 
@@ -185,19 +195,21 @@ def _places_in_exam(exam: Exam, paper: Exam) -> dict[str | int, list[KeyPath]]:
 def _problems_in_phases(paper: Exam) -> Iterator[Problem]:
     """Report checks that do not fit the phases of the grading.
 
-    The checks of `at_boot`, those with a repair, and all others are graded apart. So a check cannot require
-    one of another phase, and a proof belongs to the last phase.
+    There are three phases: the checks of `at_boot`, those with a repair, and all others. A check cannot
+    require one of another phase, and a proof (an `again` check) belongs to the last phase.
     """
-    repaired = {repair.check for repair in paper.repairs}
+    with_repair = {repair.check for repair in paper.repairs}
     at_boot = {name for task in paper.tasks for name in task.at_boot}
     for number, check in enumerate(paper.as_exercise().checks):
         is_proof = isinstance(check, Proof)
-        needed = check.prerequisites
+        required = check.prerequisites
         if is_proof and check.id in at_boot:
             yield ("checks", number), "reference", Text("an `again` check cannot be in `at_boot`")
-        elif repaired.intersection(needed) or (check.id in repaired and (is_proof or check.id in at_boot)):
+        elif with_repair.intersection(required) or (
+            check.id in with_repair and (is_proof or check.id in at_boot)
+        ):
             text = Text("a check with a repair cannot be required, be in `at_boot`, or be an `again` check")
             yield ("checks", number), "reference", text
-        elif any((name in at_boot) != (check.id in at_boot) for name in needed):
+        elif any((name in at_boot) != (check.id in at_boot) for name in required):
             text = Text("a check and those that it requires must all be in `at_boot`, or none of them")
             yield ("checks", number), "reference", text

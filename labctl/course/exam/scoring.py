@@ -29,33 +29,36 @@ def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[CheckLoss]:
     """
     for task in paper.tasks:
         for check in task.checks:
-            missed = [
+            unpassed = [
                 result
                 for result in results
                 if result.id == check.id and result.status is not CheckStatus.PASSED
             ]
             points = task.points.get(check.id, 0)
-            if not missed or not (points or missed[0].failed):
+            if not unpassed:
                 continue
-            expected = missed[0].expected
+            was_skipped = not unpassed[0].failed
+            if was_skipped and not points:
+                continue
+            expected = unpassed[0].expected
             if check.id in task.at_boot:
                 expected = Text("After the reboot: {expected}", expected=expected)
-            found = findings.merged(missed) or [
+            reasons = findings.merged(unpassed) or [
                 Text("not checked, because it depends on a check that failed")
             ]
             yield CheckLoss(
                 check=check.id,
                 points=points,
                 expected=StoredText.of(expected),
-                found=tuple(map(StoredText.of, found[:MAX_FINDINGS])),
+                found=tuple(map(StoredText.of, reasons[:MAX_FINDINGS])),
             )
 
 
 def charged(paper: Exam, lost: Iterable[CheckLoss]) -> list[CheckLoss]:
-    """Return the final list of losses, with one per check, and with `counts_for` applied.
+    """Return the final list of losses, with one per check, and with each task's `counts_for` applied.
 
-    A failed check without points costs the points of the check that its task's `counts_for` names. Its loss
-    is then listed under that check, unless that check has lost its points already.
+    `counts_for` maps a check without points to a check that pays for its failure. The loss is then listed
+    under the paying check, with that check's points, unless the paying check has a loss already.
     """
     by_check: dict[str, CheckLoss] = {}
     for loss in lost:
@@ -75,14 +78,14 @@ def graded(sitting: Sitting, paper: Exam, lost: Sequence[CheckLoss], submitted: 
         task.id: sum(points for check, points in task.points.items() if check not in failed)
         for task in paper.tasks
     }
-    objectives = {
-        name: ExamScore(
-            points=sum(earned[task.id] for task in tasks), total=sum(task.total for task in tasks)
-        )
-        for name in paper.objectives
-        if (tasks := [task for task in paper.tasks if task.objective == name])
-    }
-    repeat = (name for task in paper.tasks if earned[task.id] < task.total for name in task.repeat)
+    objectives = {}
+    for name in paper.objectives:
+        if tasks := [task for task in paper.tasks if task.objective == name]:
+            objectives[name] = ExamScore(
+                points=sum(earned[task.id] for task in tasks), total=sum(task.total for task in tasks)
+            )
+    imperfect_tasks = [task for task in paper.tasks if earned[task.id] < task.total]
+    exercises_to_repeat = [exercise for task in imperfect_tasks for exercise in task.repeat]
     points = sum(earned.values())
     return sitting.model_copy(
         update={
@@ -92,7 +95,7 @@ def graded(sitting: Sitting, paper: Exam, lost: Sequence[CheckLoss], submitted: 
             "passed": points >= sitting.pass_mark,
             "objectives": objectives,
             "tasks": {task.id: ExamScore(points=earned[task.id], total=task.total) for task in paper.tasks},
-            "repeat": list(dict.fromkeys(repeat)),
+            "repeat": list(dict.fromkeys(exercises_to_repeat)),
         }
     )
 

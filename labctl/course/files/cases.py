@@ -31,8 +31,10 @@ def is_case(path: Path) -> bool:
 
 
 def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake]]:
-    """Merge the case files into an exercise's YAML tree. Returns the tree and all errors.
+    """Add the files in an exercise's directory NAME.cases to the key `cases` of its YAML tree.
 
+    Returns the new tree, and the errors in those files.
+    path: the exercise's file.
     most: the size limit of each file, in bytes.
     """
     in_folder = path.with_suffix(FOLDER).glob("*")
@@ -43,8 +45,8 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
         return root, []
     cases: dict[str, MappingEntry] = {}
     all_mistakes: list[Mistake] = []
-    if (given := root.value.get(KEY)) and isinstance(given.item.value, Mapping):
-        cases |= given.item.value
+    if (inline_cases := root.value.get(KEY)) and isinstance(inline_cases.item.value, Mapping):
+        cases |= inline_cases.item.value
     for file in files:
         case, mistakes = read_tree(file, most=most)
         all_mistakes += mistakes
@@ -55,19 +57,22 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
 
 
 def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
-    """Translate a key path in the result of Exercise.in_case() to the place of that value in the file.
+    """Translate a key path in an exercise that was merged with one case to the place in its file.
 
-    A list there has the common items first, and then those of the case.
+    In the merged exercise (Exercise.in_case()), each list has the common items first, then those of the case.
     """
     key, *rest = at
-    # The case's aim is appended to the common one. If it has variables, it is taken for the source of an
-    # error.
+    # The merged aim has a common part and the case's part. An error in it is an unknown variable, which is
+    # assumed to be in the case's part if that has any variables.
     if key == "aim" and (aim := exercise.cases[case].aim) and VARIABLE.search(f"{aim.en} {aim.ko}"):
         return (KEY, case, *at)
     if key not in Case.model_fields or not rest or not isinstance(rest[0], int):
+        return at  # it is not an item of a list that a case can extend
+    index = rest[0]
+    common_count = len(getattr(exercise, str(key)))
+    if index < common_count:
         return at
-    number, common = rest[0], len(getattr(exercise, str(key)))
-    return at if number < common else (KEY, case, key, number - common, *rest[1:])
+    return (KEY, case, key, index - common_count, *rest[1:])
 
 
 def order(exercise: Exercise) -> list[str]:
@@ -78,9 +83,12 @@ def order(exercise: Exercise) -> list[str]:
 
 
 def chosen(exercise: Exercise, word: str) -> Exercise:
-    """The exercise in the case with this name or number; numbers wrap around. Raises UsageError."""
+    """Return the exercise in the case that `word` selects, by its name or its number. Raises UsageError.
+
+    Numbers start at 1, and wrap around.
+    """
     names = order(exercise)
-    if word.isdecimal() and int(word):
+    if word.isdecimal() and int(word) > 0:
         return exercise.in_case(names[(int(word) - 1) % len(names)])
     if word not in names:
         raise unknown(
@@ -100,11 +108,12 @@ def last_started(exercise: Exercise, known: CourseProgress) -> Exercise:
 
 
 def is_active(exercise: Exercise, known: CourseProgress) -> bool:
-    """Whether this exercise is active, and in the requested case if it names one."""
+    """Whether this exercise is the active one. If a case was requested, that case must be the active one."""
     if known.active != exercise.id or known.of(exercise.id).finished:
         return False
-    # If another case was requested, the exercise has only that one, and last_started() leaves it as it is.
-    return last_started(exercise, known).case == known.cases.get(exercise.id, "")
+    active_case = known.cases.get(exercise.id, "")
+    # last_started() selects the active case, unless the exercise is already limited to another one.
+    return last_started(exercise, known).case == active_case
 
 
 def to_start(exercise: Exercise, known: CourseProgress) -> Exercise:
@@ -113,8 +122,11 @@ def to_start(exercise: Exercise, known: CourseProgress) -> Exercise:
         return exercise
     if exercise.case:
         return exercise.in_case(exercise.case)
-    names, last = order(exercise), known.cases.get(exercise.id, "")
-    if last not in names:
+    names = order(exercise)
+    last_case = known.cases.get(exercise.id, "")
+    if last_case not in names:
         return exercise.in_case(names[0])
-    is_restart = known.active == exercise.id
-    return exercise.in_case(last if is_restart else names[(names.index(last) + 1) % len(names)])
+    if known.active == exercise.id:
+        return exercise.in_case(last_case)
+    next_case = names[(names.index(last_case) + 1) % len(names)]
+    return exercise.in_case(next_case)

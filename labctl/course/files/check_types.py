@@ -227,8 +227,9 @@ class SchedulerCheck(BaseCheck):
 
     @model_validator(mode="after")
     def _has_an_expectation(self) -> SchedulerCheck:
-        wanted = (self.where, self.may, self.never, self.prefers, self.watched, self.scores, self.steps)
-        if not any((*wanted, self.every, self.restarts)):
+        about_placement = (self.where, self.may, self.never, self.prefers, self.scores)
+        about_actions = (self.watched, self.every, self.restarts, self.steps)
+        if not any((*about_placement, *about_actions)):
             keys = "where, may, never, prefers, watched, every, restarts, scores, steps"
             raise ValueError(Text("requires at least one of these keys: {keys}", keys=keys))
         if (self.down_count or 0) > len(self.down):
@@ -241,11 +242,16 @@ class SchedulerCheck(BaseCheck):
 
     @property
     def expected_places(self) -> Mapping[str, Sequence[str]]:
-        single = {name: [place] for name, place in (*self.where.items(), *self.prefers.items())}
-        return {**single, **self.may}
+        """By resource, the places at which `where`, `prefers` or `may` require it to be able to run."""
+        single_places = {name: [place] for name, place in (*self.where.items(), *self.prefers.items())}
+        return {**single_places, **self.may}
 
     def tested_constraint(self, nodes: Collection[str]) -> str:
-        if self.steps:
+        """Return the CIB's tag for the kind of constraint that this check tests, or "" if it tests none.
+
+        nodes: the names of the lab's nodes. A value of `where` that is not among them names another resource.
+        """
+        if self.steps:  # it expects actions in a certain order
             return "rsc_order"
         places = set(self.where.values()) - {"somewhere", "nowhere"}
         follows_other_resource = not places.issubset(nodes)
@@ -301,12 +307,16 @@ class EventPattern(Frozen):
 
     @model_validator(mode="after")
     def _keys_fit_the_event(self) -> EventPattern:
-        logged = self.event == "logged"
-        if logged and not (self.program and self.matches):
+        is_logged = self.event == "logged"
+        if is_logged and not (self.program and self.matches):
             raise ValueError(Text("the event `logged` requires the keys `program` and `matches`"))
-        allowed = {"resource": self.event in get_args(ResourceEvent), "program": logged, "matches": logged}
-        for key, fits in allowed.items():
-            if getattr(self, key) is not None and not fits:
+        is_allowed_by_key = {
+            "resource": self.event in get_args(ResourceEvent),
+            "program": is_logged,
+            "matches": is_logged,
+        }
+        for key, is_allowed in is_allowed_by_key.items():
+            if getattr(self, key) is not None and not is_allowed:
                 raise ValueError(Text("the event `{event}` has no key `{key}`", event=self.event, key=key))
         return self
 
@@ -461,7 +471,10 @@ class Proof(BaseCheck):
 
     @model_validator(mode="after")
     def _keys_fit_together(self) -> Proof:
-        if sum(map(bool, [self.reboot, self.run, self.moves, self.service])) != 1:
+        """Require exactly one way to disturb the lab, and reject the keys that do not go with it."""
+        disturbances = [value for value in (self.reboot, self.run, self.moves, self.service) if value]
+        if len(disturbances) != 1:
+            # A `script` has already been turned into `run`.
             keys = "`reboot: true`, `run`, `script`, `moves`, `service`"
             raise ValueError(Text("requires exactly one of these keys: {keys}", keys=keys))
         if self.failover and not self.service:

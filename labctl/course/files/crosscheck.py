@@ -29,52 +29,57 @@ HOST_COMMANDS = tuple(f"labctl snapshot {action} NAME" for action in ("create", 
 def crosscheck(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
     """Yield the errors that involve several values of an exercise, such as a reference to a missing check.
 
-    path: the exercise's file. variables: the names that a lab provides. With None, neither the variables nor
-    the cases are checked.
+    An exercise with cases (variants) is checked once for each case.
+    path: the exercise's file.
+    variables: the names that a lab provides. With None, neither the variables nor the cases are checked.
     """
     if not exercise.cases or variables is None:
         yield from _check_exercise(exercise, path, variables)
         return
     reported: set[Problem] = set()  # an error in the common part recurs in every case
-    for name in exercise.cases:
-        for at, code, text in _check_exercise(exercise.in_case(name), path, variables):
-            problem = (cases.key_path(exercise, name, at), code, text)
+    for case in exercise.cases:
+        for path_in_case, code, text in _check_exercise(exercise.in_case(case), path, variables):
+            problem = (cases.key_path(exercise, case, path_in_case), code, text)
             if problem not in reported:
                 reported.add(problem)
                 yield problem
 
 
 def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
-    """Yield the errors of an exercise, or of one of its cases. See crosscheck()."""
+    """Yield the errors that involve several values of an exercise, such as a reference to a missing check.
+
+    path: the exercise's file, which must be named after the exercise.
+    variables: the names that a lab provides; None skips the checks that need them.
+    """
     if path.stem != exercise.name or path.suffix.lower() not in cases.YAML:
-        name = f"{exercise.name}.yaml"
+        expected_name = f"{exercise.name}.yaml"
         yield (
             ("id",),
             "id",
             Text(
                 "the file of exercise {id} must be named {name}, not {other}",
                 id=exercise.id,
-                name=name,
+                name=expected_name,
                 other=path.name,
             ),
         )
-    check_strings = list(_check_strings(exercise))
-    yield from _check_ids(exercise, check_strings)
+    strings_in_checks = list(_strings_of_checks(exercise))
+    yield from _problems_in_ids(exercise, strings_in_checks)
     yield from _dangling_references(exercise)
     yield from _problems_in_preparation(exercise)
-    yield from _unlisted_nodes(exercise, check_strings)
+    yield from _unlisted_nodes(exercise, strings_in_checks)
     for where, step in _all_steps(exercise):
         yield from host_step(where, step, HOST_COMMANDS)
     if variables is not None:
         known = frozenset(variables)
-        yield from _unknown_in_lab(exercise, check_strings, known)
-        for where, text in _texts_with_variables(exercise, check_strings):
+        yield from _unknown_in_lab(exercise, strings_in_checks, known)
+        for where, text in _texts_with_variables(exercise, strings_in_checks):
             yield from ((where, "variable", problem) for problem in variable.unknown_variables(text, known))
         if exercise.experiment:
             yield from _problems_in_experiment(exercise.experiment, known)
 
 
-def _check_strings(exercise: Exercise) -> Iterator[CheckString]:
+def _strings_of_checks(exercise: Exercise) -> Iterator[CheckString]:
     """Yield the strings of the checks and of an experiment's events, each with its role."""
     for number, check in enumerate(exercise.checks):
         yield from strings_of(check, ("checks", number))
@@ -104,7 +109,10 @@ def _unknown(where: KeyPath, code: str, name: str, known: Collection[str], text:
 
 
 def _problems_in_preparation(exercise: Exercise) -> Iterator[Problem]:
-    """Report wrong uses of the keys `breaks` and `volatile` in the steps of the preparation."""
+    """Report wrong uses of two keys in the steps of the preparation.
+
+    `breaks` must name a check that fails at the start. `volatile` marks a step to be repeated after a reboot.
+    """
     for number, step in enumerate(exercise.prepare):
         if step.breaks:
             text = Text("at_start has no check named {name!r}{near}")
@@ -115,22 +123,27 @@ def _problems_in_preparation(exercise: Exercise) -> Iterator[Problem]:
             yield ("prepare", number, "volatile"), "value", Text("a step on the host cannot be repeated")
 
 
-def _check_ids(exercise: Exercise, check_strings: Sequence[CheckString]) -> Iterator[Problem]:
-    """Report duplicate ids of checks, and checks that require one that is not evaluated before them."""
+def _problems_in_ids(exercise: Exercise, check_strings: Sequence[CheckString]) -> Iterator[Problem]:
+    """Report duplicate ids of checks, and checks that refer to one that is not evaluated before them.
+
+    check_strings: every string in the checks, with its key path and its role.
+    """
     ids = [check.id for check in exercise.checks]
     for number, check_id in enumerate(ids):
         if check_id in ids[:number]:
             yield ("checks", number, "id"), "duplicate", Text("the id {id} is used twice", id=check_id)
-    proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}
+    proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}  # the `again` checks
     for where, role, name in check_strings:
         if role is not Role.CHECK:
             continue
         # The key path is ("checks", NUMBER, KEY).
         number, key = int(where[1]), where[2]
-        if name not in ids[:number]:
+        earlier_ids = ids[:number]
+        is_requirement_of_proof = key == "requires" and ids[number] in proofs
+        if name not in earlier_ids:
             text = Text("no check named {name!r} is defined before this check{near}")
-            yield from _unknown(where, "reference", name, ids[:number], text)
-        elif name in proofs and not (key == "requires" and ids[number] in proofs):
+            yield from _unknown(where, "reference", name, earlier_ids, text)
+        elif name in proofs and not is_requirement_of_proof:
             text = Text(
                 "{name!r} is an `again` check, which runs last; it can only be named in `requires` of"
                 " another `again` check",
@@ -154,28 +167,30 @@ def _dangling_references(exercise: Exercise) -> Iterator[Problem]:
             text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
             yield ("hints", number, "tasks"), "reference", text
     for number, task in enumerate(exercise.tasks):
+        # `builds_on` counts from 1, so the index `number` is also the number of the preceding task.
         if max(task.builds_on, default=0) > number:
             yield ("tasks", number, "builds_on"), "reference", Text("a task can only build on earlier tasks")
     for number, name in enumerate(exercise.at_start):
         yield from _unknown(("at_start", number), "reference", name, ids, no_check)
-    for number, miss in enumerate(exercise.near_miss):
-        yield from _unknown(("near_miss", number, "fails"), "reference", miss.fails, ids, no_check)
+    for number, near_miss in enumerate(exercise.near_miss):
+        yield from _unknown(("near_miss", number, "fails"), "reference", near_miss.fails, ids, no_check)
 
 
 def _unknown_in_lab(
     exercise: Exercise, check_strings: Sequence[CheckString], variables: frozenset[str]
 ) -> Iterator[Problem]:
     """Report nodes that no lab can have, and networks and systemd units that the variables do not name."""
-    nodes = [f"node{number}" for number in range(1, MAX_NODES + 1)]  # the limit of `up --nodes`
-    nodes += [name for need, name in SCENARIO_NODES.items() if need in exercise.needs]
+    possible_nodes = [f"node{number}" for number in range(1, MAX_NODES + 1)]  # the limit of `up --nodes`
+    possible_nodes += [name for need, name in SCENARIO_NODES.items() if need in exercise.needs]
     networks = [name.removeprefix("subnet.") for name in variables if name.startswith("subnet.")]
     units = [name.removeprefix("unit.") for name in variables if name.startswith("unit.")]
     no_node = Text("no lab has a node {name!r}{near}")
     for number, name in enumerate(exercise.nodes):
-        yield from _unknown(("nodes", number), "node", name, nodes, no_node)
+        yield from _unknown(("nodes", number), "node", name, possible_nodes, no_node)
     for where, role, name in check_strings:
+        # A node of the current lab has a hostname variable, and is valid whatever its name is.
         if role is Role.LAB_NODE and f"{name}.hostname" not in variables:
-            yield from _unknown(where, "node", name, nodes, no_node)
+            yield from _unknown(where, "node", name, possible_nodes, no_node)
         elif role is Role.NETWORK:
             yield from _unknown(
                 where, "network", name, networks, Text("the lab has no network {name!r}{near}")
@@ -188,20 +203,23 @@ def _unlisted_nodes(exercise: Exercise, check_strings: Sequence[CheckString]) ->
     """Report names of nodes that are not in the exercise's key `nodes`."""
     for where, step in _all_steps(exercise):
         yield from step_nodes(where, step, exercise.nodes)
-    wrong = [
+    unlisted = [
         (where, name)
         for where, role, name in check_strings
         if role is Role.NODE and name not in exercise.nodes
     ]
     if exercise.experiment:
         fault = exercise.experiment.fault
-        affected = [*fault.nodes, *re.findall(r"[^\s,/]+", fault.between)]
-        wrong += [(("experiment", "fault"), name) for name in affected if name not in exercise.nodes]
+        partitioned = re.findall(r"[^\s,/]+", fault.between)  # e.g. "node1,node2/node3,node4"
+        affected = [*fault.nodes, *partitioned]
+        unlisted += [(("experiment", "fault"), name) for name in affected if name not in exercise.nodes]
     for key, names in (("standby", exercise.standby), ("maintenance", exercise.maintenance)):
-        wrong += [((key,), name) for name in names if name not in exercise.nodes]
+        unlisted += [((key,), name) for name in names if name not in exercise.nodes]
     for name, substitute in exercise.fewer_nodes.items():
-        wrong += [(("fewer_nodes", name), node) for node in (name, substitute) if node not in exercise.nodes]
-    for where, name in wrong:
+        unlisted += [
+            (("fewer_nodes", name), node) for node in (name, substitute) if node not in exercise.nodes
+        ]
+    for where, name in unlisted:
         yield _wrong_node(where, name, exercise.nodes)
 
 
@@ -233,7 +251,10 @@ def host_step(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> I
     if form not in [command.split() for command in allowed]:
         text = Text("on the host, an exercise may run only {commands}", commands=", ".join(allowed))
         yield (*where, "run"), "host", text
-    for key in (*step.conditions, *(["running"] if step.running else [])):
+    keys_for_nodes = list(step.conditions)  # `unless` and `until`, if they are set
+    if step.running:
+        keys_for_nodes.append("running")
+    for key in keys_for_nodes:
         yield (*where, key), "host", Text("cannot be combined with a step on the host")
 
 
@@ -259,18 +280,18 @@ def _texts_with_variables(
     for where, role, text in check_strings:
         if role in WITH_VARIABLES:
             yield where, text
-    for where, words in _texts(exercise):
-        yield where, words.en
-        if words.ko:
-            yield where, words.ko
+    for where, bilingual in _texts(exercise):
+        yield where, bilingual.en
+        if bilingual.ko:
+            yield where, bilingual.ko
 
 
 def _texts(exercise: Exercise) -> Iterator[tuple[KeyPath, Bilingual]]:
     """The bilingual texts outside the checks in which variables are filled."""
     yield ("aim",), exercise.aim
     for key in ("tasks", "hints"):
-        for number, words in enumerate(getattr(exercise, key)):
-            yield (key, number), words
+        for number, text in enumerate(getattr(exercise, key)):
+            yield (key, number), text
     for number, note in enumerate(exercise.notes):
         yield ("notes", number, "text"), note.text
     for number, choice in enumerate(exercise.experiment.choices if exercise.experiment else ()):

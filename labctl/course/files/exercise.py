@@ -232,13 +232,18 @@ class Exercise(Frozen):
         return f"{self.id}/{self.case}" if self.case else self.id
 
     def in_case(self, name: str) -> Exercise:
-        """The exercise with the additions of one case. Idempotent."""
+        """Return the exercise merged with one of its cases, whose lists and aim extend the common ones.
+
+        The result keeps only an empty case of that name, so merging it again changes nothing.
+        """
         case = self.cases[name]
-        added = {key: (*getattr(self, key), *items) for key, items in case if isinstance(items, tuple)}
+        # A pydantic model iterates over its fields. Those of a case that are tuples are its lists.
+        extended = {key: (*getattr(self, key), *items) for key, items in case if isinstance(items, tuple)}
         aim = self.aim.followed_by(case.aim) if case.aim else self.aim
-        whole = self.model_copy(update={**added, "aim": aim, "cases": {name: Case()}}).model_dump_json()
-        told = whole.replace(CASE, name).replace(CASES, ", ".join(sorted(self.cases)))
-        return Exercise.model_validate_json(told).from_directory(self.directory)
+        merged = self.model_copy(update={**extended, "aim": aim, "cases": {name: Case()}})
+        # Going through JSON fills the variables {case.name} and {case.names} in every text and command.
+        as_json = merged.model_dump_json().replace(CASE, name).replace(CASES, ", ".join(sorted(self.cases)))
+        return Exercise.model_validate_json(as_json).from_directory(self.directory)
 
     def variants(self) -> list[Exercise]:
         """The exercise as learners get it: once for each of its cases."""
@@ -251,8 +256,8 @@ class Exercise(Frozen):
     @property
     def workplace(self) -> str:
         """The node to log in to: the one with the most single-node steps in the solution."""
-        alone = [step.on[0] for step in self.solution if len(step.on) == 1 and step.on[0] in self.nodes]
-        return max(alone, key=alone.count, default=self.nodes[0])
+        step_nodes = [step.on[0] for step in self.solution if len(step.on) == 1 and step.on[0] in self.nodes]
+        return max(step_nodes, key=step_nodes.count, default=self.nodes[0])
 
     @property
     def on_the_host(self) -> bool:

@@ -69,7 +69,7 @@ class Experiment(Frozen):
     def unmeasured(self, measured: Measurements) -> list[str]:
         """List the variables `measured.*` that the explanation uses, but for which this run has no value."""
         used_variables = used(self.model_dump_json(include={"explanation"}))
-        absent = (f"measured.{name}" for name, value in measured if value is None)
+        absent = (f"measured.{field}" for field, value in measured if value is None)
         return [name for name in absent if name in used_variables]
 
 

@@ -59,19 +59,24 @@ def field_roles(model: type[BaseModel]) -> Mapping[str, tuple[Role, ...]]:
 
 
 def _roles_in(annotation: Any, metadata: list[Any], field_name: str) -> tuple[Role, ...]:
-    """Return the role of each `str` in an annotation, from left to right."""
+    """Return the Role that is declared for each `str` in a type annotation, from left to right.
+
+    metadata: that of the `Annotated` types directly around this annotation, where the Role stands.
+    field_name: for the TypeError that is raised unless a `str` has exactly one Role.
+    """
     origin, arguments = get_origin(annotation), get_args(annotation)
     if origin is Annotated:
-        return _roles_in(arguments[0], [*arguments[1:], *metadata], field_name)
+        annotated_type, *inner_metadata = arguments
+        return _roles_in(annotated_type, [*inner_metadata, *metadata], field_name)
     if annotation is str:
         declared = [item for item in metadata if isinstance(item, Role)]
         if len(declared) != 1:
             raise TypeError(f"each string in {field_name} needs exactly one Role in its annotation")
         return (declared[0],)
     if annotation is Bilingual or origin is Literal:
-        return ()
+        return ()  # their strings need no declared role
     if origin is None and issubclass(annotation, BaseModel):
-        field_roles(annotation)  # a nested model declares its own roles
+        field_roles(annotation)  # only validates: a nested model's roles belong to its own fields
     inner_types = [argument for argument in arguments if argument is not Ellipsis]
     return tuple(role for inner in inner_types for role in _roles_in(inner, [], field_name))
 
@@ -96,7 +101,7 @@ def texts_with_role(model: BaseModel, *roles: Role) -> list[str]:
 def _strings_in(value: object, roles: tuple[Role, ...], path: KeyPath) -> Iterator[CheckString]:
     """Yield the strings in a field's value, each with its role and key path.
 
-    roles: those of the field. For a mapping, the first is that of its keys, and the others are for its
+    roles: those that the field declares. For a mapping, the first applies to its keys, and the rest to its
     values.
     """
     if isinstance(value, str) and roles:  # the value of a Literal has no role
@@ -125,7 +130,11 @@ def with_variables(model: Model, variables: Mapping[str, str]) -> Model:
 
 
 def _filled(value: object, roles: tuple[Role, ...], variables: Mapping[str, str]) -> object:
-    """Return a field's value with the variables inserted into the strings that are commands or values."""
+    """Return a field's value with the variables inserted into the strings that are commands or values.
+
+    roles: those that the field declares. For a mapping, the first applies to its keys, and the rest to its
+    values.
+    """
     if isinstance(value, str) and roles and roles[0] in (Role.COMMAND, Role.VALUE):
         return fill(value, variables, shell=roles[0] is Role.COMMAND)
     if isinstance(value, tuple):

@@ -51,17 +51,18 @@ class _Expander:
             return replace(item, value=tuple(children))
         if not isinstance(item.value, Mapping):
             return item
-        if _command_keys(item.value, path):
+        if _command_keys(item.value, path):  # only a step or a check has keys for commands
             return replace(item, value=self._expanded_entries(item.value, path))
         entries = {
-            key: MappingEntry(old.where, self.walk(old.item, (*path, key))) for key, old in item.value.items()
+            key: MappingEntry(entry.where, self.walk(entry.item, (*path, key)))
+            for key, entry in item.value.items()
         }
         return replace(item, value=entries)
 
     def _expanded_entries(
         self, original: Mapping[str, MappingEntry], path: KeyPath
     ) -> dict[str, MappingEntry]:
-        """Return a step's or check's entries with includes expanded, and `run` in place of `script`."""
+        """Return the entries of a step or check, with includes expanded, and `script` turned into `run`."""
         entries = dict(original)
         for key in _command_keys(original, path):
             if key in entries:
@@ -74,6 +75,7 @@ class _Expander:
         return entries
 
     def _with_includes(self, entry: MappingEntry, path: KeyPath) -> MappingEntry:
+        """Return a command's entry with each line `{include:FILE}` replaced by that file's content."""
         if not isinstance(entry.item.value, str):
             return entry
         command = INCLUDE.sub(lambda match: self._read(match[1], entry, path), entry.item.value)
@@ -82,34 +84,40 @@ class _Expander:
     def _script_entry(self, entry: MappingEntry, path: KeyPath) -> MappingEntry:
         """Return the `run` entry that replaces `script: FILE [ARGUMENT...]`."""
         value = entry.item.value
-        name, _, arguments = value.strip().partition(" ") if isinstance(value, str) else ("", "", "")
+        command_line = value.strip() if isinstance(value, str) else ""
+        name, _, arguments = command_line.partition(" ")
         if not name.endswith((SHELL, PYTHON)):
             self._report(entry, path, Text("must name a .sh or .py file, optionally followed by arguments"))
             return entry
         source = self._read(name, entry, path)
         if name.endswith(PYTHON):
             # Python reads the script from a here-document, whose delimiter must not be a line of the script.
-            end = "END"
-            while end in source.splitlines():
-                end += "_"
-            start = " ".join(filter(None, ["python3 -", arguments, f"<<'{end}'"]))
-            return self._command_entry(entry, path, f"{start}\n{source}\n{end}", entry.where)
-        prefix = f"set -- {arguments}\n" if arguments else ""
-        # Errors are reported at lines of the script file. The `set` line shifts the command's lines by one.
-        where = Where(str(Path(entry.where.file).parent / name), 0 if prefix else 1)
-        return self._command_entry(entry, path, prefix + source, where)
+            delimiter = "END"
+            while delimiter in source.splitlines():
+                delimiter += "_"
+            python_call = " ".join(filter(None, ["python3 -", arguments, f"<<'{delimiter}'"]))
+            return self._command_entry(entry, path, f"{python_call}\n{source}\n{delimiter}", entry.where)
+        set_arguments = f"set -- {arguments}\n" if arguments else ""
+        # Errors point into the script file. If `set` is the command's first line, that counts as line 0.
+        where = Where(str(Path(entry.where.file).parent / name), 0 if set_arguments else 1)
+        return self._command_entry(entry, path, set_arguments + source, where)
 
     def _command_entry(self, entry: MappingEntry, path: KeyPath, command: str, where: Where) -> MappingEntry:
         """Return an entry with this command as its value, and report it if inlining has made it too long.
 
         where: the place to which the line numbers of the command refer.
         """
-        if command != entry.item.value and len(command.encode()) > MAX_BYTES:
+        has_inlined_file = command != entry.item.value
+        if has_inlined_file and len(command.encode()) > MAX_BYTES:
             self._report(entry, path, Text("the file is larger than {most} KiB", most=MAX_BYTES // 1024))
         return MappingEntry(entry.where, replace(entry.item, where=where, value=command))
 
     def _read(self, name: str, entry: MappingEntry, path: KeyPath) -> str:
-        """The content of a file, or "" after reporting an error."""
+        """Return the content of the script file `name`, or "" after reporting an error.
+
+        entry, path: the YAML entry that names the file, and its key path.
+        `name` is relative to the directory of that entry's YAML file.
+        """
         try:
             file = (Path(entry.where.file).parent / name).resolve()
         except (OSError, RuntimeError, ValueError) as error:  # a symlink loop, or a NUL in the name
@@ -132,19 +140,26 @@ class _Expander:
 
 
 def _command_keys(entries: Mapping[str, MappingEntry], path: KeyPath) -> Sequence[str]:
-    """Return the keys for shell commands if the mapping at this path is a step or a check."""
-    if len(path) < 2 or not isinstance(path[-1], int):
+    """Return the keys that may hold shell commands, if the mapping at this key path is a step or a check.
+
+    For any other mapping, the result is empty.
+    """
+    is_list_item = len(path) >= 2 and isinstance(path[-1], int)
+    if not is_list_item:
         return ()
-    if path[-2] == "checks" and "type" in entries:
-        name = entries["type"].item.value
-        return command_keys(CHECK_TYPES[name]) if isinstance(name, str) and name in CHECK_TYPES else ()
-    return STEP_COMMAND_KEYS if path[-2] in STEP_LISTS else ()
+    list_name = path[-2]
+    if list_name == "checks" and "type" in entries:
+        check_type = entries["type"].item.value
+        if isinstance(check_type, str) and check_type in CHECK_TYPES:
+            return command_keys(CHECK_TYPES[check_type])
+        return ()
+    return STEP_COMMAND_KEYS if list_name in STEP_LISTS else ()
 
 
 def commands(item: Item, path: KeyPath = ()) -> list[tuple[KeyPath, Item]]:
-    """List every shell command in an expanded tree, with its key path.
+    """List every shell command in a YAML tree whose script files are inlined, each with its key path.
 
-    The `where` of a command that came from a script file is that file.
+    The position (`Item.where`) of a command that came from a script file is in that file.
     """
     found: list[tuple[KeyPath, Item]] = []
     if isinstance(item.value, tuple):

@@ -35,8 +35,9 @@ NO_PROGRAMS = frozenset({
 
 def programs(script: str) -> set[str]:
     """The names that the script looks up in PATH, except those that it tests for with `command -v`."""
-    # Remove everything that could be mistaken for a command. The rest of a here-document's first line stays.
-    code = HERE_DOCUMENT.sub(r"\2", script)
-    code = OPAQUE.sub("%", code)
-    code = CASE_PATTERN.sub(";", code)
-    return set(COMMAND.findall(code)) - {*NO_PROGRAMS, *FUNCTION.findall(code), *OPTIONAL.findall(code)}
+    # Remove everything that could be mistaken for a command.
+    code = HERE_DOCUMENT.sub(r"\2", script)  # keeps the rest of the line with the <<
+    code = OPAQUE.sub("%", code)  # strings, comments and the like; "%" is never taken for a program
+    code = CASE_PATTERN.sub(";", code)  # a command follows the pattern of a `case`, as it follows a ";"
+    not_needed = {*NO_PROGRAMS, *FUNCTION.findall(code), *OPTIONAL.findall(code)}
+    return set(COMMAND.findall(code)) - not_needed

@@ -19,7 +19,7 @@ REPEATED: Final = re.compile(r"(?<![\w.{-])([\w.{-]*node\d+[\w.}]*)(?:(?:, ?| )\
 
 
 def smallest(exercise: Exercise) -> Exercise:
-    """The exercise with the fewest nodes that it allows."""
+    """Return the exercise for the fewest nodes, with the nodes renamed as its key `fewer_nodes` says."""
     if not exercise.fewer_nodes:
         return exercise
     content = exercise.model_dump(mode="json", exclude={"fewer_nodes"})
@@ -32,15 +32,18 @@ def fitted(exercise: Exercise, lab: LabSpec) -> Exercise:
     return exercise if present.issuperset(exercise.nodes) else smallest(exercise)
 
 
-def _renamed(value: Any, names: Mapping[str, str]) -> Any:
-    """A JSON value with the nodes renamed. A node that is then listed twice is kept once."""
-    if isinstance(value, str) and NODE.search(value):  # this test spares most texts the slow REPEATED
-        text = NODE.sub(lambda match: names.get(match[0], match[0]), value)
+def _renamed(value: Any, new_names: Mapping[str, str]) -> Any:
+    """Return a JSON value with the nodes renamed in all its strings. A node then listed twice is kept once.
+
+    new_names: the new name of each node that is replaced.
+    """
+    if isinstance(value, str) and NODE.search(value):  # REPEATED is slow, so skip texts without nodes
+        text = NODE.sub(lambda match: new_names.get(match[0], match[0]), value)
         return REPEATED.sub(r"\1", text)  # "node2 node2" becomes "node2"
     if isinstance(value, dict):
-        return {_renamed(key, names): _renamed(item, names) for key, item in value.items()}
+        return {_renamed(key, new_names): _renamed(item, new_names) for key, item in value.items()}
     if not isinstance(value, list):
         return value
-    items = [_renamed(item, names) for item in value]
+    items = [_renamed(item, new_names) for item in value]
     is_node_list = all(isinstance(item, str) and NODE.fullmatch(item) for item in items)
     return list(dict.fromkeys(items)) if is_node_list else items

@@ -27,7 +27,7 @@ def of_lab(
     family: the family's "unit", "path" and "value" tables.
     machine: further variables, such as `disk.sdb`.
     """
-    found = {
+    values = {
         "cluster.name": lab.cluster.name,
         "cluster.size": str(len(lab.members)),
         "password.root": lab.credentials.root_password,
@@ -41,17 +41,17 @@ def of_lab(
         **{f"vip.{name}": str(address) for name, address in lab.vips},
         **{f"subnet.{network.name}": str(network.subnet) for network in lab.networks},
         **{f"prefix.{network.name}": str(network.subnet.prefixlen) for network in lab.networks},
-        **{f"{kind}.{name}": word for kind, words in family.items() for name, word in words.items()},
+        **{f"{kind}.{name}": value for kind, table in family.items() for name, value in table.items()},
         **machine,
     }
     for node in lab.nodes:
-        found[f"{node.name}.hostname"] = node.hostname
-        found[f"{node.name}.initiator"] = node.initiator
-        found[f"{node.name}.bmc_port"] = str(node.bmc_port)
+        values[f"{node.name}.hostname"] = node.hostname
+        values[f"{node.name}.initiator"] = node.initiator
+        values[f"{node.name}.bmc_port"] = str(node.bmc_port)
         for nic in node.interfaces:
-            found[f"{node.name}.{nic.network}"] = str(nic.address)
-            found[f"interface.{nic.network}"] = nic.name
-    return found
+            values[f"{node.name}.{nic.network}"] = str(nic.address)
+            values[f"interface.{nic.network}"] = nic.name
+    return values
 
 
 def used(text: str) -> list[str]:
@@ -71,10 +71,10 @@ def unknown_variables(text: str, known: Mapping[str, str] | frozenset[str]) -> l
 def fill(text: str, values: Mapping[str, str], *, shell: bool = True) -> str:
     """Insert the values, shell-quoted unless shell is False. Unknown names are left for lint to report."""
 
-    def word(match: re.Match[str]) -> str:
+    def replacement(match: re.Match[str]) -> str:
         value = values.get(match[1])
         if value is None:
             return match[0]
         return shlex.quote(value) if shell else value
 
-    return VARIABLE.sub(word, text)
+    return VARIABLE.sub(replacement, text)

@@ -59,21 +59,33 @@ class ResourceTour:
         return [operation.text for operation in failed_operations(view)] if view else []
 
     def with_causes(self, problems: list[str]) -> list[str]:
-        """Return the problems, followed by the failed actions and logged lines that they do not mention."""
-        causes = self.failures() if problems and not is_concealed(self._env) else []
-        if causes:  # the status is enough if the nodes are too busy for a probe
-            causes = clauses_of(CauseFinder.now(self._env).failures()) or causes
-        return [*problems, *(cause for cause in causes if cause not in "".join(problems))]
+        """Return the problems, followed by their likely causes: failed actions that they do not mention.
+
+        No cause is added if the exercise conceals the cluster's state.
+        """
+        if not problems or is_concealed(self._env):
+            return list(problems)
+        failed_actions = self.failures()
+        if not failed_actions:
+            return list(problems)
+        # CauseFinder adds the logged reasons, but finds nothing if the nodes are too busy for its probe.
+        causes = clauses_of(CauseFinder.now(self._env).failures()) or failed_actions
+        already_said = "".join(problems)
+        return [*problems, *(cause for cause in causes if cause not in already_said)]
 
     def settle(self, first: str = "") -> None:
         """Wait until the cluster is idle. first: shell code to run beforehand."""
         factor = self._env.engine.timeout_factor
-        done = wait_until_idle(self.node, timeout_factor=factor, timeout=MOVE_SECONDS, first=first)
-        if not done.ok:
-            raise ActionFailed(done.stderr.strip() or Text("the cluster is still busy"))
+        outcome = wait_until_idle(self.node, timeout_factor=factor, timeout=MOVE_SECONDS, first=first)
+        if not outcome.ok:
+            raise ActionFailed(outcome.stderr.strip() or Text("the cluster is still busy"))
 
     def leave(self, at: str, avoid: Collection[str] = (), *, first: str = "") -> str:
-        """Put the resource's node into standby, and those to avoid. Returns where it runs afterwards."""
+        """Put the resource's node `at` into standby. Returns the node that runs it afterwards, or "".
+
+        avoid: nodes that are put into standby as well, so that the resource does not move to them.
+        first: shell code to run beforehand.
+        """
         nodes = [name for name in avoid if name not in (at, *self.in_standby)]
         nodes.append(at)  # last, so that the resource moves only once
         self.in_standby += nodes
@@ -81,12 +93,16 @@ class ResourceTour:
         return self.location()
 
     def await_move(self, at: str, first: str = "") -> None:
-        """Wait until the resource has left a node, and the cluster is idle."""
+        """Wait until the resource has left the node `at`, and the cluster is idle.
+
+        first: shell code to run beforehand.
+        """
+        # The placeholder {pause} is kept, because wait_until_idle() fills it.
         words = {"node": shlex.quote(at), "resource": shlex.quote(self.resource), "pause": "{pause}"}
         self.settle(first + AWAIT_MOVE.format(**words))
 
     def misplaced(self, before: str, now: str) -> list[str]:
-        """Return the problem if leave() has not brought the resource to another node."""
+        """Return the problem if the resource has not moved. before, now: its node; "" if it is stopped."""
         if now == before:
             text = Text("{resource} stayed on {node} although the node was in standby")
             return [text.with_values(node=short(before), resource=self.resource)]
@@ -95,46 +111,55 @@ class ResourceTour:
     def visit_all(
         self, judged: Callable[[], list[str]], done: Collection[str] = (), *, stay_on_last: bool = False
     ) -> Iterator[str]:
-        """Move the resource through the other eligible nodes, until one has problems, and yield those.
+        """Move the resource from node to node by standby, and yield the problems of the first that has any.
 
-        judged: returns the problems on the current node.  done: nodes that need no visit.
+        judged: checks the resource on its current node, and returns the problems.
+        done: nodes that need no visit.
         stay_on_last: do not stop the resource if no node is left to try.
         """
-        at = self.location()
-        if not at:
+        current = self.location()
+        if not current:
             yield Text("{resource} is not running on any node", resource=self.resource)
-        while at:
-            if stay_on_last and self._available_nodes() <= {at, *done}:
+        while current:
+            if stay_on_last and self._available_nodes() <= {current, *done}:
                 return
             self._say(
-                Text("test: moving {resource} away from {node}", resource=self.resource, node=short(at))
+                Text("test: moving {resource} away from {node}", resource=self.resource, node=short(current))
             )
-            before, at = at, self.leave(at, done)
-            if at == before:
-                yield from self.misplaced(before, at)
+            previous = current
+            current = self.leave(previous, avoid=done)
+            if current == previous:
+                yield from self.misplaced(previous, current)
                 return
-            if not at and not self._is_wanted():
-                return  # it has run on every eligible node
-            where = Text("on {node}", node=short(at)) if at else Text("after the move")
-            if problems := self.with_causes(self.misplaced(before, at) or judged()):
+            if not current and not self._could_still_run():
+                return  # the resource has stopped only because all its eligible nodes are now in standby
+            where = Text("on {node}", node=short(current)) if current else Text("after the move")
+            if problems := self.with_causes(self.misplaced(previous, current) or judged()):
                 yield from (Joined(": ", [where, problem]) for problem in problems)
-                return  # no other node can change the result
+                return  # one failing node is enough
 
     def return_to(self, home: str) -> str:
-        """Move the resource to a node, through the others if necessary. Returns where it runs afterwards."""
-        at, resume = self.location(), ""
+        """Move the resource to the node `home`. Returns the node that runs it afterwards, or "".
+
+        `home` is taken out of standby, and each other node that gets the resource is put into standby.
+        """
+        current = self.location()
+
+        def must_leave(node: str) -> bool:
+            return bool(node) and node != home and node not in self.in_standby
+
         if home in self.in_standby:
-            resume = UNSTANDBY.format(node=shlex.quote(home))
-        if at and at != home and at not in self.in_standby:
-            at = self.leave(at, first=resume)
-        elif resume:
-            self.settle(resume)
-            at = self.location()
-        if resume:  # only now, so that end_standby() repeats it after an interruption
+            unstandby_home = UNSTANDBY.format(node=shlex.quote(home))
+            if must_leave(current):
+                current = self.leave(current, first=unstandby_home)
+            else:
+                self.settle(unstandby_home)
+                current = self.location()
+            # `home` stays listed until now, so that end_standby() still covers it after an interruption.
             self.in_standby.remove(home)
-        while at and at != home and at not in self.in_standby:
-            at = self.leave(at)
-        return at
+        while must_leave(current):
+            current = self.leave(current)
+        return current
 
     def end_standby(self) -> None:
         """Take the nodes out of standby. Never raises."""
@@ -150,7 +175,7 @@ class ResourceTour:
             raise ActionFailed(Text("no cluster is running on {names}", names=self.node.name))
         return {node.name for node in view.nodes if node.online and not node.standby}
 
-    def _is_wanted(self) -> bool:
+    def _could_still_run(self) -> bool:
         """Whether the resource would run on some node if it had never failed."""
         cib = live_cib(self.node)
         forget(cib, FAILURES)

@@ -34,20 +34,24 @@ def reports_progress(script: str) -> bool:
 
 
 def run_script(node: NodeAccess, script: str, say: ProgressCallback, *, timeout: float) -> RunResult:
-    """Run a proof's script, and report its steps meanwhile. Raises LabError if the node does not answer."""
+    """Run a proof's script on a node, and pass on the messages that it reports with `progress` meanwhile.
+
+    Raises LabError if the node does not answer.
+    """
+    # PROBLEM and PROGRESS define the shell functions `problem` and `progress`.
     if not reports_progress(script):
         return node.run(["bash", "-c", PROBLEM + script], timeout=timeout, check=False)
-    steps = _StepFile(node, say)
-    functions = PROBLEM + PROGRESS.replace("FILE", shlex.quote(steps.path))
+    progress_file = _StepFile(node, say)
+    functions = PROBLEM + PROGRESS.replace("FILE", shlex.quote(progress_file.path))
     ended = threading.Event()
     with ThreadPool(1) as pool:
-        following = pool.submit(steps.follow, ended)
+        follower = pool.submit(progress_file.follow, ended)
         try:
             answer = node.run(["bash", "-c", functions + script], timeout=timeout, check=False)
         finally:
             ended.set()
-        following.result()
-    steps.finish()
+        follower.result()  # raises the thread's exception, if it had one
+    progress_file.finish()
     return answer
 
 
@@ -69,10 +73,10 @@ class _StepFile:
         """Report the last messages, and delete the file."""
         self._report_new(["sh", "-c", 'cat "$1"; rm -f "$1"', "sh", self.path])
 
-    def _report_new(self, read: list[str]) -> None:
-        """Read the file with the command `read`, and report the messages that are new."""
+    def _report_new(self, read_command: list[str]) -> None:
+        """Read the progress file with this command, and report the messages that were not reported yet."""
         with contextlib.suppress(LabError):  # the script may have cut off its own node
-            messages = MESSAGE.findall(self._node.run(read, timeout=READ_SECONDS, check=False).stdout)
+            messages = MESSAGE.findall(self._node.run(read_command, timeout=READ_SECONDS, check=False).stdout)
             for english, korean in messages[self._reported :]:
                 self._say(Text("test: {point}", point=InlineTranslation(english, ko=korean)))
                 self._reported += 1

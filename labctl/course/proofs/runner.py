@@ -66,10 +66,10 @@ class Prover:
         self._exercise = exercise
         self._before = before
         self._evaluate_again = again
-        self._lead = ""  # of the first check that has failed when the current proof repeated it
+        self._possible_cause = ""  # the first that the current proof's repeated checks have found
         self._report = say
-        self._proofs = [check.id for check in exercise.checks if isinstance(check, Proof)]
-        self._number = 0  # of the current proof
+        self._proof_ids = [check.id for check in exercise.checks if isinstance(check, Proof)]
+        self._number = 0  # of the current proof, from 1; 0 before the first
         self._disturbed_at = 0.0  # monotonic() when the lab was last known to be stable
         self._cleanup = contextlib.ExitStack()
         self._service: ServiceProof | None = None
@@ -80,50 +80,66 @@ class Prover:
         A failure that the lab's own slowness has caused is returned as not judged.
         """
         check = with_variables(check, self._env.variables)
-        is_stable, self._lead = True, ""
-        if not self._number:
-            # A proof may cut the power right after the student's last edit.
-            flush_system_disks(self._env.engine, self._env.node_names)
-            self._cleanup.enter_context(rule_suspended(lab_paths(self._env.lab.name), self._env.engine))
-            self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
-            self._cleanup.callback(self._end_service)
+        self._possible_cause = ""  # set if a check fails when this proof repeats it
+        is_stable = True
+        is_first_proof = self._number == 0
+        if is_first_proof:
+            self._begin_proofs()
         elif not self._continues_service(check):
             self._end_service()
             is_stable = recovered(self._env, self._exercise, self._before, check, self._say)
-        if is_stable:
+        if is_stable:  # otherwise the previous proof's disturbance still lasts, so its time is kept
             self._disturbed_at = monotonic()
-        self._number = self._proofs.index(check.id) + 1
+        self._number = self._proof_ids.index(check.id) + 1
         if check.service:
             outcome = self._prove_service(check, check.service)
         else:
             outcome = _prove(self._env, self._exercise, check, self._repeat, self._say)
-        if outcome.failed and not outcome.not_judged and (slowness := self._slowness()):
+        if not outcome.failed or outcome.not_judged:
+            return outcome
+        if slowness := self._slowness():
             return self._not_judged(check, slowness)
-        if outcome.failed and not outcome.not_judged and self._lead:
-            return with_message(replace(outcome, lead=self._lead))
+        if self._possible_cause:
+            return with_message(replace(outcome, lead=self._possible_cause))
         return outcome
 
     def close(self) -> None:
         self._cleanup.close()
 
-    def _again(self, checks: Sequence[Check]) -> list[PointResult]:
-        """Repeat checks, and keep their lead: its evidence may be gone once the lab has been restored."""
+    def _begin_proofs(self) -> None:
+        """Prepare the lab for the first proof, and register what close() must undo after the last one."""
+        # A proof may cut the power right after the student's last edit.
+        flush_system_disks(self._env.engine, self._env.node_names)
+        # The course normally keeps a node's unsynced writes at a power loss, but a proof needs real losses.
+        self._cleanup.enter_context(rule_suspended(lab_paths(self._env.lab.name), self._env.engine))
+        # Later gradings must not take the proofs' events for the student's.
+        self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
+        self._cleanup.callback(self._end_service)
+
+    def _repeat_with_new_facts(self, checks: Sequence[Check]) -> list[PointResult]:
+        """Evaluate checks again, and remember the first possible cause (`lead`) that their results name.
+
+        It is kept now because its evidence may be gone once the proof has restored the lab.
+        """
         results = self._evaluate_again(checks)
-        self._lead = self._lead or next((result.lead for result in results if result.lead), "")
+        self._possible_cause = self._possible_cause or next(
+            (result.lead for result in results if result.lead), ""
+        )
         return results
 
     def _say(self, message: str) -> None:
-        count = len(self._proofs)
+        count = len(self._proof_ids)
         self._report(Joined(" ", [f"[{self._number}/{count}]", message]) if count > 1 else message)
 
     def _slowness(self) -> LabTooSlow | None:
         """Return an error if there is evidence that the lab's slowness has failed the current proof."""
         cancellation().check()  # an interrupted proof looks like a failed one
         if self._service and self._service.has_lost_writes:
-            return None  # no delay explains that
+            return None  # slowness cannot explain lost writes
         self._say(Text("the test has failed; checking whether the lab was too slow"))
-        for find in (slow_boot, slow_fencing):  # the boot first, because it needs the state at the failure
-            if evidence := find(self._env, self._before, self._disturbed_at, self._say):
+        # slow_boot comes first: it must see the nodes as they are now, and slow_fencing may wait a while.
+        for find_evidence in (slow_boot, slow_fencing):
+            if evidence := find_evidence(self._env, self._before, self._disturbed_at, self._say):
                 message = Text(
                     "The lab was too slow for this test: {evidence}. Try again when the host is less busy.",
                     evidence=evidence,
@@ -133,25 +149,32 @@ class Prover:
 
     def _not_judged(self, check: Proof, error: LabError) -> PointResult:
         """Return the result of a proof that has no verdict because of this error."""
-        error.fix = for_lab(self._before.lab.name, error.fix)
+        error.fix = for_lab(self._before.lab.name, error.fix)  # adds --lab to the command
         cause = NotJudged.of(error)
         outcome = result(self._before, check, None, [cause.message])
         return replace(outcome, message=cause.message, hint=cause.fix, not_judged=cause)
 
     def _continues_service(self, check: Proof) -> bool:
-        """Whether the proof tests the same service as the previous one, and so continues its moves."""
-        proof = self._service
-        return proof is not None and (proof.service, (proof.client_node,)) == (check.service, check.on)
+        """Whether this proof tests the same service, from the same client node, as the previous proof."""
+        previous = self._service
+        if previous is None:
+            return False
+        return previous.service == check.service and (previous.client_node,) == check.on
 
     def _end_service(self) -> None:
         """Bring the service of the previous proofs back to where the student had it."""
-        proof, self._service = self._service, None
+        proof = self._service
+        self._service = None
         if proof is not None:
             proof.close()
 
     def _prove_service(self, check: Proof, service: ExerciseService) -> PointResult:
-        """Run a proof with `service`."""
-        before, client = self._before, self._before.targets(check)[0]
+        """Run a proof that judges a service as its client sees it, while the service moves or fails over.
+
+        Consecutive proofs of the same service share one ServiceProof.
+        """
+        before = self._before  # the lab's facts before the first proof
+        client = before.targets(check)[0]
         members = [name for name in views(before.lab, before.facts) if name in before.nodes]
         if not members:
             text = Text("no cluster is running on {names}", names=", ".join(before.nodes))
@@ -170,33 +193,44 @@ class Prover:
 
     def _recheck(self, proof: Proof, down: Sequence[str]) -> list[str]:
         """Repeat the proof's checks on the nodes that are not down, and return their problems."""
-        wanted: list[Check] = []
+        to_repeat: list[Check] = []
         for check in self._exercise.checks:
             nodes = tuple(name for name in self._before.targets(check) if name not in down)
             if check.id in proof.checks and nodes:
-                wanted.append(check.model_copy(update={"on": nodes}))
-        return [] if self._commands_pass(wanted) else _distinct_failures(self._again(wanted))
+                to_repeat.append(check.model_copy(update={"on": nodes}))
+        if self._commands_pass(to_repeat):  # a shortcut, which saves gathering new facts
+            return []
+        return _distinct_failures(self._repeat_with_new_facts(to_repeat))
 
     def _fails_finally(self, proof: Proof, node: str) -> bool:
-        """Whether a command of the proof's checks fails on this node in a way that waiting cannot end."""
+        """Whether one of the proof's checks fails on this node in a way that waiting cannot end.
+
+        Only command checks that are marked `final` count, and only if their script itself reports a problem.
+        """
         for check in self._exercise.checks:
             is_final = check.id in proof.checks and check.final and isinstance(check, CommandCheck)
             if is_final and node in self._before.targets(check):
                 results = evaluate(self._env, self._before, check.model_copy(update={"on": (node,)}))
-                # Only a `problem` is certain: a command that times out may just have met a busy node.
+                # A symptom, such as a timeout, is not certain: the node may just have been busy.
                 if any(result.failed and not result.is_symptom for result in results):
                     return True
         return False
 
     def _repeat(self, checks: Sequence[Check]) -> list[PointResult]:
-        """Repeat checks after a disturbance. The results may omit checks that pass."""
-        # Gathering the facts takes slow nodes ten times as long as the commands.
+        """Repeat checks after a disturbance, and return their results.
+
+        In a slow lab, the result is empty if all checks are commands that pass. That saves gathering new
+        facts, which takes slow nodes ten times as long as the commands.
+        """
         if self._env.is_slow and self._commands_pass(checks):
             return []
-        return self._again(checks)
+        return self._repeat_with_new_facts(checks)
 
     def _commands_pass(self, checks: Sequence[Check]) -> bool:
-        """Whether all checks are commands, and pass. They need new facts only to explain a failure."""
+        """Whether all of these checks are command checks, and pass now.
+
+        The facts from before the proofs are enough for that, because each command is run anew.
+        """
         commands = [check for check in checks if isinstance(check, CommandCheck)]
         if len(commands) < len(checks):
             return False
@@ -207,51 +241,73 @@ class Prover:
 def _prove(
     env: ExerciseEnv,
     exercise: Exercise,
-    check: Proof,
-    again: Callable[[Sequence[Check]], list[PointResult]],
+    proof: Proof,
+    evaluate_again: Callable[[Sequence[Check]], list[PointResult]],
     say: ProgressCallback,
 ) -> PointResult:
-    """Run a proof with `reboot`, `run` or `moves`."""
-    wanted = [candidate for candidate in exercise.checks if candidate.id in check.checks]
-    nodes = check.on or ()
-    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
+    """Run a proof: disturb the lab, repeat the checks that the proof names, and undo the disturbance.
+
+    The disturbance is a reboot, a command (`run`), or moving a service through its nodes (`moves`).
+    evaluate_again: evaluates checks on the disturbed lab, and returns their results.
+    """
+    to_repeat = [candidate for candidate in exercise.checks if candidate.id in proof.checks]
+    nodes = proof.on or ()
+    no_facts = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)  # result() needs only the lab and nodes
+
+    def repeat_checks() -> list[str]:
+        return _distinct_failures(evaluate_again(to_repeat))
+
     try:
-        if check.moves is not None:
-            problems = list(
-                move_through_nodes(env, nodes[0], check.moves, lambda: _distinct_failures(again(wanted)), say)
-            )
+        if proof.moves is not None:
+            problems = list(move_through_nodes(env, nodes[0], proof.moves, repeat_checks, say))
         else:
-            if failure := _disturb_all(env, check, nodes, say):
-                symptom = result(observed, check, None, [failure], is_symptom=True)
+            if failure := _disturb_all(env, proof, nodes, say):  # the reboot or the command itself has failed
+                symptom = result(no_facts, proof, None, [failure], is_symptom=True)
                 return CauseFinder.now(env).explain(symptom)
             say(Text("test: repeating the checks"))
-            after = _after(check)
-            problems = [Joined(": ", [after, problem]) for problem in _distinct_failures(again(wanted))]
+            prefix = _describe_disturbance(proof)
+            problems = [Joined(": ", [prefix, problem]) for problem in repeat_checks()]
     finally:
-        if check.undo:
+        if proof.undo:
             say(Text("restoring the lab after the tests"))
             for node in nodes:
                 with contextlib.suppress(LabError):
-                    env.node(node).run(["bash", "-c", check.undo], timeout=check.timeout)
-    return result(observed, check, None, list(dict.fromkeys(problems)))
+                    env.node(node).run(["bash", "-c", proof.undo], timeout=proof.timeout)
+    return result(no_facts, proof, None, list(dict.fromkeys(problems)))
 
 
 def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: ProgressCallback) -> str:
-    """Disturb the nodes in sequence or in parallel. Returns the first problem, or ""."""
-    if not check.together:
-        return next(filter(None, (_disturb(env, check, node, say) for node in nodes)), "")
+    """Reboot the nodes, or run the proof's command on them. Returns the first problem, or "".
+
+    With the key `together` they are disturbed in parallel; otherwise in turn, until one has a problem.
+    """
+    if check.together:
+        problems = in_parallel(lambda node: _disturb(env, check, node, say), nodes)
+        return next(filter(None, problems), "")
+    for node in nodes:
+        if problem := _disturb(env, check, node, say):
+            return problem
+    return ""
     return next(filter(None, in_parallel(lambda node: _disturb(env, check, node, say), nodes)), "")
 
 
 def _distinct_failures(results: Iterable[PointResult]) -> list[str]:
-    """Return each finding once, with its nodes and the expected state. Consequences are left out."""
-    nodes: dict[str, list[str]] = {}
+    """Describe each distinct failure once, with its nodes and the expected state.
+
+    A failure that another check's failure explains (its `cause`) is left out.
+    """
+    nodes_by_message: dict[str, list[str]] = {}
     for outcome in results:
         if outcome.failed and not outcome.cause:
             found = Joined("; ", outcome.found)
             message = Text("{found} (expected: {expected})", found=found, expected=outcome.expected)
-            nodes.setdefault(message, []).extend([outcome.node] if outcome.node else [])
-    return [Joined(": ", [", ".join(on), message]) if on else message for message, on in nodes.items()]
+            affected = nodes_by_message.setdefault(message, [])
+            if outcome.node:  # a result of the whole lab has no node
+                affected.append(outcome.node)
+    return [
+        Joined(": ", [", ".join(nodes), message]) if nodes else message
+        for message, nodes in nodes_by_message.items()
+    ]
 
 
 def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -> str:
@@ -263,51 +319,53 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
         except LabError as error:
             return Text("{node} did not come back from its reboot: {found}", node=node, found=error.message)
         return ""
-    command = check.run or ""
-    short = _short(command)
-    point = check.point.text
-    say(
-        Text("test: running {run} on {node}", run=short, node=node)
-        if short
-        else Text("test: {point}", point=point)
-    )
-    try:
-        answer = run_script(env.node(node), command, say, timeout=check.timeout)
-    except LabError as error:
-        found = error.message
+    return _run_command(env, check, node, say)
+
+
+def _run_command(env: ExerciseEnv, proof: Proof, node: str, say: ProgressCallback) -> str:
+    """Run the proof's command on a node. Returns a description of its failure, or "" if it succeeds."""
+    command = proof.run or ""
+    if shown_command := _shown_command(command):
+        say(Text("test: running {run} on {node}", run=shown_command, node=node))
     else:
-        if answer.ok:
-            return ""
-        found = reason(answer.stderr)
-        if answer.timed_out:
-            late = Text(
-                "it timed out after {seconds:.0f} s",
-                seconds=scaled(check.timeout, env.engine),
-            )
-            found = Joined("; ", [late, found] if found else [late])
-    where = [node, ": "] if len(check.on or ()) > 1 else []  # a single node only runs the test
-    if check.found is not None:
-        said = check.found.text
-        return Joined("", [*where, said, *([" (", found, ")"] if found else [])])
-    return (
-        Text("`{run}` failed on {node}: {found}", run=short, node=node, found=found)
-        if short
-        else Joined("", [*where, found])
-    )
+        say(Text("test: {point}", point=proof.point.text))
+    try:
+        answer = run_script(env.node(node), command, say, timeout=proof.timeout)
+    except LabError as error:
+        return _describe_failure(proof, node, error.message)
+    if answer.ok:
+        return ""
+    detail = reason(answer.stderr)
+    if answer.timed_out:
+        timed_out = Text("it timed out after {seconds:.0f} s", seconds=scaled(proof.timeout, env.engine))
+        detail = Joined("; ", [timed_out, detail] if detail else [timed_out])
+    return _describe_failure(proof, node, detail)
 
 
-def _short(command: str) -> str:
+def _describe_failure(proof: Proof, node: str, detail: str) -> str:
+    """Return the finding for a proof's command that has failed on a node. detail: its error; may be empty."""
+    # If the command runs on only one node, that node merely hosts the test, and is not worth naming.
+    node_prefix = [node, ": "] if len(proof.on or ()) > 1 else []
+    if (custom_message := proof.found) is not None:
+        detail_in_parentheses = [" (", detail, ")"] if detail else []
+        return Joined("", [*node_prefix, custom_message.text, *detail_in_parentheses])
+    if shown_command := _shown_command(proof.run or ""):
+        return Text("`{run}` failed on {node}: {found}", run=shown_command, node=node, found=detail)
+    return Joined("", [*node_prefix, detail])
+
+
+def _shown_command(command: str) -> str:
     """Return the command if it is short enough to show and does not describe its own steps, or else ""."""
     is_short = "\n" not in command and len(command) <= MAX_SHOWN_COMMAND
     return command if is_short and not reports_progress(command) else ""
 
 
-def _after(check: Proof) -> str:
+def _describe_disturbance(check: Proof) -> str:
     """Describe the disturbance as the prefix of a finding, such as "after a reboot of node1"."""
     if check.reboot:
         return Text("after a reboot of {node}", node=", ".join(check.on or ()))
-    short = _short(check.run or "")
-    return Text("after `{run}`", run=short) if short else Text("after the test")
+    shown_command = _shown_command(check.run or "")
+    return Text("after `{run}`", run=shown_command) if shown_command else Text("after the test")
 
 
 def reboot(env: ExerciseEnv, node: str, say: ProgressCallback) -> None:
@@ -319,16 +377,19 @@ def reboot(env: ExerciseEnv, node: str, say: ProgressCallback) -> None:
 
 
 def await_return(env: ExerciseEnv, node: str, say: ProgressCallback, *, since: float = -math.inf) -> None:
-    """Wait until a node has booted. since: monotonic() before it went down. Raises TimedOut."""
+    """Wait until a node has booted. Raises TimedOut.
 
-    def back() -> bool:
+    since: monotonic() before the node went down. A boot that began earlier does not count.
+    """
+
+    def is_back() -> bool:
         facts = gather_facts(env, [node])[node]
         return isinstance(facts, NodeFacts) and facts.uptime < monotonic() - since
 
     say(waiting(Text("{node} has not finished rebooting", node=node)))
     wait_until(
         Text("{node} to come back", node=node),
-        back,
+        is_back,
         timeout=Deadline(BOOT_SECONDS, env.engine),
         every=poll_interval(0.5, env.engine),
         fix="labctl up",

@@ -43,7 +43,9 @@ class ClientRecord(NamedTuple):
     @property
     def outage(self) -> float:
         """The longest time without a reply since the first one, in seconds."""
-        return ledger.longest_gap(self.replies, self.replies[0].at, self.now).seconds if self.replies else 0.0
+        if not self.replies:
+            return 0.0
+        return ledger.longest_gap(self.replies, self.replies[0].at, self.now).seconds
 
 
 class ProofClient:
@@ -59,8 +61,9 @@ class ProofClient:
         self._env = env
         self._node = env.node(node)
         self._service = service
-        # Values that an interrupted grading has left must not stand in for lost ones.
-        self._next = (10_000 + int(time.time()) % 90_000) * 10**5
+        # The numbers that the client writes start at a ten-digit value that depends on the time. So numbers
+        # that an interrupted grading has left in the service cannot hide the loss of new ones.
+        self._next_number = (10_000 + int(time.time()) % 90_000) * 10**5
 
     def read(self) -> RunResult:
         return self._run(self._service.read)
@@ -71,11 +74,15 @@ class ProofClient:
         return {number for number in self.confirmed if str(number) not in stored}
 
     def write(self) -> RunResult | None:
-        """Write one value. Returns the command's result if it was not confirmed."""
+        """Write the next number to the service, which confirms it by printing it.
+
+        Returns the command's result if the write was not confirmed. Returns None if it was, or if the service
+        has no command for writing.
+        """
         if self._service.write is None:
             return None
-        number = self._next
-        self._next += 1
+        number = self._next_number
+        self._next_number += 1
         self.has_written = True
         answer = self._run(self._service.write, stdin=f"{number}\n")
         if str(number) not in map(str.strip, answer.stdout.splitlines()):
@@ -84,22 +91,28 @@ class ProofClient:
         return None
 
     def remove(self) -> bool:
-        """Delete the written values. Returns whether none is left."""
+        """Delete the numbers that were written to the service. Returns whether none is left."""
         return not self.has_written or self._run(self._service.remove or "").ok
 
     @contextlib.contextmanager
     def working(self) -> Iterator[None]:
-        """Keep writing during the block, or reading if the service has no data. See also stop()."""
-        factor = self._env.engine.timeout_factor
+        """During the block, run a background client that logs each reply of the service in a ledger.
+
+        It keeps writing numbers, or keeps reading if the service has no command for writing.
+        """
+        timeout_factor = self._env.engine.timeout_factor
         if self._service.write is None:
-            command, arguments = self._service.read, ["probe", f"{DIRECTORY}/ledger", str(factor)]
+            command = self._service.read
+            arguments = ["probe", f"{DIRECTORY}/ledger", str(timeout_factor)]
         else:
             command = self._service.write
-            arguments = ["write", f"{DIRECTORY}/ledger", str(factor), str(self._next)]
-            self._next += round(LIFE_SECONDS * 1000)  # at most one number per millisecond
+            arguments = ["write", f"{DIRECTORY}/ledger", str(timeout_factor), str(self._next_number)]
+            # Skip the numbers that the background client may use: at most one per millisecond.
+            self._next_number += round(LIFE_SECONDS * 1000)
             self.has_written = True
-        life = f"{scaled(LIFE_SECONDS, factor):.0f}"
-        argv = ["sh", "-c", START, "sh", PROBLEM + command, life, *arguments]
+        lifetime = f"{scaled(LIFE_SECONDS, timeout_factor):.0f}"
+        # START reads the client's program from stdin, and starts it as a systemd unit.
+        argv = ["sh", "-c", START, "sh", PROBLEM + command, lifetime, *arguments]
         try:
             self._node.run(argv, timeout=COMMAND_SECONDS, stdin=scripts.source("client.py"))
             yield
@@ -112,15 +125,18 @@ class ProofClient:
         return self._record("")
 
     def stop(self) -> ClientRecord:
-        """End the work, and add the confirmed writes to `confirmed`."""
+        """Stop the background client, add its confirmed writes to `confirmed`, and return all its replies."""
         record = self._record(STOP)
         if self._service.write is not None:
             self.confirmed.update(reply.number for reply in record.replies)
         return record
 
-    def _record(self, first: str) -> ClientRecord:
-        """Read the client's replies and its node's clock. first: shell code to run between the two."""
-        script = f"date +%s.%N\n{first}\ncat {DIRECTORY}/ledger"
+    def _record(self, before_reading: str) -> ClientRecord:
+        """Return the time on the client's node, and the replies in the client's ledger.
+
+        before_reading: shell code that runs after the time is taken, and before the ledger is read.
+        """
+        script = f"date +%s.%N\n{before_reading}\ncat {DIRECTORY}/ledger"
         now, _, lines = self._node.run(["sh", "-c", script], timeout=COMMAND_SECONDS).stdout.partition("\n")
         return ClientRecord(float(now), ledger.parse(lines))
 

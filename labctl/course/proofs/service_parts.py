@@ -17,9 +17,10 @@ from labctl.pacemaker.scheduler.what_if import ban
 
 
 def stranded(runner: CommandRunner, address: str, node: str) -> str:
-    """Ask the scheduler whether the service's address could run anywhere without the node that has it now.
+    """Ask the scheduler whether a service's IP address could run anywhere if `node` were lost.
 
     Returns the problem if it could not, or else "". Raises LabError.
+    address: the id of the address's resource, which runs on `node`.
     """
     if simulate(runner, live_cib(runner), [f"--node-down={node}"]).where.get(address):
         return ""
@@ -30,8 +31,9 @@ def stranded(runner: CommandRunner, address: str, node: str) -> str:
 def untied(
     runner: CommandRunner, cib: ET.Element, address: str, node: str, names: Sequence[str]
 ) -> Iterator[str]:
-    """Yield a problem for each part of a service without which its address would still run. Raises LabError.
+    """Yield a problem for each part of a service that its IP address does not follow. Raises LabError.
 
+    A part is a resource that the service needs on the node that has the address, such as its web server.
     address: the id of the address's resource, which runs on `node`.
     names: the parts; by default the other members of the address's group.
     """
@@ -42,33 +44,39 @@ def untied(
             parts.append(part)
         else:
             yield Text("the cluster has no resource {name}", name=name)
-    found = in_parallel(lambda part: _nodes_without(runner, cib, address, part, node), parts)
-    for part, alone in zip(parts, found, strict=True):
-        if alone:
+    nodes_by_part = in_parallel(lambda part: _nodes_without(runner, cib, address, part, node), parts)
+    for part, nodes_without_part in zip(parts, nodes_by_part, strict=True):
+        if nodes_without_part:
             yield Text(
                 "if {part} cannot run on {node}, the address {resource} runs on {found} without it, and"
                 " clients get no service",
                 part=part,
                 node=short(node),
                 resource=address,
-                found=", ".join(sorted(map(short, alone))),
+                found=", ".join(sorted(map(short, nodes_without_part))),
             )
 
 
 def _nodes_without(
     runner: CommandRunner, cib: ET.Element, address: str, part: str, node: str
 ) -> frozenset[str]:
-    """Ban one part from `node` in a simulation, and return the nodes that then have the address alone."""
-    changed, banned = copy.deepcopy(cib), _clone_or_itself(cib, part)
-    ban(changed, banned, node)
-    where = simulate(runner, changed).where
-    alone = where.get(address, frozenset()) - where.get(banned, frozenset())
-    if alone and not where.get(banned):
-        # If the part has no other node to go to, the address has no reason to move.
-        ban(changed, _clone_or_itself(cib, address), node)
-        if not simulate(runner, changed).where.get(banned):
+    """Simulate a ban of one part of a service from `node`, and return where the IP address runs without it.
+
+    address, part: the ids of the two resources.
+    """
+    simulated_cib = copy.deepcopy(cib)
+    banned_part = _clone_or_itself(cib, part)
+    ban(simulated_cib, banned_part, node)
+    placement = simulate(runner, simulated_cib).where
+    nodes_of_part = placement.get(banned_part, frozenset())
+    address_only = placement.get(address, frozenset()) - nodes_of_part
+    if address_only and not nodes_of_part:
+        # The part has stopped. If it stays stopped when the address is banned too, it has no other node to
+        # run on. Then the address had no reason to move, and is not at fault.
+        ban(simulated_cib, _clone_or_itself(cib, address), node)
+        if not simulate(runner, simulated_cib).where.get(banned_part):
             return frozenset()
-    return alone
+    return address_only
 
 
 def _group_of(cib: ET.Element, resource: str) -> list[str]:

@@ -66,25 +66,30 @@ class ServiceProof:
         self._client = ProofClient(env, client, service)
         self._tour: ResourceTour | None = None
         self._home = ""  # where the student had the service
-        self._fenced = ""  # a node that has not rejoined yet
+        self._fenced_node = ""  # a node that has not rejoined yet
         self._old_failures: list[str] = []
-        self._judged: dict[tuple[str, ...], set[str]] = {}  # the nodes on which these checks have passed
+        self._passed_nodes_by_checks: dict[
+            tuple[str, ...], set[str]
+        ] = {}  # the nodes on which these checks have passed
 
     def problems(self, check: Proof, recheck: Recheck) -> list[str]:
         """Run one proof of the service, and return its problems.
 
+        recheck: repeats the proof's checks, except on the nodes given to it, and returns their problems.
         Raises TooFewWrites, or another LabError if a node does not answer.
         """
+        # The first proof sets up the tour, which moves the service between nodes.
         if self._tour is None and (problems := self._begin()):
             return problems
         assert self._tour is not None  # noqa: S101 - _begin() has set it
-        judged = self._judged.setdefault(check.checks, {self._home})
+        # The checks have already passed on the service's home node, before any proof.
+        passed_nodes = self._passed_nodes_by_checks.setdefault(check.checks, {self._home})
         if check.failover:
-            return self._fail_over(self._tour, check, recheck, judged)
-        return self._visit_all(self._tour, check, recheck, judged)
+            return self._fail_over(self._tour, check, recheck, passed_nodes)
+        return self._visit_all(self._tour, check, recheck, passed_nodes)
 
     def close(self) -> None:
-        """Bring the service back to its node, end the standby, and delete the client's values."""
+        """Bring the service back to its home node, end all standby, and delete the client's data."""
         tour = self._tour
         if tour is None:
             return
@@ -93,7 +98,7 @@ class ServiceProof:
             with contextlib.suppress(LabError):
                 self._await_fenced_node(tour)
                 if self._home in tour.in_standby or tour.location() != self._home:
-                    tour.settle()  # after an interruption, it may still be moving
+                    tour.settle()  # after an interruption, the service may still be moving
                     tour.return_to(self._home)
         finally:
             tour.end_standby()
@@ -101,10 +106,15 @@ class ServiceProof:
             self._wait(tour, self._client.remove, REMOVE_SECONDS)
 
     def _begin(self) -> list[str]:
-        """Find the service, and the problems that need no failover."""
+        """Find the service and its home node, and return the problems that show without a failover.
+
+        If the service runs and its address follows its parts, this sets `_tour`, and tries a first write.
+        """
         self._say(Text("test: asking the scheduler whether the address follows the service"))
-        node = self._env.node(self.client_node if self.client_node in self._members else self._members[0])
-        cib, address = live_cib(node), self.service.address
+        member = self.client_node if self.client_node in self._members else self._members[0]
+        node = self._env.node(member)  # it runs the cluster commands
+        cib = live_cib(node)
+        address = self.service.address
         resource = resource_of(cib, address)
         if not resource:
             return [Text("the cluster has no resource {name}", name=address)]
@@ -120,84 +130,104 @@ class ServiceProof:
 
     # -- one failover ---------------------------------------------------------------------------------
 
-    def _fail_over(self, tour: ResourceTour, check: Proof, recheck: Recheck, judged: set[str]) -> list[str]:
+    def _fail_over(
+        self, tour: ResourceTour, check: Proof, recheck: Recheck, passed_nodes: set[str]
+    ) -> list[str]:
         """Fence the service's node or put it into standby while the client works, and return the problems.
 
-        judged: the nodes on which the service has passed. The new node is added to it.
+        recheck: repeats the proof's checks, except on the nodes given to it, and returns their problems.
+        passed_nodes: the nodes on which the service has passed. The new node is added if it passes there.
         """
-        before = tour.location() or tour.return_to(self._home)
-        name = short(before)
-        if problem := stranded(tour.node, tour.resource, before):
+        old_node = tour.location() or tour.return_to(self._home)  # an earlier proof may have stopped it
+        short_name = short(old_node)
+        if problem := stranded(tour.node, tour.resource, old_node):  # no other node could take over
             return [problem, *clauses_of(CauseFinder.now(self._env).bans())]
         if check.failover == "fencing":
-            if name == self.client_node:
-                return [Text("the service is running on {node}, which is its client", node=name)]
-            after = Text("after {node} was fenced", node=name)
-            self._say(Text("test: fencing {node} while a client uses the service", node=name))
+            if short_name == self.client_node:
+                return [Text("the service is running on {node}, which is its client", node=short_name)]
+            situation = Text("after {node} was fenced", node=short_name)
+            self._say(Text("test: fencing {node} while a client uses the service", node=short_name))
         else:
-            after = Text("after {node} was put into standby", node=name)
-            self._say(Text("test: putting {node} into standby while a client uses the service", node=name))
+            situation = Text("after {node} was put into standby", node=short_name)
+            self._say(
+                Text("test: putting {node} into standby while a client uses the service", node=short_name)
+            )
 
         with self._client.working():
             replies_before = self._await_replies(check)
             if check.failover == "standby":
-                tour.leave(before)
-            elif problem := self._fence(tour, before):
+                tour.leave(old_node)
+            elif problem := self._fence(tour, old_node):
                 return [problem]
             record = self._client.stop()
 
-        problems = self._judge_recovery(tour, check, recheck, before, judged)
+        problems = self._judge_recovery(tour, check, recheck, old_node, passed_nodes)
         if not problems and record.outage > scaled(check.timeout, self._env.engine):
             problems = [Text("the service did not answer for {seconds:.0f} s", seconds=record.outage)]
         if problems:
-            return _prefixed(after, tour.with_causes(problems))
+            return _prefixed(situation, tour.with_causes(problems))
         if self.service.write and len(record.replies) <= replies_before:
-            raise _too_few_writes()
+            raise _too_few_writes()  # no write was confirmed since the fault began, so nothing was tested
         return []
 
     def _judge_recovery(
-        self, tour: ResourceTour, check: Proof, recheck: Recheck, before: str, judged: set[str]
+        self, tour: ResourceTour, check: Proof, recheck: Recheck, old_node: str, passed_nodes: set[str]
     ) -> list[str]:
-        """Return the problems of the service after it has lost the node `before`."""
-        now, down = tour.location(), [short(before)] if self._fenced else []
-        self._say(Text("test: checking the service on {node}", node=short(now or before)))
-        problems = tour.misplaced("" if down and now else before, now)
+        """Return the problems of the service after its node `old_node` was fenced or put into standby.
+
+        recheck: repeats the proof's checks, except on the nodes given to it, and returns their problems.
+        passed_nodes: the nodes on which the service has passed. The new node is added if it passes there.
+        """
+        new_node = tour.location()
+        was_fenced = bool(self._fenced_node)
+        down = [short(old_node)] if was_fenced else []
+        self._say(Text("test: checking the service on {node}", node=short(new_node or old_node)))
+        if was_fenced and new_node:
+            problems: list[str] = []  # any node will do, even the fenced one if it has already rebooted
+        else:
+            problems = tour.misplaced(old_node, new_node)
         problems = problems or self._judge(tour, check, partial(recheck, down))
-        if absent := self._await_fenced_node(tour):
-            return problems + absent
-        has_moved = tour.location() != now
-        if problems and has_moved and down:
-            # Its return to the fenced node may have interrupted the checks. `now` still needs a visit.
+        if rejoin_problems := self._await_fenced_node(tour):
+            return problems + rejoin_problems
+        has_moved_again = tour.location() != new_node
+        if problems and has_moved_again and was_fenced:
+            # The service's move back to the fenced node may have disturbed the checks, so they are repeated.
             return self._judge(tour, check, partial(recheck, []))
-        if not problems and not has_moved:
-            judged.add(now)
+        if not problems and not has_moved_again:
+            passed_nodes.add(new_node)
         return problems
 
     def _await_replies(self, check: Proof) -> int:
-        """Wait until the client is at work. Returns the number of its replies."""
+        """Wait until the client has had enough replies for the fault to begin, and return their number.
+
+        Raises TooFewWrites after the check's timeout.
+        """
         needed = WRITES_BEFORE_FAULT if self.service.write else 1
 
-        def replies() -> int:
+        def count_if_enough() -> int | None:
             count = len(self._client.record().replies)
-            return count if count >= needed else 0
+            return count if count >= needed else None
 
-        deadline, pause = Deadline(check.timeout, self._env.engine), poll_interval(0.1, self._env.engine)
+        deadline = Deadline(check.timeout, self._env.engine)
+        pause = poll_interval(0.1, self._env.engine)
         try:
-            return wait_until(Text("a reply from the service"), replies, timeout=deadline, every=pause)
+            return wait_until(
+                Text("a reply from the service"), count_if_enough, timeout=deadline, every=pause
+            )
         except TimedOut:
             raise _too_few_writes() from None
 
     def _fence(self, tour: ResourceTour, victim: str) -> str:
         """Reboot a node by fencing, and wait for the recovery. Returns the problem, or ""."""
-        if tour.node.name == short(victim):
+        if tour.node.name == short(victim):  # the cluster commands must run on a node that survives
             survivors = [name for name in self._members if name != tour.node.name]
             if not survivors:
                 return Text("{resource} would run nowhere", resource=tour.resource)
             tour.node = self._env.node(survivors[0])
-        self._fenced = victim
-        timeout = f"--timeout={scaled(MOVE_SECONDS / 2, self._env.engine):.0f}"
+        self._fenced_node = victim  # _await_fenced_node() later waits for its return
+        timeout_option = f"--timeout={scaled(MOVE_SECONDS / 2, self._env.engine):.0f}"
         answer = tour.node.run(
-            ["stonith_admin", "--reboot", victim, timeout], timeout=MOVE_SECONDS, check=False
+            ["stonith_admin", "--reboot", victim, timeout_option], timeout=MOVE_SECONDS, check=False
         )
         if not answer.ok:
             return Text(
@@ -209,7 +239,7 @@ class ServiceProof:
 
     def _await_fenced_node(self, tour: ResourceTour) -> list[str]:
         """Wait until the fenced node, if any, is online again. Returns the problem if it stays away."""
-        victim = self._fenced
+        victim = self._fenced_node
         if not victim:
             return []
 
@@ -219,47 +249,62 @@ class ServiceProof:
 
         awaited = Text("{node} to come back", node=short(victim))
         self._say(waiting(Text("{node} is booting after being fenced", node=short(victim))))
-        deadline, pause = Deadline(RECOVERY_SECONDS, self._env.engine), poll_interval(0.3, self._env.engine)
+        deadline = Deadline(RECOVERY_SECONDS, self._env.engine)
+        pause = poll_interval(0.3, self._env.engine)
         try:
             wait_until(awaited, is_online, timeout=deadline, every=pause)
         except TimedOut:
-            self._fenced = ""
+            self._fenced_node = ""
             return [Text("{node} did not rejoin the cluster after it was fenced", node=short(victim))]
-        self._fenced = ""
+        self._fenced_node = ""
         self._say(waiting(Text("the cluster is still busy")))
         tour.settle()
         return []
 
     # -- every node -----------------------------------------------------------------------------------
 
-    def _visit_all(self, tour: ResourceTour, check: Proof, recheck: Recheck, judged: set[str]) -> list[str]:
-        """Judge the service on each eligible node that is not in `judged`, and then bring it home."""
+    def _visit_all(
+        self, tour: ResourceTour, check: Proof, recheck: Recheck, passed_nodes: set[str]
+    ) -> list[str]:
+        """Judge the service on each eligible node, then move it to its home node. Returns the problems.
+
+        recheck: repeats the proof's checks, except on the nodes given to it, and returns their problems.
+        passed_nodes: the nodes on which the service has already passed, which are skipped.
+        """
 
         def judge() -> list[str]:
             self._say(Text("test: checking the service on {node}", node=short(tour.location())))
             return self._judge(tour, check, partial(recheck, []))
 
+        def skip_checks() -> list[str]:
+            """The checks passed on the home node before the proofs, so only the data is verified there."""
+            return []
+
         problems: list[str] = []
-        at = tour.location()
-        if at and at not in judged:
-            problems = _prefixed(Text("on {node}", node=short(at)), tour.with_causes(judge()))
-        problems = problems or list(tour.visit_all(judge, done=judged, stay_on_last=True))
+        current = tour.location()
+        if current and current not in passed_nodes:
+            problems = _prefixed(Text("on {node}", node=short(current)), tour.with_causes(judge()))
+        problems = problems or list(tour.visit_all(judge, done=passed_nodes, stay_on_last=True))
         if problems:
             return problems
 
-        # The service was already running on its first node, so a start there has not been tested yet.
+        # The service was already running on its home node, so a start there has not been tested yet.
         self._say(Text("test: moving the service back to {node}", node=short(self._home)))
-        at = tour.return_to(self._home)
+        current = tour.return_to(self._home)
         if self._has_new_failures(tour):
             problems = [Text("the service does not start again")]
-        elif at and self.service.write:
-            problems = self._judge(tour, check, list)
+        elif current and self.service.write:
+            problems = self._judge(tour, check, skip_checks)
         return _prefixed(Text("on {node}", node=short(self._home)), tour.with_causes(problems))
 
     # -- what the client sees -------------------------------------------------------------------------
 
     def _judge(self, tour: ResourceTour, check: Proof, recheck: Callable[[], list[str]]) -> list[str]:
-        """Return the problems of the service on the node that runs it now."""
+        """Return the problems of the service on the node that runs it now.
+
+        The service must answer a read, still have all confirmed writes, and confirm a new write.
+        recheck: repeats the proof's checks, and returns their problems.
+        """
         answers: list[RunResult] = []
 
         def is_answered() -> bool:
@@ -270,8 +315,8 @@ class ServiceProof:
             return self._fails_finally(check, short(tour.location()))
 
         if not self._wait(tour, is_answered, check.timeout, is_hopeless):
-            found = _why(answers[-1])
-            return recheck() or [Text("the service does not answer: {found}", found=found)]
+            # A failed check says more than the client's error, so it takes precedence.
+            return recheck() or [Text("the service does not answer: {found}", found=_why(answers[-1]))]
         if missing := self._client.missing(answers[-1]):
             self.has_lost_writes = True
             total = len(self._client.confirmed)
@@ -290,19 +335,25 @@ class ServiceProof:
         seconds: float,
         is_hopeless: Callable[[], bool] = lambda: False,
     ) -> bool:
-        """Repeat a client's command until it succeeds, the server has failed, or waiting cannot help."""
+        """Call `succeeds` until it returns True, for at most `seconds`. Returns whether it did.
+
+        The wait ends early if the cluster has a new failed action, or if `is_hopeless` returns True.
+        """
 
         def outcome() -> str:
             if succeeds():
                 return "succeeded"
-            return "failed" if self._has_new_failures(tour) or is_hopeless() else ""
+            if self._has_new_failures(tour) or is_hopeless():
+                return "failed"
+            return ""  # keep waiting
 
-        deadline, pause = Deadline(seconds, self._env.engine), poll_interval(0.3, self._env.engine)
+        deadline = Deadline(seconds, self._env.engine)
+        pause = poll_interval(0.3, self._env.engine)
         with contextlib.suppress(TimedOut):
-            return (
-                wait_until(Text("a reply from the service"), outcome, timeout=deadline, every=pause)
-                == "succeeded"
+            last_outcome = wait_until(
+                Text("a reply from the service"), outcome, timeout=deadline, every=pause
             )
+            return last_outcome == "succeeded"
         return False
 
     def _has_new_failures(self, tour: ResourceTour) -> bool:

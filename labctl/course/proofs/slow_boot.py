@@ -51,41 +51,48 @@ class WatchedBoot:
 
         usual_seconds: how long a boot may normally take in this lab.
         """
+        # `age` is how long the boot had lasted when the proof gave up.
         if self.has_errors or self.age <= usual_seconds:
             return False
-        if not self.duration:
-            return self.has_advanced
-        is_spread = self.longest_unit < MAX_UNIT_SHARE * self.duration
-        has_ended_late = self.duration > max(usual_seconds, self.age - usual_seconds)
-        return is_spread and has_ended_late
+        is_finished = bool(self.duration)
+        if not is_finished:
+            return self.has_advanced  # a broken boot would stand still
+        # A slow machine delays all units, whereas a broken boot waits for a single one.
+        is_spread_over_units = self.longest_unit < MAX_UNIT_SHARE * self.duration
+        seconds_left_for_proof = self.age - self.duration
+        has_ended_late = self.duration > usual_seconds and seconds_left_for_proof < usual_seconds
+        return is_spread_over_units and has_ended_late
 
 
 def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: ProgressCallback) -> str:
     """If a node has booted too slowly for the proof that has just failed, return a clause that says so.
 
     Returns "" otherwise.
+    before: the lab's facts before the first proof.
     since: monotonic() when the proof began to disturb the lab.
     """
-    gave_up_at, usual_seconds = monotonic(), scaled(NODE_STARTS, env.engine)
+    gave_up_at = monotonic()
+    usual_seconds = scaled(NODE_STARTS, env.engine)
     if gave_up_at - since <= usual_seconds:
-        return ""
+        return ""  # the whole proof took no longer than a normal boot
     facts = gather_facts(env, before.answered)
-    is_changing = bool(unsettled(replace(before, facts=facts), ()))
+    is_lab_changing = bool(unsettled(replace(before, facts=facts), wrong=()))
 
-    def has_rebooted(seen: NodeFacts) -> bool:
-        return seen.uptime < monotonic() - since
+    def has_rebooted(node_facts: NodeFacts) -> bool:
+        return node_facts.uptime < monotonic() - since
 
     def evidence(name: str) -> str:
         """Watch a node that may still be booting, and return a clause if its boot is slow; else ""."""
-        first = facts[name]
-        is_recent = isinstance(first, NodeFacts) and has_rebooted(first)
-        if not (_is_silent(first) or (is_recent and (is_changing or _is_booting(first)))):
+        at_failure = facts[name]
+        is_rebooted = isinstance(at_failure, NodeFacts) and has_rebooted(at_failure)
+        is_unsettled_after_reboot = is_rebooted and (is_lab_changing or _is_booting(at_failure))
+        if not _is_silent(at_failure) and not is_unsettled_after_reboot:
             return ""
-        last = _await_end(env, name, say)
-        if not (isinstance(last, NodeFacts) and has_rebooted(last)):
+        after_wait = _await_end(env, name, say)
+        if not (isinstance(after_wait, NodeFacts) and has_rebooted(after_wait)):
             return ""
         try:
-            boot = _watched(env, name, before.answered[name], first, last, gave_up_at=gave_up_at)
+            boot = _watched(env, name, before.answered[name], at_failure, after_wait, gave_up_at=gave_up_at)
         except LabError:
             return ""
         text = Text(
@@ -109,43 +116,46 @@ def _is_booting(facts: NodeFacts | ProbeFailure) -> bool:
 
 def _await_end(env: ExerciseEnv, name: str, say: ProgressCallback) -> NodeFacts | ProbeFailure:
     """Wait until the node's boot has ended, at most WATCH_SECONDS, and return its facts."""
-    seen: list[NodeFacts | ProbeFailure] = []
+    probes: list[NodeFacts | ProbeFailure] = []
 
     def busy() -> str:
-        seen.append(gather_facts(env, [name])[name])
-        return Text("{node} is still booting", node=name) if _is_booting(seen[-1]) else ""
+        probes.append(gather_facts(env, [name])[name])
+        return Text("{node} is still booting", node=name) if _is_booting(probes[-1]) else ""
 
     wait_while(env, Text("{node} to come back", node=name), busy, say, limit=WATCH_SECONDS, every=1)
-    return seen[-1]
+    return probes[-1]
 
 
 def _watched(
     env: ExerciseEnv,
     name: str,
-    before: NodeFacts,
-    first: NodeFacts | ProbeFailure,
-    last: NodeFacts,
+    before_proof: NodeFacts,
+    at_failure: NodeFacts | ProbeFailure,
+    latest: NodeFacts,
     *,
     gave_up_at: float,
 ) -> WatchedBoot:
     """Measure a node's boot with systemd's tools. Raises LabError.
 
-    before, first, last: its facts before the proof, when the proof gave up, and now.
+    before_proof, at_failure, latest: the node's facts before the proof, when the proof gave up, and now.
     gave_up_at: monotonic() when the proof gave up.
     """
 
-    def output(*argv: str) -> str:
+    def first_line_of(*argv: str) -> str:
         return env.node(name).run(argv, timeout=COMMAND_SECONDS).stdout.strip().partition("\n")[0]
 
-    age = last.uptime - (monotonic() - gave_up_at)
-    has_advanced = not isinstance(first, NodeFacts) or set(last.jobs) < set(first.jobs)
-    has_errors = not set(last.failed_units) <= set(before.failed_units) or bool(output(*TIMED_OUT_JOBS))
-    if last.boot not in ("running", "degraded"):
-        return WatchedBoot(age, has_advanced and last.boot in BOOTING, has_errors)
-    # "Startup finished in 2s (kernel) + 1min 3s (userspace) = 1min 5s"; a container has only one of them.
-    duration = span_seconds(output("systemd-analyze", "time").rpartition("=")[2])
-    longest_unit = span_seconds(output("systemd-analyze", "blame"))
-    return WatchedBoot(age, has_advanced, has_errors, duration, longest_unit)
+    uptime_at_failure = latest.uptime - (monotonic() - gave_up_at)
+    # The boot has advanced if the node has begun to answer, or if systemd has finished some of its jobs.
+    has_advanced = not isinstance(at_failure, NodeFacts) or set(latest.jobs) < set(at_failure.jobs)
+    newly_failed_units = set(latest.failed_units) - set(before_proof.failed_units)
+    has_errors = bool(newly_failed_units) or bool(first_line_of(*TIMED_OUT_JOBS))
+    is_finished = latest.boot in ("running", "degraded")
+    if not is_finished:
+        return WatchedBoot(uptime_at_failure, has_advanced and latest.boot in BOOTING, has_errors)
+    # "Startup finished in 2s (kernel) + 1min 3s (userspace) = 1min 5s". A container prints one time, no "=".
+    duration = span_seconds(first_line_of("systemd-analyze", "time").rpartition("=")[2])
+    longest_unit = span_seconds(first_line_of("systemd-analyze", "blame"))  # it lists the slowest unit first
+    return WatchedBoot(uptime_at_failure, has_advanced, has_errors, duration, longest_unit)
 
 
 def span_seconds(line: str) -> float:

@@ -55,20 +55,22 @@ class LabFenceDevices:
 
     @classmethod
     def of(cls, observed: ExerciseFacts) -> LabFenceDevices:
-        """Find the devices that have the lab's id, agent and options, and at least the lab's timeout."""
+        """Find the fence devices that have labctl's id, agent and options, and at least its timeout."""
         lab = observed.lab
-        by_id = {fence_device(node): node for node in lab.nodes}
+        node_by_device = {fence_device(node): node for node in lab.nodes}
         lab_timeout = seconds(lab.cluster.properties.get("stonith-timeout"), STONITH_SECONDS)
-        targets, share_agent = {}, False
-        for roster in rosters(lab, observed.facts):
-            found = setup(roster, observed.facts)
-            if found is None:
+        targets = {}
+        has_other_device_with_agent = False
+        for roster in rosters(lab, observed.facts):  # one for each cluster
+            reported_setup = setup(roster, observed.facts)
+            if reported_setup is None:
                 continue
-            fencer = fencer_of(roster, observed.facts, *found)
+            reporting_machine, fence_setup = reported_setup
+            fencer = fencer_of(roster, observed.facts, reporting_machine, fence_setup)
             for name, device in fencer.devices.items():
                 if fencer.agents[name] != AGENT:
                     continue
-                node = by_id.get(name)
+                node = node_by_device.get(name)
                 if (
                     node
                     and device.options == fence_options(lab, node)
@@ -76,20 +78,26 @@ class LabFenceDevices:
                 ):
                     targets[name] = node
                 else:
-                    share_agent = True
-        return cls(targets, share_agent)
+                    has_other_device_with_agent = True
+        return cls(targets, share_agent=has_other_device_with_agent)
 
     def delayed(self, journal: Iterable[str]) -> Iterator[str]:
-        """Yield the devices that have failed an attempt in one node's log, even if a retry worked."""
-        has_agent_failed = False
+        """Yield the lab's fence devices that failed an attempt, even if a retry worked.
+
+        journal: one node's lines of pacemaker-fenced.
+        """
+        has_agent_timed_out = False
         for line in read_messages("", journal, [FENCER]):
             match event_of(FENCER, line.reason):
                 case events.Symptom(code="fence-agent-error") as error:
-                    has_agent_failed |= error.subject == AGENT and bool(NO_ANSWER.search(error.words))
+                    if error.subject == AGENT and NO_ANSWER.search(error.words):
+                        has_agent_timed_out = True
                 case events.FenceDeviceFailed(device=device) if device in self.targets:
                     yield device
                 case events.FenceDeviceActed(device=device) if device in self.targets:
-                    if has_agent_failed and not self.share_agent:
+                    # A success after a timeout was a retry. The timeout's message names no device, so it
+                    # counts only if no device other than the lab's has the same agent.
+                    if has_agent_timed_out and not self.share_agent:
                         yield device
 
 
@@ -97,12 +105,13 @@ def slow_fencing(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Pro
     """If one of the lab's own fence devices was too slow but works now, return a clause that says so.
 
     Returns "" otherwise.
+    before: the lab's facts before the first proof.
     since: monotonic() when the proof began to disturb the lab.
     """
     devices = LabFenceDevices.of(before)
-    if not devices.targets:
+    if not devices.targets:  # no device is still as labctl created it
         return ""
-    members = list(views(before.lab, before.facts))
+    members = list(views(before.lab, before.facts))  # the nodes on which Pacemaker was running
     _await_fence_actions(env, members, say)
     journals = in_parallel(lambda name: _fencer_log(env, name, since), members)
     for executor, journal in zip(members, journals, strict=True):
@@ -120,12 +129,12 @@ def slow_fencing(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Pro
 def _await_fence_actions(env: ExerciseEnv, members: Collection[str], say: ProgressCallback) -> None:
     """Wait until no fence action is pending.
 
-    A proof may give up before Pacemaker does, which logs an attempt only at its end.
+    A proof may give up while Pacemaker is still fencing, and Pacemaker logs an attempt only when it ends.
     """
 
     def busy() -> str:
-        seen = views(env.lab, gather_facts(env, members)).values()
-        targets = sorted({target for view in seen for target in view.being_fenced})
+        cluster_views = views(env.lab, gather_facts(env, members)).values()
+        targets = sorted({target for view in cluster_views for target in view.being_fenced})
         return Text("{node} is being fenced", node=", ".join(targets)) if targets else ""
 
     wait_while(env, Text("the lab to become stable"), busy, say, limit=PENDING_SECONDS, every=1)
@@ -144,7 +153,10 @@ def _fencer_log(env: ExerciseEnv, node: str, since: float) -> list[str]:
 
 
 def _works(env: ExerciseEnv, executor: str, target: NodeSpec) -> bool:
-    """Whether the agent on one node reaches the BMC of another. It gets its options as from Pacemaker."""
+    """Whether the fence agent, run on the node `executor`, reaches the BMC of the node `target`.
+
+    The agent gets its options on stdin, as it does from Pacemaker, which keeps the pcmk_* options to itself.
+    """
     options = {**fence_options(env.lab, target), "action": "monitor"}
     lines = "".join(f"{name}={value}\n" for name, value in options.items() if not name.startswith("pcmk_"))
     with contextlib.suppress(LabError):

@@ -65,7 +65,9 @@ class Sitting(Result):
         return 0.0 if self.submitted else max(0.0, epoch(self.ends) - now)
 
     def state(self, now: float) -> Literal["running", "expired", "graded"]:
-        return "graded" if self.submitted else "running" if self.seconds_left(now) else "expired"
+        if self.submitted:
+            return "graded"
+        return "running" if self.seconds_left(now) > 0 else "expired"
 
 
 class StoredText(Frozen):
@@ -110,10 +112,10 @@ class ExamReview(Frozen):
 
 
 def merged(*groups: Iterable[Sitting]) -> tuple[Sitting, ...]:
-    """Merge lists of sittings into one that has each sitting once, oldest first.
+    """Merge lists of exam sittings into one that has each sitting once, oldest first.
 
-    A result is final: if two groups have one for the same sitting, that of the earlier group is kept. Beyond
-    MAX_SITTINGS, the oldest are dropped, beginning with those that no teacher has assigned.
+    A sitting is identified by its start time. A graded copy replaces an ungraded one, and is then final.
+    Beyond MAX_SITTINGS, the oldest are dropped, beginning with those that no teacher has assigned.
     """
     by_start: dict[str, Sitting] = {}
     for group in groups:
@@ -121,8 +123,9 @@ def merged(*groups: Iterable[Sitting]) -> tuple[Sitting, ...]:
             known = by_start.get(sitting.started)
             if known is None or (sitting.submitted and not known.submitted):
                 by_start[sitting.started] = sitting
-    ranked = sorted(by_start.values(), key=lambda sitting: (sitting.assigned, epoch(sitting.started)))
-    return tuple(sorted(ranked[-MAX_SITTINGS:], key=lambda sitting: epoch(sitting.started)))
+    by_importance = sorted(by_start.values(), key=lambda sitting: (sitting.assigned, epoch(sitting.started)))
+    kept = by_importance[-MAX_SITTINGS:]
+    return tuple(sorted(kept, key=lambda sitting: epoch(sitting.started)))
 
 
 def for_teacher(sittings: Sequence[Sitting]) -> Sitting | None:

@@ -50,7 +50,10 @@ def exam_entries(exams: Iterable[Sitting]) -> dict[str, Any]:
 
 
 def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:
-    """Return the keys `exercises` and `activity` of an export, which divide each record's fields."""
+    """Return the keys `exercises` and `activity` of an export, which divide each record's fields.
+
+    The fields in ACTIVITY are apart, because older versions reject unknown fields under `exercises`.
+    """
     return {
         "exercises": {
             name: {"state": state_of(record), **record.model_dump(mode="json", exclude=ACTIVITY)}
@@ -72,15 +75,16 @@ def write(document: dict[str, Any], path: Path) -> None:
 def of_record(exercise: str, record: ExerciseRecord, lab: str) -> CheckResult:
     """Summarize an exercise's record as one check result: passed, failed at its last grading, or not done."""
     if record.passed:
-        day, hints = record.passed[:10], record.hints
-        if record.solved:
+        day = record.passed[:10]  # the date in the ISO 8601 time
+        hints = record.hints
+        if record.solved:  # the student has used the reference solution
             return passed(
                 exercise,
                 None,
                 Text("Passed on {day} (hints used: {hints}; used the solution).", day=day, hints=hints),
             )
         return passed(exercise, None, Text("Passed on {day} (hints used: {hints}).", day=day, hints=hints))
-    if record.checks and record.wrong:
+    if record.checks and record.wrong:  # it was graded, and some checks failed the last time
         text = Text(
             "{right} of {count} checks passed in the last grading.",
             right=record.right,

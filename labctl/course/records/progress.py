@@ -87,8 +87,8 @@ class CourseProgress(Frozen):
         started: the exercise that has just been started. Its record keeps only its start time.
         """
         others = {name: record for name, record in self.exercises.items() if name not in exercises}
-        fresh = {started: ExerciseRecord(started=self.of(started).started)}
-        return self.model_copy(update={"exercises": others | fresh})
+        only_start_time = {started: ExerciseRecord(started=self.of(started).started)}
+        return self.model_copy(update={"exercises": others | only_start_time})
 
     def belongs_to(self, student: str) -> bool:
         """Whether the lab's exercises are this student's, or nobody has started one."""
@@ -101,9 +101,10 @@ FILE: Final = StoredFile(CourseProgress.model_validate, newest=FORMAT)
 def student_of(state: CourseProgress) -> str:
     """Return the student whose record the caller sees, and for whom they start exercises.
 
-    A name that was given explicitly stays with the lab, so that a teacher can act for the student. A plain
-    root login stands for the lab's last student, so that `su` and `sudo` lead to the same record. Raises
-    UsageError.
+    A name that the caller gives comes first. Otherwise it is the caller's login, with two exceptions in which
+    it is the lab's owner, who started its last exercise. One is an owner who was named explicitly
+    (`assigned`), so that a teacher can keep acting for them. The other is a plain root login, so that `su`
+    and `sudo` lead to the same record. Raises UsageError.
     """
     if name := students.named():
         return name
@@ -118,11 +119,12 @@ def of_lab(paths: LabPaths) -> CourseProgress:
     Raises BadFile for a newer format.
     """
     try:
-        found = FILE.read(paths.course)
+        stored = FILE.read(paths.course)
     except DamagedFile:
-        with locked(paths) as state:  # another process may have replaced it already
+        # locked() reads the file again, in case it was just replaced, and moves it aside if still damaged.
+        with locked(paths) as state:
             return state
-    return found or CourseProgress(lab=paths.lab)
+    return stored or CourseProgress(lab=paths.lab)
 
 
 def load(paths: LabPaths, student: str = "") -> CourseProgress:
@@ -139,12 +141,13 @@ def load(paths: LabPaths, student: str = "") -> CourseProgress:
 def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress], student: str = "") -> None:
     """Change the lab's state and the student's record together, under the locks of both files.
 
-    how: gets what load() would return, and returns the changed copy.
+    how: gets the lab's state joined with the student's record, and returns the changed copy.
+    student: by default the one who started the active exercise, or else the caller.
     Raises UsageError if there is no lab.
     """
     with locked(paths) as state:
         name = student or _default_student(state)
-        changed = state
+        changed = state  # apply() replaces it
 
         def apply(record: StudentRecord) -> StudentRecord:
             nonlocal changed
@@ -167,22 +170,26 @@ def catch_up(paths: LabPaths, student: str) -> None:
     The record is newer if the lab was restored from a copy.
     """
     with locked(paths) as state:
-        attempt, recorded = state.attempt, students.load(student).exercises.get(state.active)
-        if recorded and recorded.started == attempt.started and state.belongs_to(student):
-            used = {"shown": max(attempt.shown, recorded.shown), "helped": attempt.helped or recorded.helped}
-            if (newer := attempt.model_copy(update=used)) != attempt:
-                save(paths, state.model_copy(update={"attempt": newer}))
+        attempt = state.attempt
+        recorded = students.load(student).exercises.get(state.active)
+        if recorded is None or recorded.started != attempt.started or not state.belongs_to(student):
+            return  # the record is not about the lab's attempt
+        hints_shown = max(attempt.shown, recorded.shown)
+        used_solution = attempt.helped or recorded.helped
+        updated = attempt.model_copy(update={"shown": hints_shown, "helped": used_solution})
+        if updated != attempt:
+            save(paths, state.model_copy(update={"attempt": updated}))
 
 
 @contextmanager
 def locked(paths: LabPaths) -> Iterator[CourseProgress]:
     """Lock and read the lab's state. Take this lock before a student's. Raises UsageError, BadFile."""
     try:
-        paths.logs.mkdir(mode=0o700, exist_ok=True)  # no parents: `down` may have removed the lab
+        paths.logs.mkdir(mode=0o700, exist_ok=True)  # without `parents`, so a removed lab is not recreated
         with students.locked(paths.course):
-            found = students.read_or_set_aside(FILE, paths.course)
-            yield found or CourseProgress(lab=paths.lab)
-    except (FileNotFoundError, FileExistsError):  # mkdir() raises the latter if `down` races with it
+            stored = students.read_or_set_aside(FILE, paths.course)
+            yield stored or CourseProgress(lab=paths.lab)
+    except (FileNotFoundError, FileExistsError):  # mkdir() raises the latter if `down` runs meanwhile
         raise UsageError(
             Text("There is no lab {lab!r}.", lab=paths.lab),
             fix=f"labctl up --lab {paths.lab}",
@@ -193,7 +200,7 @@ def locked(paths: LabPaths) -> Iterator[CourseProgress]:
 def save(paths: LabPaths, state: CourseProgress) -> None:
     """Write the lab's state. The caller must hold its lock.
 
-    A file in an older format still contains the student's record, which is then written, too.
+    The student's record is left out, unless the state has an older format, which keeps it in this file.
     """
     excluded = OF_STUDENT if state.format == FORMAT else None
     FILE.write(paths.course, state.model_dump(mode="json", exclude=excluded))
@@ -206,7 +213,8 @@ def with_attempt(view: CourseProgress) -> CourseProgress:
     """
     if not view.active or not view.belongs_to(view.student):
         return view
-    record, case = view.of(view.active), view.cases.get(view.active, "")
+    record = view.of(view.active)
+    case = view.cases.get(view.active, "")
     attempt = Attempt(started=record.started, shown=record.shown, helped=record.helped, case=case)
     return view.model_copy(update={"attempt": attempt, "owner": view.student})
 
@@ -221,12 +229,16 @@ def _joined(state: CourseProgress, record: StudentRecord, student: str) -> Cours
     For the active exercise, the lab's own attempt replaces the one in the record, which may be from another
     lab.
     """
-    if state.format < FORMAT:  # it could not be migrated, e.g. on a full disk
+    if state.format < FORMAT:
+        # The lab's file could not be migrated, e.g. on a full disk, so it still holds records of exercises.
         record = record.merged(state.exercises, state.cases)
         state = with_attempt(state.model_copy(update={"student": student}))
-    view = state.model_copy(update={"student": student, "exercises": record.exercises, "cases": record.cases})
+    joined = state.model_copy(
+        update={"student": student, "exercises": record.exercises, "cases": record.cases}
+    )
     if not state.active or not state.belongs_to(student):
-        return view
+        return joined
     attempt = state.attempt
-    view = view.with_record(state.active, finished="", **attempt.model_dump(exclude={"case"}))
-    return view.with_case(state.active, attempt.case)
+    # The attempt is open in this lab, even if the student has finished the exercise in another one.
+    joined = joined.with_record(state.active, finished="", **attempt.model_dump(exclude={"case"}))
+    return joined.with_case(state.active, attempt.case)

@@ -81,7 +81,7 @@ def now() -> str:
 
 def is_unfinished(record: AttemptTimes) -> bool:
     """Whether the last attempt has started and has no pass. An earlier attempt's pass does not count."""
-    return record.passed < record.started
+    return record.passed < record.started  # times in ISO 8601; "" (never) sorts first
 
 
 def hints_used(record: ExerciseRecord) -> int:
@@ -103,10 +103,10 @@ def _help_totals(record: ExerciseRecord) -> dict[str, object]:
 
 
 def changes_at_start(record: ExerciseRecord) -> dict[str, object]:
-    """Return the fields that change when a new attempt starts."""
+    """Return the fields that change when a new attempt starts. It has had no hints and no solution yet."""
     changes = {"started": now(), "updated": now(), "finished": "", "shown": 0, "helped": False, "failing": {}}
     changes |= {"ready": False, **_help_totals(record)}
-    if not record.passed:  # otherwise these two keep describing the attempt that passed
+    if not record.passed:  # after a pass, `hints` and `solved` keep describing the attempt that passed
         changes |= {"hints": 0, "solved": False}
     return changes
 
@@ -114,12 +114,14 @@ def changes_at_start(record: ExerciseRecord) -> dict[str, object]:
 def changes_at_reopening(record: ExerciseRecord, *, shown: int, used_solution: bool) -> dict[str, object]:
     """Return the fields that change when a student returns to a saved attempt.
 
-    shown, used_solution: the hints and the solution in that attempt. The student has also seen the help of
-    their latest attempt, so the greater of the two counts.
+    shown: the number of hints that the saved attempt has had.
+    used_solution: whether it has used the solution.
+    The student has also seen the help of their latest attempt, so the greater amount of help counts.
     """
-    shown, used_solution = max(shown, record.shown), used_solution or record.helped
+    shown = max(shown, record.shown)
+    used_solution = used_solution or record.helped
     changes = changes_at_start(record) | {"shown": shown, "helped": used_solution}
-    if not record.passed:  # otherwise these two keep describing the attempt that passed
+    if not record.passed:  # after a pass, `hints` and `solved` keep describing the attempt that passed
         changes |= {"hints": shown, "solved": used_solution}
     return changes
 
@@ -130,7 +132,8 @@ def changes_after_help(
     """Return the fields that change when the student gets a hint or the solution.
 
     hints: the number of hints that the current attempt has had now.
-    solved: whether it has used the solution. None leaves either value as it is.
+    solved: whether that attempt has used the solution.
+    For both, None keeps the record's value.
     """
     hints_shown = record.shown if hints is None else hints
     used_solution = record.helped if solved is None else solved
@@ -143,7 +146,7 @@ def changes_after_help(
         "all_hints": hints_used(record) + new_hints,
         "updated": now(),
     }
-    if not record.passed:  # otherwise these two keep describing the attempt that passed
+    if not record.passed:  # after a pass, `hints` and `solved` keep describing the attempt that passed
         changes |= {"hints": hints_shown, "solved": used_solution}
     return changes
 
@@ -155,11 +158,11 @@ def changes_after_grading(record: ExerciseRecord, *, right: int, wrong: int, don
     done: the attempt has passed.
     """
     changes: dict[str, object] = {"checks": record.checks + 1, "updated": now()}
-    # A quick check after a pass has fewer results, and must not replace the counts of the full grading.
-    only_skipped_proofs = record.passed and not wrong and right < record.right
-    if not only_skipped_proofs:
+    # A quick check skips some checks. After a pass, its lower count must not replace the full grading's.
+    is_quick_check_after_pass = record.passed and not wrong and right < record.right
+    if not is_quick_check_after_pass:
         changes |= {"right": right, "wrong": wrong}
-    # The first pass counts, unless it used the solution and this attempt did not.
+    # The first pass counts, unless it used the solution (`solved`) and this attempt (`helped`) did not.
     is_better_pass = not record.passed or (record.solved and not record.helped)
     if done and is_better_pass:
         changes |= {"passed": now(), "hints": record.shown, "solved": record.helped, **_help_totals(record)}
@@ -169,10 +172,11 @@ def changes_after_grading(record: ExerciseRecord, *, right: int, wrong: int, don
 def failing(
     record: ExerciseRecord, failed: Mapping[str, int | None], skipped: Collection[str]
 ) -> dict[str, Failure]:
-    """Return the new value of `record.failing` after the checks were evaluated.
+    """Return the checks that are failing now, each with the time since which it has been failing.
 
-    failed: for each failed check, the number of its task.
-    A check that was failing before keeps its entry, and so its time, if it fails again or was skipped.
+    A check that was failing before keeps its time if it has failed again or was skipped.
+    failed: the ids of the checks that have just failed, each with the number of its task.
+    skipped: the ids of those that were skipped.
     """
     kept = {name: failure for name, failure in record.failing.items() if name in failed or name in skipped}
     return {name: Failure(since=now(), task=task) for name, task in failed.items()} | kept
@@ -186,11 +190,11 @@ def better_record(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseReco
 def merged_copies(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
     """Merge two copies of one record, e.g. from the gateway and from a student's instance.
 
-    The current attempt comes from the copy that changed last, or from `first` if neither did. The better pass
-    and the higher totals of help are kept.
+    The current attempt comes from the copy that was started or updated last; in a tie, from `first`. The
+    better pass and the higher totals of help are kept.
     """
     latest = max(first, second, key=lambda record: (record.started, record.updated))
-    best = max(latest, first, second, key=_rank_of_pass)  # of equal ones, max() returns the first
+    best = max(latest, first, second, key=_rank_of_pass)  # `latest` is listed first, so that it wins a tie
     changes = best.model_dump(include={"passed", "hints", "solved"})
     changes["solves"] = max(first.solves, second.solves)
     changes["all_hints"] = max(first.all_hints, second.all_hints)

@@ -51,13 +51,14 @@ class StudentRecord(Frozen):
     review: ExamReview | None = Field(default=None, exclude_if=lambda review: review is None)
 
     def with_exams(self, sittings: Iterable[Sitting], review: ExamReview | None = None) -> StudentRecord:
-        """Return a copy with these sittings added, and with the later of the two reviews.
+        """Return a copy with these exam sittings added, and the later of the stored and the given review.
 
-        A sitting that has a result already keeps it.
+        A sitting that already has a result keeps it.
         """
         if not (exams := exam_record.merged(self.exams, sittings)):
             return self
-        latest = max(filter(None, (self.review, review)), key=lambda found: found.started, default=None)
+        reviews = [candidate for candidate in (self.review, review) if candidate is not None]
+        latest = max(reviews, key=lambda candidate: candidate.started, default=None)
         return self.model_copy(update={"exams": exams, "review": latest}).with_format()
 
     def with_format(self) -> StudentRecord:
@@ -67,13 +68,16 @@ class StudentRecord(Frozen):
         return self.model_copy(update={"format": WITH_EXAMS if self.exams else 1})
 
     def merged(self, exercises: Mapping[str, ExerciseRecord], cases: Mapping[str, str]) -> StudentRecord:
-        """Return a copy with these exercises added. If both have an exercise, the better record is kept."""
+        """Return a copy with these records of exercises, and these last started cases, added.
+
+        If an exercise has a record here too, the better one is kept. A case that is known here is kept.
+        """
         best = {
             name: better_record(self.exercises.get(name, record), record)
             for name, record in exercises.items()
         }
-        both = {"exercises": {**self.exercises, **best}, "cases": {**cases, **self.cases}}
-        return self.model_copy(update=both)
+        fields = {"exercises": {**self.exercises, **best}, "cases": {**cases, **self.cases}}
+        return self.model_copy(update=fields)
 
     def synchronized(self, other: StudentRecord, *, other_wins: bool) -> StudentRecord:
         """Merge this record with another host's copy, keeping each exercise's latest attempt and best pass.
@@ -90,8 +94,8 @@ class StudentRecord(Frozen):
         cases = {
             name: case for name, case in {**fallback.cases, **preferred.cases}.items() if name in exercises
         }
-        both = self.model_copy(update={"exercises": exercises, "cases": cases})
-        return both.with_exams(other.exams, other.review)
+        combined = self.model_copy(update={"exercises": exercises, "cases": cases})
+        return combined.with_exams(other.exams, other.review)
 
 
 FILE: Final = StoredFile(StudentRecord.model_validate, newest=FORMAT)
@@ -105,8 +109,12 @@ def received(dumped: bytes) -> StudentRecord:
     try:
         record = StudentRecord.model_validate_json(dumped)
         ids = [*record.exercises, *record.cases.values()]
-        fits = record.review is None or len(record.review.model_dump_json()) <= MAX_REVIEW
-        if fits and all(map(_is_id, ids)) and all(map(_is_plausible, record.exercises.values())):
+        is_review_small_enough = record.review is None or len(record.review.model_dump_json()) <= MAX_REVIEW
+        if (
+            is_review_small_enough
+            and all(map(_is_id, ids))
+            and all(map(_is_plausible, record.exercises.values()))
+        ):
             return record
     except (ValueError, RecursionError):  # pydantic's ValidationError is a ValueError
         pass
@@ -122,10 +130,9 @@ def _is_plausible(record: ExerciseRecord) -> bool:
 
     Raises ValueError if a time cannot be parsed.
     """
-    optional = filter(None, (record.started, record.passed, record.finished, record.updated))
-    times = map(
-        dt.datetime.fromisoformat, (*optional, *(failure.since for failure in record.failing.values()))
-    )
+    timestamps = [time for time in (record.started, record.passed, record.finished, record.updated) if time]
+    timestamps += [failure.since for failure in record.failing.values()]
+    times = map(dt.datetime.fromisoformat, timestamps)
     return (
         len(record.model_dump_json()) <= MAX_ENTRY
         and all(map(_is_id, record.failing))
@@ -146,7 +153,7 @@ def named() -> str:
 def valid_name(given: str) -> str:
     """The normalized name, which is safe to use as a file name. Raises UsageError."""
     name = tidy(given)
-    if name[:1] in ("", ".") or "/" in name or not name.isprintable() or len(name) > MAX_NAME:
+    if not name or name.startswith(".") or "/" in name or not name.isprintable() or len(name) > MAX_NAME:
         raise UsageError(
             Text("{name!r} is not a valid student name.", name=given),
             details=Text("Use at most {most} characters, without a slash or a leading dot.", most=MAX_NAME),
@@ -158,6 +165,7 @@ def valid_name(given: str) -> str:
 
 def login() -> str:
     """Return the login name of the user who called labctl, also if they used sudo or su."""
+    # SUDO_USER describes this process, so it is ignored if labctl acts for another user (`owner`).
     if current().owner is None and (name := os.environ.get("SUDO_USER", ROOT)) not in ("", ROOT):
         return name
     account = caller_account()
@@ -190,11 +198,11 @@ def load(name: str) -> StudentRecord:
     """
     path = path_of(name)
     try:
-        found = FILE.read(path)
+        stored = FILE.read(path)
     except DamagedFile:
-        with locked(path):  # another process may have replaced it already
-            found = read_or_set_aside(FILE, path)
-    return found or StudentRecord(student=name)
+        with locked(path):  # read it again, because another process may have just replaced the file
+            stored = read_or_set_aside(FILE, path)
+    return stored or StudentRecord(student=name)
 
 
 def change(name: str, how: Callable[[StudentRecord], StudentRecord]) -> None:
@@ -230,7 +238,10 @@ def _lock_of(path: Path) -> Path:
 
 
 def read_or_set_aside(kind: StoredFile[Content], path: Path) -> Content | None:
-    """Read a file of this kind. A damaged one is renamed, with a warning. The caller must hold its lock."""
+    """Read a file of this kind. The caller must hold its lock.
+
+    Returns None if the file is missing or damaged. A damaged one is renamed, with a warning.
+    """
     try:
         return kind.read(path)
     except DamagedFile:

@@ -22,31 +22,43 @@ IPMI_PORT: Final = "623"
 
 
 def of_fencing(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
-    """Assess a cluster's quorum policy and fencing options, and whether each of its nodes can be fenced."""
-    view, found = roster.view, setup(roster, observed.facts)
-    if view is None or found is None:
+    """Assess a cluster's quorum policy and fencing options, and whether each of its nodes can be fenced.
+
+    Yields each guarantee with its problem, which is "" if the guarantee holds.
+    roster: the cluster's nodes and its status.
+    """
+    view = roster.view
+    reported_setup = setup(roster, observed.facts)
+    if view is None or reported_setup is None:
         return
-    machine, cib = found
+    reporting_machine, fence_setup = reported_setup
     yield Guarantee("quorum"), QUORUM_IGNORED if view.no_quorum == "ignore" else ""
-    if not (cib.devices or cib.watchdog):
-        return  # such a cluster runs resources only if fencing is disabled
+    if not (fence_setup.devices or fence_setup.watchdog):
+        return  # a cluster without any means of fencing must have it disabled, so that is no problem
     yield Guarantee("fencing"), "" if view.stonith else FENCING_DISABLED
-    policy = observed.answered[machine].configuration
+    configuration = observed.answered[reporting_machine].configuration
     for option in AT_STARTUP:
-        is_off = policy and weakens(option, policy.properties.get(option, ""))
+        is_off = configuration and weakens(option, configuration.properties.get(option, ""))
         text = Text("{option} is off, so a resource may run twice after the cluster starts", option=option)
         yield Guarantee("startup", option), text if is_off else ""
-    fencer = fencer_of(roster, observed.facts, machine, cib)
-    broken = [device for device in fencer.devices if _is_broken(observed.lab, view, fencer, device)]
+    fencer = fencer_of(roster, observed.facts, reporting_machine, fence_setup)
+    yield from _fenceable(observed.lab, roster, view, fencer)
+
+
+def _fenceable(lab: LabSpec, roster: Roster, view: ClusterView, fencer: FencerModel) -> Iterator[Assessment]:
+    """Predict whether each node of a cluster can be fenced, and yield its guarantee with the problem or "".
+
+    roster: the cluster's nodes.
+    fencer: a model of Pacemaker's fencer with the cluster's devices.
+    """
+    broken_devices = [device for device in fencer.devices if _is_broken(lab, view, fencer, device)]
     members = {member.name for member in roster.members}
-    for member in roster.entries:
-        if member.machine and member.kind != "guest":
-            attempt = fencer.attempt(member.name, members - {member.name} or members, broken)
-            obstacle = attempt.obstacle if attempt.succeeds is False else ""
-            yield (
-                Guarantee("fenceable", member.machine),
-                obstacle or _false_success(observed.lab, fencer, member),
-            )
+    for target in roster.entries:
+        if target.machine and target.kind != "guest":
+            executors = (members - {target.name}) or members  # a cluster's only node must fence itself
+            attempt = fencer.attempt(target.name, executors, broken_devices)
+            obstacle = attempt.obstacle if attempt.succeeds is False else ""  # None means unknown
+            yield Guarantee("fenceable", target.machine), obstacle or _false_success(lab, fencer, target)
 
 
 def _is_broken(lab: LabSpec, view: ClusterView, fencer: FencerModel, device: str) -> bool:
@@ -55,34 +67,38 @@ def _is_broken(lab: LabSpec, view: ClusterView, fencer: FencerModel, device: str
     A device that is merely not started is not broken, because the fencer uses it anyway.
     """
     options = fencer.devices[device].options
+    # `passwd` is the option's old name. A device with neither is assumed to have the right password.
     password = options.get("password", options.get("passwd", lab.fencing.password))
     if fencer.agents[device] == "fence_ipmilan" and password != lab.fencing.password:
         return True
-    if fencer.timeout(device) < seconds(options.get("delay")) + 1:
+    if fencer.timeout(device) < seconds(options.get("delay")) + 1:  # the delay leaves the agent under 1 s
         return True
     is_started = any(instance.is_started and not instance.failed for instance in find(view, device))
     return view.has_failed(device) and not is_started
 
 
 def _false_success(lab: LabSpec, fencer: FencerModel, member: ClusterMember) -> str:
-    """Return why a device would report success while the node keeps running, or "".
+    """Return why a fence device would report success while this member keeps running, or "".
 
-    That is worse than a failure, because no other device is tried after it.
+    That is worse than a failure, because no other device is tried after it. It happens if the device's action
+    is replaced by one that does not cut the power, or if its IPMI port is not that of the member's BMC.
     """
-    port = str(lab.node(member.machine).bmc_port)
+    bmc_port = str(lab.node(member.machine).bmc_port)
     for device in sorted(set(fencer.candidates(member.name)) & set(fencer.enabled_for(member.name))):
         options = fencer.devices[device].options
-        wrong = [
+        fences_alone = fencer.is_sufficient(device)  # any other device need not cut the power
+        wrong_options = [
             f"{option}={options[option]}"
             for option in ("pcmk_reboot_action", "pcmk_off_action")
-            if fencer.is_sufficient(device) and options.get(option, "off") not in ("off", "reboot")
+            if fences_alone and option in options and options[option] not in ("off", "reboot")
         ]
-        if fencer.agents[device] == "fence_ipmilan" and (given := options.get("ipport", IPMI_PORT)) != port:
-            wrong.append(f"ipport={given}")
-        if wrong:
+        device_port = options.get("ipport", IPMI_PORT)
+        if fencer.agents[device] == "fence_ipmilan" and device_port != bmc_port:
+            wrong_options.append(f"ipport={device_port}")
+        if wrong_options:
             return Text(
                 "with {option}, fence device {device} would leave {name} running",
-                option=wrong[0],
+                option=wrong_options[0],
                 device=device,
                 name=member.machine,
             )

@@ -28,31 +28,41 @@ grep '^\s*InitiatorName=' /etc/iscsi/initiatorname.iscsi || true
 
 
 def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roster]) -> Iterator[Assessment]:
-    """Assess each node's agents, shared disks, initiator name and corosync key. Raises LabError."""
+    """Assess each node's agents, shared disks, initiator name and corosync key. Raises LabError.
+
+    Yields each guarantee with its problem, which is "" if the guarantee holds.
+    """
     programs = {
         name: sorted(set(_programs(roster_of(clusters, name), name, facts)))
         for name, facts in observed.answered.items()
     }
 
     def read(name: str) -> dict[str, str]:
-        lines = env.node(name).run(["sh", "-c", READ, "sh", *programs[name]], timeout=SECONDS).stdout
-        return dict(line.strip().partition("=")[::2] for line in lines.splitlines())
+        """Run READ on a node, and return its KEY=VALUE lines. A program is a key only if it is missing."""
+        output = env.node(name).run(["sh", "-c", READ, "sh", *programs[name]], timeout=SECONDS).stdout
+        split_lines = (line.strip().partition("=") for line in output.splitlines())
+        return {key: value for key, _, value in split_lines}
 
     answers = dict(zip(programs, in_parallel(read, list(programs)), strict=True))
     for name, answer in answers.items():
         for program in programs[name]:
             text = Text("{program} on {name} is missing or not executable", program=program, name=name)
-            yield Guarantee("agents", name, program), text if program in answer else ""
-        if disks := int(answer.get("disks", 0)):
-            # There is one guarantee per disk, so that the last one is missing later if any disk is lost.
-            yield from ((Guarantee("disks", name, str(count + 1)), "") for count in range(disks))
-            right = observed.lab.node(name).initiator
+            is_missing = program in answer
+            yield Guarantee("agents", name, program), text if is_missing else ""
+        if disk_count := int(answer.get("disks", 0)):
+            # Each guarantee says "at least so many disks". If a disk is lost, the highest one disappears.
+            for count in range(1, disk_count + 1):
+                yield Guarantee("disks", name, str(count)), ""
+            expected_initiator = observed.lab.node(name).initiator
             text = Text(
                 "the initiator name of {name} is not {right}, so its next iSCSI login would fail",
                 name=name,
-                right=right,
+                right=expected_initiator,
             )
-            yield Guarantee("initiator", name), "" if answer.get("InitiatorName") == right else text
+            yield (
+                Guarantee("initiator", name),
+                "" if answer.get("InitiatorName") == expected_initiator else text,
+            )
     for roster in clusters:
         members = [node.name for node in roster.lab.nodes if node.name in answers]
         yield from of_keys({name: answers[name].get("authkey", "") for name in members})
@@ -62,16 +72,17 @@ def _programs(roster: Roster | None, machine: str, facts: NodeFacts) -> Iterator
     """Yield the programs that a node needs: the agents of the enabled resources that may run on it."""
     if not (roster and roster.view and facts.configuration):
         return
-    banned = {
+    banned_here = {
         rule.resource
         for rule in facts.configuration.locations
         if rule.node == roster.name_of(machine) and rule.score <= -INFINITY and not rule.conditional
     }
     for resource in roster.view.resources:
-        if resource.disabled or banned.intersection(names_of(resource)):
+        if resource.disabled or banned_here.intersection(names_of(resource)):
             continue
-        standard, *path = filter(None, resource.agent.split(":"))
-        if standard == "ocf" and path != ["pacemaker", "remote"]:
-            yield "/".join(["/usr/lib/ocf/resource.d", *path])
-        elif path == ["fence_ipmilan"]:
+        # For example, ocf:heartbeat:IPaddr2 or stonith:fence_ipmilan. ocf:pacemaker:remote is built in.
+        standard, *agent_path = filter(None, resource.agent.split(":"))
+        if standard == "ocf" and agent_path != ["pacemaker", "remote"]:
+            yield "/".join(["/usr/lib/ocf/resource.d", *agent_path])
+        elif agent_path == ["fence_ipmilan"]:
             yield from ("fence_ipmilan", "ipmitool")

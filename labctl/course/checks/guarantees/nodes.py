@@ -24,7 +24,10 @@ SERVICES: Final = ("pcsd", "ssh", "chrony", "firewalld", "qnetd", "qdevice", "sb
 
 
 def of_machines(observed: ExerciseFacts) -> Iterator[Assessment]:
-    """Assess whether each machine responds, and its addresses, names and basic services."""
+    """Assess whether each machine responds, and its addresses, names and basic services.
+
+    Yields each guarantee with its problem, which is "" if the guarantee holds.
+    """
     lab = observed.lab
     for name in observed.facts:
         yield Guarantee("responds", name), silent(observed, name)
@@ -43,54 +46,74 @@ def _of_check(aspect: str, node: str, result: CheckResult) -> Assessment:
 
 
 def _services(node: str, facts: NodeFacts, units: Mapping[str, str]) -> Iterator[Assessment]:
-    """Assess whether each of SERVICES runs and is enabled, and whether the cluster starts at boot."""
+    """Assess whether each of a node's SERVICES runs and is enabled, and whether its cluster starts at boot.
+
+    Yields each guarantee with its problem, which is "" if the guarantee holds.
+    units: the names of the systemd units, by their logical names in SERVICES.
+    """
     for service in SERVICES:
         if unit := facts.unit(units.get(service, service).removesuffix(".service")):
             works = unit.enabled in nodes.ENABLED and (facts.runs(unit.name) or facts.is_starting(unit.name))
             text = Text("{unit} on {name} is stopped or disabled", unit=unit.name, name=node)
             yield Guarantee(service, node), "" if works else text
     if facts.corosync_conf and (pacemaker := facts.unit("pacemaker")):
-        required = facts.unit("corosync")
-        starts = pacemaker.enabled in nodes.ENABLED and not (required and required.enabled == "masked")
+        corosync_unit = facts.unit("corosync")
+        # pacemaker.service pulls corosync in even if that is disabled, but not if it is masked.
+        is_corosync_masked = corosync_unit is not None and corosync_unit.enabled == "masked"
+        starts_at_boot = pacemaker.enabled in nodes.ENABLED and not is_corosync_masked
         text = Text("{name} no longer starts the cluster at boot", name=node)
-        yield Guarantee("boot", node), "" if starts else text
+        yield Guarantee("boot", node), "" if starts_at_boot else text
 
 
 def of_members(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
-    """Assess whether a cluster's nodes are online, and their pcs tokens, corosync.conf and links."""
+    """Assess whether a cluster's nodes are online, and their pcs tokens, corosync.conf and links.
+
+    Yields each guarantee with its problem, which is "" if the guarantee holds.
+    roster: the cluster's nodes and its status.
+    """
     for member in roster.view.nodes if roster.view else ():
         name = roster.machine_of(member.name) or short(member.name)
-        state = trouble(member)
-        yield (
-            Guarantee("online", name),
-            state and Text("{name} is {found}, not online", name=name, found=state),
-        )
-    members = [node for node in roster.lab.nodes if node.name in observed.answered]
-    # A learner who edits each copy by hand may put a line in different places.
-    unordered = {
+        abnormal_state = trouble(member)
+        text = Text("{name} is {found}, not online", name=name, found=abnormal_state)
+        yield Guarantee("online", name), text if abnormal_state else ""
+    responding = [node for node in roster.lab.nodes if node.name in observed.answered]
+    # The copies of corosync.conf are compared with their lines sorted, because a learner who edits each copy
+    # by hand may put a line in different places.
+    with_sorted_conf = {
         name: replace(facts, conf="\n".join(sorted(significant_lines(facts.conf))))
         for name, facts in observed.answered.items()
     }
-    hosts = pcs.wanted_hosts(observed.lab, roster, labs_own=False)
-    for node in members:
+    # labs_own=False: the learner may have built the cluster, so it need not be as labctl would set it up.
+    token_hosts = pcs.wanted_hosts(observed.lab, roster, labs_own=False)
+    for node in responding:
         facts = observed.answered[node.name]
-        yield _of_check("tokens", node.name, pcs.hosts(observed.lab, node, facts, hosts))
-        yield _of_check("configuration", node.name, settings.corosync_conf(roster.lab, unordered, node))
+        yield _of_check("tokens", node.name, pcs.hosts(observed.lab, node, facts, token_hosts))
+        yield _of_check(
+            "configuration", node.name, settings.corosync_conf(roster.lab, with_sorted_conf, node)
+        )
         if not facts.corosync_conf:
             yield Guarantee("configuration", node.name), Text("{name} has no corosync.conf", name=node.name)
+        # The links to an absent member are down anyway, so they are judged only if all members are present.
         if facts.corosync and len(facts.corosync.members) == len(roster.members):
             links = corosync.links(roster, observed.facts, node, facts, labs_own=False)
             yield _of_check("links", node.name, links)
 
 
 def of_keys(digests: Mapping[str, str]) -> Iterator[Assessment]:
-    """Assess whether each member has the same corosync authkey as most others. digests: by member."""
-    for usual, _ in Counter(digests.values()).most_common(1):
-        peers = ", ".join(name for name in digests if digests[name] == usual)
-        for name, digest in digests.items():
-            text = Text(
-                "corosync's authkey on {name} differs from that on {nodes}, so the node could not rejoin",
-                name=name,
-                nodes=peers,
-            )
-            yield Guarantee("authkey", name), "" if digest == usual else text
+    """Assess whether each member has the same corosync authkey as most others.
+
+    Yields each member's guarantee with its problem, which is "" if the guarantee holds.
+    digests: the hash of the key, by member.
+    """
+    if not digests:
+        return
+    counts = Counter(digests.values())
+    majority_digest = max(counts, key=lambda digest: counts[digest])
+    majority = ", ".join(name for name, digest in digests.items() if digest == majority_digest)
+    for name, digest in digests.items():
+        text = Text(
+            "corosync's authkey on {name} differs from that on {nodes}, so the node could not rejoin",
+            name=name,
+            nodes=majority,
+        )
+        yield Guarantee("authkey", name), "" if digest == majority_digest else text

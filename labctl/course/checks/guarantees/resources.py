@@ -43,21 +43,22 @@ def _running(view: ClusterView, cib: CibConfiguration) -> Iterator[tuple[str, Re
 def of_primitives(view: ClusterView, cib: CibConfiguration) -> Iterator[Assessment]:
     """Assess the running resources: that they run, and are managed, monitored and protected by fencing.
 
-    Guarantees such as "running" never have a problem here. They are lost by being absent from a later
-    assessment.
+    Yields each guarantee with its problem, which is "" if the guarantee holds. One such as "running" is
+    yielded only while it holds; the caller notices its loss by comparing two assessments.
     """
     in_maintenance = {node.name for node in view.nodes if node.maintenance}
-    instances: Counter[str] = Counter()
+    instance_count: Counter[str] = Counter()
     for name, resource, element in _running(view, cib):
-        instances[name] += 1
+        instance_count[name] += 1
         yield Guarantee("running", name), ""
-        if instances[name] > 1:
-            yield Guarantee("instances", name, str(instances[name])), ""
+        if instance_count[name] > 1:
+            yield Guarantee("instances", name, str(instance_count[name])), ""
         if resource.is_promoted:
             yield Guarantee("promoted", name), ""
         if address := cib.parameters(element).get("ip"):
             yield Guarantee("address", name, address), ""
-        if in_maintenance.isdisjoint(resource.nodes):  # otherwise it is the node's loss
+        # A node in maintenance leaves its resources unmanaged, but that is reported for the node.
+        if in_maintenance.isdisjoint(resource.nodes):
             text = Text("the cluster no longer manages {name}", name=name)
             yield Guarantee("managed", name), "" if resource.managed else text
         monitors = list(_monitors(cib, element))
@@ -85,27 +86,33 @@ def _unmonitored(name: str, monitors: list[CibOptions]) -> str:
         return Text(
             "{resource} has no monitor operation, so the cluster would not notice its failure", resource=name
         )
-    intervals = [
+    recovering_intervals = [
         seconds(monitor.get("interval"))
         for monitor in monitors
         if monitor.get("on-fail") not in ("ignore", "block", "stop")
     ]
-    if not intervals:
+    if not recovering_intervals:
         return Text(
             "the cluster would not restart {resource} after a failure; see the `on-fail` option of "
             "its monitor operation",
             resource=name,
         )
-    text = Text("a failure of {name} may go unnoticed for {seconds:.0f} s", name=name, seconds=min(intervals))
-    return text if min(intervals) > MAX_MONITOR_SECONDS else ""
+    shortest = min(recovering_intervals)
+    if shortest > MAX_MONITOR_SECONDS:
+        return Text("a failure of {name} may go unnoticed for {seconds:.0f} s", name=name, seconds=shortest)
+    return ""
 
 
 def _short_timeout(
     name: str, cib: CibConfiguration, primitive: ET.Element, monitors: list[CibOptions]
 ) -> str:
-    """Return a problem if an operation has less than a second, as with a timeout given in ms; else ""."""
-    operations = [(action, cib.operation(primitive, action, 0)) for action in ("start", "stop")]
-    for action, options in (*operations, *product(["monitor"], monitors)):
+    """Return a problem if a start, stop or monitor of a resource times out in under a second; else "".
+
+    That happens if the timeout was given in milliseconds by mistake.
+    """
+    operations = [(action, cib.operation(primitive, action, interval=0)) for action in ("start", "stop")]
+    operations += [("monitor", options) for options in monitors]
+    for action, options in operations:
         if 0 < seconds(options.get("timeout")) < MIN_TIMEOUT_SECONDS:
             return Text(
                 "the {task} operation of {name} would time out after {timeout}",
@@ -119,31 +126,44 @@ def _short_timeout(
 def of_placement(runner: CommandRunner, view: ClusterView, live: ET.Element) -> Iterator[Assessment]:
     """Assess whether each resource would still run with its node in standby, and a year from now.
 
-    The scheduler is asked about a changed copy of the CIB for each case. Raises LabError.
+    For each scenario, Pacemaker's scheduler is run on a changed copy of the live CIB. Yields each guarantee
+    with its problem, which is "" if the guarantee holds. Raises LabError.
     """
     cib = CibConfiguration(live)
-    cases: dict[str, ET.Element] = {}  # by the node in standby; "" is the case of the later date
-    questions: list[tuple[Guarantee, str, str]] = []
+    next_year = "next year"  # the name of that scenario; each of the others is named after its standby node
+    scenarios: dict[str, ET.Element] = {}
+    to_simulate: list[tuple[Guarantee, str, str]] = []  # a guarantee, its scenario, and its possible problem
     for name, resource, element in _running(view, cib):
         if not resource.managed or resource.disabled or not resource.is_settled:
             continue
-        if live.find(".//date_expression") is None:
+        if live.find(".//date_expression") is None:  # no rule depends on the date
             yield Guarantee("lasting", name), ""
         else:
-            # set_effective_date() in Pacemaker's lib/pacemaker/pcmk_simulate.c
-            cases[""] = copy.deepcopy(live)
-            cases[""].set("execution-date", str(int(time.time()) + YEAR_SECONDS))
+            scenarios[next_year] = _a_year_later(live)
             text = Text("a rule will stop {name} at a later date", name=name)
-            questions.append((Guarantee("lasting", name), "", text))
-        if cib.lineage(element)[-1].tag not in CLONES:
+            to_simulate.append((Guarantee("lasting", name), next_year, text))
+        outermost = cib.lineage(element)[-1]
+        if outermost.tag not in CLONES:  # a clone's instance is not expected to move
             for node in cib.nodes().keys() & resource.nodes:
-                cases[node] = _with_standby(live, node)
+                scenarios[node] = _with_standby(live, node)
                 text = Text("{name} has no other node left to move to", name=name)
-                questions.append((Guarantee("movable", name), node, text))
-    answers = dict(zip(cases, placements(runner, list(cases.values())), strict=True)) if cases else {}
-    for guarantee, case, problem in questions:
-        if placement := answers[case]:
-            yield guarantee, "" if set(placement.nodes(guarantee.name)) - {case} else problem
+                to_simulate.append((Guarantee("movable", name), node, text))
+    if not scenarios:
+        return
+    placement_in = dict(zip(scenarios, placements(runner, list(scenarios.values())), strict=True))
+    for guarantee, scenario, problem in to_simulate:
+        if placement := placement_in[scenario]:  # None if the scheduler has failed
+            hosts = set(placement.nodes(guarantee.name))
+            hosts.discard(scenario)  # staying on the standby node does not count
+            yield guarantee, "" if hosts else problem
+
+
+def _a_year_later(live: ET.Element) -> ET.Element:
+    """Return a copy of the CIB that the scheduler evaluates as of a year from now."""
+    cib = copy.deepcopy(live)
+    # set_effective_date() in Pacemaker's lib/pacemaker/pcmk_simulate.c
+    cib.set("execution-date", str(int(time.time()) + YEAR_SECONDS))
+    return cib
 
 
 def _with_standby(live: ET.Element, node: str) -> ET.Element:
@@ -151,9 +171,9 @@ def _with_standby(live: ET.Element, node: str) -> ET.Element:
     cib = copy.deepcopy(live)
     standby = option_set(PARAMETERS, "labctl-standby", {"standby": "on"}, score="INFINITY")
     CibConfiguration(cib).nodes()[node].append(standby)
-    # A transient attribute would take precedence.
-    for block in cib.iterfind(f"status/node_state[@uname='{node}']/transient_attributes/*"):
-        block[:] = [pair for pair in block if pair.get("name") != "standby"]
+    # Remove any transient `standby` attribute, which would override the permanent one that was just added.
+    for attribute_set in cib.iterfind(f"status/node_state[@uname='{node}']/transient_attributes/*"):
+        attribute_set[:] = [pair for pair in attribute_set if pair.get("name") != "standby"]
     return cib
 
 
@@ -161,9 +181,11 @@ def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
     """Assess which resources must start in order, run together, or run apart.
 
     That follows from mandatory constraints and from groups, also through other resources. The direction of a
-    colocation is ignored.
+    colocation is ignored. Yields each guarantee with its problem, which is "" if the guarantee holds. Only
+    members of a group have a problem here: the group's option `ordered` or `collocated` is off.
     """
-    policy, resources = configuration_of(cib, ()), cib.resources()
+    policy = configuration_of(cib, locations=())
+    resources = cib.resources()
     members = {name: cib.members(element) for name, element in resources.items()}
 
     def linked(links: Iterable[Dependency]) -> set[tuple[str, str]]:
@@ -174,32 +196,40 @@ def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
             for pair in product(members.get(link.resource, ()), members.get(link.other, ()))
         }
 
-    def grouped(option: str = "") -> set[tuple[str, str]]:
-        """Return the pairs (later, earlier) of each group's members, unless it has this meta option off."""
+    def grouped(unless_off: str = "") -> set[tuple[str, str]]:
+        """Return the pairs (later, earlier) of each group's members.
+
+        unless_off: skip the groups that have this meta option off.
+        """
         return {
             pair
             for name, element in resources.items()
-            if element.tag == "group" and is_true(cib.meta(element).get(option, "true"))
+            if element.tag == "group" and is_true(cib.meta(element).get(unless_off, "true"))
             for pair in combinations(reversed(members[name]), 2)
         }
 
-    ordered = _transitive(linked(policy.orders) | grouped("ordered"))
+    ordered = _transitive(linked(policy.orders) | grouped(unless_off="ordered"))
     for name, other in ordered | grouped():
         text = UNORDERED.with_values(name=name, other=other)
         yield Guarantee("ordered", name, other), "" if (name, other) in ordered else text
-    colocated = linked(link for link in policy.together if link.score >= INFINITY) | grouped("collocated")
+
+    mandatory_colocations = [link for link in policy.together if link.score >= INFINITY]
+    colocated = linked(mandatory_colocations) | grouped(unless_off="collocated")
     together = _transitive(colocated | {(other, name) for name, other in colocated})
     for name, other in map(sorted, together | grouped()):
         text = SEPARABLE.with_values(name=name, other=other)
         yield Guarantee("together", name, other), "" if (name, other) in together else text
-    for pair in linked(link for link in policy.together if link.score <= -INFINITY):
+
+    anti_colocations = [link for link in policy.together if link.score <= -INFINITY]
+    for pair in linked(anti_colocations):
         yield Guarantee("apart", *sorted(pair)), ""
 
 
 def _transitive(pairs: set[tuple[str, str]]) -> set[tuple[str, str]]:
-    """Return the transitive closure: with (a, b) and (b, c), it also has (a, c)."""
+    """Return the transitive closure, which with (a, b) and (b, c) also has (a, c), but never has (a, a)."""
     closure = set(pairs)
-    for middle in {name for name, _ in pairs}:
-        before = [name for name, other in closure if other == middle]
-        closure.update(product(before, [other for name, other in closure if name == middle]))
-    return {(name, other) for name, other in closure if name != other}
+    for middle in {first for first, _ in pairs}:
+        predecessors = [first for first, second in closure if second == middle]
+        successors = [second for first, second in closure if first == middle]
+        closure.update(product(predecessors, successors))
+    return {(first, second) for first, second in closure if first != second}

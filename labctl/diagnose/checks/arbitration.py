@@ -12,22 +12,22 @@ PORT = 5403  # corosync-qnetd(8)
 
 
 def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
-    """qnetd.answers: the corosync-qnetd of this machine answers every member that is running."""
-    check, address = "qnetd.answers", str(host.address(lab.cluster.links[0]))
-    error_by_member = {
-        node.name: answer.qnetd[address]
+    """qnetd.answers: the corosync-qnetd on `host` answers every member that is running."""
+    check = "qnetd.answers"
+    address = str(host.address(lab.cluster.links[0]))
+    error_by_member = {  # the error is empty if the member could connect
+        node.name: member_facts.qnetd[address]
         for node in lab.members
-        if isinstance(answer := facts.get(node.name), NodeFacts) and address in answer.qnetd
+        if isinstance(member_facts := facts.get(node.name), NodeFacts) and address in member_facts.qnetd
     }
     if not error_by_member:
         return skipped(
             check, host.name, Text("No cluster node is running, so the quorum server cannot be tested.")
         )
     members_by_error: dict[str, list[str]] = {}
-    # A member's answer is the error of its connection, and empty if it could connect.
-    for node, reason in error_by_member.items():
-        if reason:
-            members_by_error.setdefault(reason, []).append(node)
+    for member, error in error_by_member.items():
+        if error:
+            members_by_error.setdefault(error, []).append(member)
     values = {"host": host.name, "port": PORT}
     problems = [
         CheckProblem(
@@ -37,13 +37,13 @@ def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
                 nodes=", ".join(nodes),
                 reason=reason,
             ),
-            QUORUM_DEVICE,
-            of_machines([host.name, *nodes], "reach") | of_unit(host.name, "corosync-qnetd"),
+            breaks=QUORUM_DEVICE,
+            after=of_machines([host.name, *nodes], "reach") | of_unit(host.name, "corosync-qnetd"),
         )
         for reason, nodes in members_by_error.items()
     ]
-    answer = facts.get(host.name)
-    daemon = answer.unit("corosync-qnetd") if isinstance(answer, NodeFacts) else None
+    host_facts = facts.get(host.name)
+    daemon = host_facts.unit("corosync-qnetd") if isinstance(host_facts, NodeFacts) else None
     hint: str | Fix = "labctl up"
     # If the daemon runs, a packet filter is the likely cause.
     if daemon and daemon.active == "active":

@@ -21,44 +21,43 @@ def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
     """
     if not lab.fencing.enabled:
         return skipped(CHECK, node.name, WITHOUT)
-    askers = {
-        name: answer
-        for name, answer in facts.items()
-        if isinstance(answer, NodeFacts) and node.name in answer.power
+    facts_by_asker = {  # the machines that have queried this node's BMC
+        name: other_facts
+        for name, other_facts in facts.items()
+        if isinstance(other_facts, NodeFacts) and node.name in other_facts.power
     }
-    if not askers:
+    if not facts_by_asker:
         return skipped(
             CHECK, node.name, Text("No other node is running, so this node's BMC cannot be tested.")
         )
     node_facts = facts.get(node.name)
-    is_powered = (
-        node_facts.state in ("on", "frozen")
-        if isinstance(node_facts, ProbeFailure)
-        else node_facts is not None
-    )
+    if isinstance(node_facts, ProbeFailure):
+        is_powered = node_facts.state in ("on", "frozen")
+    else:
+        is_powered = node_facts is not None
     values = {"node": node.name, "address": f"{lab.bmc_address}:{node.bmc_port}"}
-    broken = of_machine(node.name, "bmc")
-    for asker, asking in askers.items():
-        answer = asking.power[node.name]
+    bmc_part = of_machine(node.name, "bmc")
+    for asker, asker_facts in facts_by_asker.items():
+        answer = asker_facts.power[node.name]  # "on", "off" or an error message
         values |= {"asker": asker, "answer": answer}
-        if lab.node(asker).is_plain and "No such file" in answer:
+        lacks_ipmitool = lab.node(asker).is_plain and "No such file" in answer
+        if lacks_ipmitool:
             return skipped(CHECK, node.name, Text("{asker} has no ipmitool to test the BMC with.", **values))
         if answer not in {"on", "off"}:
-            found = Text(
+            text = Text(
                 "{asker} cannot read the power state of {node} from the BMC at {address}: {answer}.", **values
             )
-            hint = in_node(asker, "nft", "list", "ruleset") if asking.filters else RESTART
-            return failed(
-                CHECK, node.name, CheckProblem(found, broken, of_link(lab.fencing.network, asker)), hint
-            )
+            hint = in_node(asker, "nft", "list", "ruleset") if asker_facts.filters else RESTART
+            problem = CheckProblem(text, breaks=bmc_part, after=of_link(lab.fencing.network, asker))
+            return failed(CHECK, node.name, problem, hint)
         if is_powered and answer == "off":
-            found = Text(
+            text = Text(
                 "The BMC of {node} at {address} reports that the power is {answer}, but the node is"
                 " actually {state}.",
                 **values,
                 state="on",
             )
-            return failed(CHECK, node.name, CheckProblem(found, broken), RESTART)
+            return failed(CHECK, node.name, CheckProblem(text, breaks=bmc_part), RESTART)
     return passed(
         CHECK,
         node.name,

@@ -69,38 +69,52 @@ def of_name(aspect: NameAspect, name: str) -> frozenset[Part]:
 
 
 def linked(results: Sequence[CheckResult]) -> list[CheckResult]:
-    """Return the results in the same order, with `cause` set on each failure that follows from another."""
+    """Return the results in the same order, with `cause` set on each failure that follows from another.
+
+    A problem lists the parts of the lab that it `breaks`, and in `after` those whose failure would explain
+    it. A failure is a consequence if the checks before it in ORDER explain all of its problems.
+    """
 
     def rank(index: int) -> tuple[int, int]:
-        # Within one check, the result with most problems comes first: an isolated node has a problem with
-        # every peer, and each peer only with that node.
+        """Return the sort key of results[index]: its check's position in ORDER, then most problems first.
+
+        An isolated node has a problem with every peer, and each peer only with that node. So the isolated
+        node comes first, and becomes the root cause.
+        """
         result = results[index]
-        return ORDER.index(result.id) if result.id in ORDER else len(ORDER), -len(result.problems)
+        position = ORDER.index(result.id) if result.id in ORDER else len(ORDER)
+        return position, -len(result.problems)
 
     with_causes = list(results)
     root_by_broken_part: dict[Part, CheckResult] = {}
-    for index in sorted((index for index, result in enumerate(results) if result.failed), key=rank):
-        root = result = results[index]
+    failed_indexes = [index for index, result in enumerate(results) if result.failed]
+    for index in sorted(failed_indexes, key=rank):
+        result = results[index]
         roots_per_problem = [
             [root for part, root in root_by_broken_part.items() if part in problem.after]
             for problem in result.problems
         ]
-        is_consequence = roots_per_problem and all(roots_per_problem)
+        is_consequence = bool(result.problems) and all(roots_per_problem)
         if is_consequence:
-            root = roots_per_problem[0][0]
-            with_causes[index] = replace(result, cause=root)
+            root_cause = roots_per_problem[0][0]  # the earliest root that explains the first problem
+            with_causes[index] = replace(result, cause=root_cause)
+        else:
+            root_cause = result
         for problem in result.problems:
             for part in problem.breaks:
-                root_by_broken_part.setdefault(part, root)
+                root_by_broken_part.setdefault(part, root_cause)
     return with_causes
 
 
 def by_faults(result: CheckResult, faults: Iterable[Injected]) -> CheckResult:
     """If injected faults explain a failed check, replace its hint by the command that heals them."""
-    concerned = {result.node, *(machine for problem in result.problems for _, machine, _ in problem.breaks)}
-    ids = [
-        fault.id
-        for fault in faults
-        if result.id in fault.fails and (not fault.nodes or concerned & {*fault.nodes})
-    ]
-    return replace(result, hint=f"labctl fault heal {' '.join(ids)}") if result.failed and ids else result
+    affected_machines = {machine for problem in result.problems for _, machine, _ in problem.breaks}
+    fault_ids = []
+    for fault in faults:
+        is_lab_wide = not fault.nodes
+        hits_affected_node = result.node in fault.nodes or not affected_machines.isdisjoint(fault.nodes)
+        if result.id in fault.fails and (is_lab_wide or hits_affected_node):
+            fault_ids.append(fault.id)
+    if result.failed and fault_ids:
+        return replace(result, hint=f"labctl fault heal {' '.join(fault_ids)}")
+    return result

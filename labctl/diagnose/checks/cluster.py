@@ -19,21 +19,27 @@ NO_CLUSTER = Text("Pacemaker is not responding on any node.")
 
 def views(lab: LabSpec, facts: Facts) -> dict[str, ClusterView]:
     """The cluster status as each node reports it, for the nodes on which Pacemaker responds."""
-    found = ((node.name, facts.get(node.name)) for node in lab.nodes)
-    return {name: fact.cluster for name, fact in found if isinstance(fact, NodeFacts) and fact.cluster}
+    return {
+        node.name: node_facts.cluster
+        for node in lab.nodes
+        if isinstance(node_facts := facts.get(node.name), NodeFacts) and node_facts.cluster
+    }
 
 
 def best(
     lab: LabSpec, seen: Mapping[str, ClusterView], names: Mapping[str, str] | None = None
 ) -> ClusterView | None:
-    """Choose the authoritative one of the nodes' cluster statuses (see pacemaker.status.authoritative_node).
+    """Return the most reliable of the machines' cluster statuses, or None if there is none.
 
     seen: each machine's status.
-    names: each machine's name in the cluster, if that is known.
+    names: each machine's name in the cluster. For a machine without an entry, the lab file gives the name.
     """
-    by_host = {(names or {}).get(node) or lab.node(node).member_name: view for node, view in seen.items()}
-    host = authoritative_node(by_host)
-    return None if host is None else by_host[host]
+    known_names = names or {}
+    view_by_name = {
+        known_names.get(machine) or lab.node(machine).member_name: view for machine, view in seen.items()
+    }
+    best_name = authoritative_node(view_by_name)
+    return None if best_name is None else view_by_name[best_name]
 
 
 def best_view(lab: LabSpec, facts: Facts) -> ClusterView | None:
@@ -63,44 +69,57 @@ def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
     """Return the nodes that lack the program crm_mon. Debian's package pacemaker only recommends it."""
     names = []
     for node in roster.lab.nodes:
-        answer = facts.get(node.name)
-        if isinstance(answer, NodeFacts) and answer.silent.get("crm_mon", "").startswith("crm_mon: No such"):
+        node_facts = facts.get(node.name)
+        error = node_facts.silent.get("crm_mon", "") if isinstance(node_facts, NodeFacts) else ""
+        if error.startswith("crm_mon: No such"):
             names.append(node.name)
     return names
 
 
 def coordinator(roster: Roster, facts: Facts) -> CheckResult:
     """dc: a DC is elected, and Pacemaker on every running member reports the same one."""
-    view_by_node, pacemaker_parts = views(roster.lab, facts), any_pacemaker(roster)
-    if not view_by_node and (lacking := _without_crm_mon(roster, facts)):
-        text = Text("Pacemaker cannot be queried, because {nodes} lack crm_mon.", nodes=", ".join(lacking))
-        install = Text("install pacemaker-cli-utils (Debian, Ubuntu) or pacemaker-cli (Enterprise Linux)")
-        return failed("dc", None, CheckProblem(text, pacemaker_parts, pacemaker_parts), install)
+    view_by_node = views(roster.lab, facts)
+    pacemaker_parts = any_pacemaker(roster)
     if not view_by_node:
-        return failed("dc", None, CheckProblem(NO_CLUSTER, pacemaker_parts, pacemaker_parts), "labctl up")
+        if lacking := _without_crm_mon(roster, facts):
+            text = Text(
+                "Pacemaker cannot be queried, because {nodes} lack crm_mon.", nodes=", ".join(lacking)
+            )
+            install = Text("install pacemaker-cli-utils (Debian, Ubuntu) or pacemaker-cli (Enterprise Linux)")
+            return failed(
+                "dc", None, CheckProblem(text, breaks=pacemaker_parts, after=pacemaker_parts), install
+            )
+        problem = CheckProblem(NO_CLUSTER, breaks=pacemaker_parts, after=pacemaker_parts)
+        return failed("dc", None, problem, "labctl up")
     dc_by_node = {name: view.dc for name, view in view_by_node.items()}
-    silent = list(_silent_pacemakers(roster, facts))
-    look = in_node(next(iter(view_by_node)), "crmadmin", "-D")
-    hint = "labctl up" if silent else look  # it starts a Pacemaker that has stopped
-    good = Text("{host} is the DC (Designated Controller).", host=next(iter(dc_by_node.values())))
-    return judged(
-        "dc", None, [*silent, *_dc_problems(dc_by_node, pacemaker_parts)], good=good, hint=hint, look=look
-    )
+    not_responding = list(_silent_pacemakers(roster, facts))
+    problems = [*not_responding, *_dc_problems(dc_by_node, pacemaker_parts)]
+    first_node = next(iter(view_by_node))
+    show_dc = in_node(first_node, "crmadmin", "-D")
+    hint = "labctl up" if not_responding else show_dc  # `up` starts a Pacemaker that has stopped
+    good = Text("{host} is the DC (Designated Controller).", host=dc_by_node[first_node])
+    return judged("dc", None, problems, good=good, hint=hint, look=show_dc)
 
 
 def _silent_pacemakers(roster: Roster, facts: Facts) -> Iterator[CheckProblem]:
     """Report each running node on which Pacemaker does not respond."""
     for node in roster.lab.nodes:
-        answer = facts.get(node.name)
-        if isinstance(answer, NodeFacts) and answer.cluster is None:
-            reason = answer.silent.get("crm_mon", Text("crm_mon printed nothing"))
+        node_facts = facts.get(node.name)
+        if isinstance(node_facts, NodeFacts) and node_facts.cluster is None:
+            reason = node_facts.silent.get("crm_mon", Text("crm_mon printed nothing"))
             text = Text("Pacemaker is not responding on {node} ({said})", node=node.name, said=reason)
-            pacemaker = of_machine(node.name, "pacemaker")
-            yield CheckProblem(text, pacemaker, after=of_machine(node.name, "pacemaker", "ring"))
+            yield CheckProblem(
+                text,
+                breaks=of_machine(node.name, "pacemaker"),
+                after=of_machine(node.name, "pacemaker", "ring"),
+            )
 
 
 def _dc_problems(dc_by_node: Mapping[str, str], after: frozenset[Part]) -> Iterator[CheckProblem]:
-    """Report that the nodes name different DCs, or else each node that names none."""
+    """Report that the nodes name different DCs, or else each node that names none.
+
+    after: the parts of the lab whose failure would explain these problems.
+    """
     if len({dc for dc in dc_by_node.values() if dc}) > 1:
         reports = [
             Text("{node} reports {host} as DC", node=name, host=dc or Text("none"))
@@ -115,52 +134,52 @@ def _dc_problems(dc_by_node: Mapping[str, str], after: frozenset[Part]) -> Itera
     for name, dc in dc_by_node.items():
         if not dc:
             text = Text("{node} reports no DC (Designated Controller)", node=name)
-            yield CheckProblem(text, of_machine(name, "pacemaker"), after=after)
+            yield CheckProblem(text, breaks=of_machine(name, "pacemaker"), after=after)
 
 
 def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> CheckResult:
     """nodes.online: each member and remote node is online, clean, and neither standby nor in maintenance.
 
-    set_up: the remote nodes of the lab file are expected, too.
+    set_up: labctl has set up the cluster, so the remote nodes of the lab file are expected, too.
+    intended: the standby and maintenance that an exercise has prepared, and that are no problem.
     """
-    asked, view = roster.reference, roster.view
-    if asked is None or view is None:
+    reference = roster.reference  # the machine that has reported roster.view
+    view = roster.view
+    if reference is None or view is None:
         return failed(
             "nodes.online", None, CheckProblem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up"
         )
-    # A standby or maintenance that an exercise has prepared is no problem.
-    judged_nodes = {node.name: intended.without_intended_states(roster, node) for node in view.nodes}
+    state_by_name = {node.name: intended.without_intended_states(roster, node) for node in view.nodes}
     intended_standby = [
-        node.name for node in view.nodes if node.standby and not judged_nodes[node.name].standby
+        node.name for node in view.nodes if node.standby and not state_by_name[node.name].standby
     ]
     expected = [entry for entry in roster.entries if entry.kind != "guest"]  # a guest is judged as a resource
-    expected += [
-        ClusterMember(node.member_name, node.name, "remote")
-        for node in (roster.lab.remotes if set_up else ())
-        if node.name not in roster.machines
-    ]
+    if set_up:
+        expected += [
+            ClusterMember(node.member_name, node.name, "remote")
+            for node in roster.lab.remotes
+            if node.name not in roster.machines
+        ]
     problems_and_fixes = [
         problem_and_fix
         for entry in expected
-        if (problem_and_fix := _not_online(roster, asked, view, entry, judged_nodes.get(entry.name)))
+        if (problem_and_fix := _not_online(roster, reference, view, entry, state_by_name.get(entry.name)))
     ]
     # Pacemaker may also list offline nodes that corosync no longer has.
-    listed = {member.name for member in roster.members}
+    corosync_names = {member.name for member in roster.members}
     problems_and_fixes += [
-        _removed_but_listed(asked, node.name)
+        _removed_but_listed(reference, node.name)
         for node in view.nodes
-        if not (node.remote or node.online or node.name in listed)
+        if not (node.remote or node.online or node.name in corosync_names)
     ]
-    problems_and_fixes.sort(
-        key=lambda pair: bool(pair[0].after)
-    )  # the hint is for a problem that nothing else explains
+    # The first fix becomes the hint, so the problems that another failure may explain (`after`) go last.
+    problems_and_fixes.sort(key=lambda pair: bool(pair[0].after))
     if view.maintenance:
         maintenance = CheckProblem(
-            Text("the whole cluster is in maintenance mode"), of_cluster(roster.name, "maintenance")
+            Text("the whole cluster is in maintenance mode"), breaks=of_cluster(roster.name, "maintenance")
         )
-        problems_and_fixes.insert(
-            0, (maintenance, in_node(asked, "pcs", "property", "set", "maintenance-mode=false"))
-        )
+        end_maintenance = in_node(reference, "pcs", "property", "set", "maintenance-mode=false")
+        problems_and_fixes.insert(0, (maintenance, end_maintenance))
     good: str = Text("All {count} nodes are online.", count=len(expected))
     if intended_standby:
         remark = Text("In standby, as intended: {names}.", names=", ".join(intended_standby))
@@ -171,51 +190,56 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
         [problem for problem, _ in problems_and_fixes],
         good=good,
         hint=problems_and_fixes[0][1] if problems_and_fixes else "",
-        look=in_node(asked, "pcs", "status", "--full"),
+        look=in_node(reference, "pcs", "status", "--full"),
     )
 
 
 def _not_online(
-    roster: Roster, asked: str, view: ClusterView, entry: ClusterMember, node: ClusterNode | None
+    roster: Roster, reference: str, view: ClusterView, entry: ClusterMember, node: ClusterNode | None
 ) -> tuple[CheckProblem, str | Fix] | None:
     """Return a node's problem and the command for it, or None if the node is online.
 
-    asked: the machine whose view this is, and on which commands are to run.
+    reference: the machine that has reported `view`, and on which commands are to run.
     entry: the expected node.
     node: its state in the view, or None if the view lacks it.
     """
-    as_node = of_name("node", entry.name)
-    down = as_node | of_machine(entry.machine, "ring", "pacemaker")
+    node_part = of_name("node", entry.name)
+    outage_parts = node_part | of_machine(entry.machine, "ring", "pacemaker")
     if node is None:
         text = Text("{host} is not in the cluster's node list", host=entry.name)
-        return CheckProblem(text, as_node, down), "labctl up"
-    if not (states := trouble(node)):
+        return CheckProblem(text, breaks=node_part, after=outage_parts), "labctl up"
+    abnormal_states = trouble(node)
+    if not abnormal_states:
         return None
-    text = Text("node {name} is {found} instead of online", name=entry.name, found=states)
-    if node.online and not (node.unclean or node.pending):
+    text = Text("node {name} is {found} instead of online", name=entry.name, found=abnormal_states)
+    root_problem = CheckProblem(text, breaks=node_part)
+    outage_problem = CheckProblem(text, breaks=node_part, after=outage_parts)
+    is_only_standby_or_maintenance = node.online and not (node.unclean or node.pending)
+    if is_only_standby_or_maintenance:
         undo = _out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", entry.name)
-        return CheckProblem(text, as_node), in_node(asked, *undo)
+        return root_problem, in_node(reference, *undo)
     if entry.kind == "member":
-        return CheckProblem(text, as_node, down), "labctl up"
-    # What remains is a remote node, which is online only while its connection resource runs.
+        return outage_problem, "labctl up"
+    # This is a remote node. It is online only while its connection resource, which has the same name, runs.
     if any(resource.id == entry.name and resource.disabled for resource in view.resources):
-        return CheckProblem(text, as_node), in_node(asked, "pcs", "resource", "enable", entry.name)
+        return root_problem, in_node(reference, "pcs", "resource", "enable", entry.name)
     if view.has_failed(entry.name):
-        return CheckProblem(text, as_node, down), Fix(asked, ("pcs", "resource", "cleanup", entry.name))
-    return CheckProblem(text, as_node, down | any_pacemaker(roster)), in_node(
-        asked, "pcs", "status", "--full"
-    )
+        return outage_problem, Fix(reference, ("pcs", "resource", "cleanup", entry.name))
+    problem = CheckProblem(text, breaks=node_part, after=outage_parts | any_pacemaker(roster))
+    return problem, in_node(reference, "pcs", "status", "--full")
 
 
-def _removed_but_listed(asked: str, name: str) -> tuple[CheckProblem, str | Fix]:
+def _removed_but_listed(machine: str, name: str) -> tuple[CheckProblem, str | Fix]:
     """Return the problem and the fix for a node that was taken out of corosync.conf.
 
     Pacemaker keeps listing such a node until crm_node(8) removes it.
+    machine: where the fix is to run.
     """
     text = Text("Pacemaker still lists {host}, which is not in corosync's nodelist", host=name)
-    return CheckProblem(text, of_name("node", name)), in_node(asked, "crm_node", "--force", "--remove", name)
+    remove = in_node(machine, "crm_node", "--force", "--remove", name)
+    return CheckProblem(text, breaks=of_name("node", name)), remove
 
 
 def _out_of_standby(node: ClusterNode) -> tuple[str, ...]:
-    """Return the command that ends a node's standby. One that a failure has caused ends with a cleanup."""
+    """Return the command that ends a node's standby. If a failure has caused the standby, it is a cleanup."""
     return ("pcs", "resource", "cleanup") if node.failed_there else ("pcs", "node", "unstandby", node.name)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import QUORUM_DEVICE, of_cluster, of_machine, of_machines, of_name
@@ -19,21 +19,22 @@ PORT = 5405  # corosync's for its first link (corosync.conf(5), mcastport)
 def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, labs_own: bool) -> CheckResult:
     """corosync.links: every link of every other member is connected.
 
+    answer: the facts of `node`, whose links are checked.
     labs_own: the cluster is the one that the lab file describes, so it must have the file's links.
     """
     if answer.corosync is None or not answer.corosync.links:
         return _not_responding("corosync.links", node)
     hint = in_node(node.name, "corosync-cfgtool", "-s")
-    by_id = {member.id: member for member in roster.members}
+    member_by_id = {member.id: member for member in roster.members}
     problems: list[str | CheckProblem] = []
     for link in answer.corosync.links:
-        for number, state in link.peers.items():
+        for peer_id, state in link.peers.items():
             if state in {"connected", "localhost"}:
                 continue
-            peer = by_id.get(number, ClusterMember(f"node {number}", ""))
+            peer = member_by_id.get(peer_id, ClusterMember(f"node {peer_id}", machine=""))
             values = {"number": link.number, "peer": peer.name, "state": state, "port": PORT + link.number}
             text = Text("corosync link {number} to {peer} is {state}", **values)
-            # This is the peer's address on this link; none if the nodelist lacks it.
+            # The slice has the peer's address on this link, or is empty if the nodelist lacks it.
             addresses = [_resolved(name, answer) for name in peer.addresses[link.number : link.number + 1]]
             if _is_filtered(facts.get(peer.machine), answer, addresses):
                 hint = in_node(node.name if answer.filters else peer.machine, "nft", "list", "ruleset")
@@ -43,7 +44,8 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, la
                     **values,
                 )
             problems.append(_lost_contact(text, node, peer))
-    link_count, wanted_count = len(answer.corosync.links), len(roster.lab.cluster.links)
+    link_count = len(answer.corosync.links)
+    wanted_count = len(roster.lab.cluster.links)
     if labs_own and link_count < wanted_count:
         text = Text(
             "the lab file defines {wanted} corosync links, but corosync has {found}",
@@ -56,21 +58,24 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, la
 
 
 def members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> CheckResult:
-    """corosync.members: every node of the cluster's nodelist is present, and no other."""
+    """corosync.members: every node of the cluster's nodelist is present, and no other.
+
+    answer: the facts of `node`, whose view of the membership is checked.
+    """
     if answer.corosync is None:
         return _not_responding("corosync.members", node)
-    present = answer.corosync.members
-    absent = [member for member in roster.members if member.id not in present]
+    present_by_id = answer.corosync.members
+    absent = [member for member in roster.members if member.id not in present_by_id]
     problems: list[str | CheckProblem] = [
         _lost_contact(_absent_member_text(member), node, member) for member in absent
     ]
     problems += [
         Text("{host} is a corosync member, but is not in the cluster's nodelist", host=name)
-        for number, name in present.items()
-        if number not in {member.id for member in roster.members}
+        for node_id, name in present_by_id.items()
+        if node_id not in {member.id for member in roster.members}
     ]
-    # The hint removes members that have no machine, or else starts those that are not running.
-    hint = look = in_node(node.name, "corosync-quorumtool", "-s")
+    look = in_node(node.name, "corosync-quorumtool", "-s")
+    hint = look
     facts_of_absent = [facts.get(member.machine) for member in absent]
     if without_machine := [member.name for member in absent if not member.machine]:
         hint = in_node(
@@ -78,7 +83,7 @@ def members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> 
         )
     elif not all(isinstance(other, NodeFacts) and other.corosync for other in facts_of_absent):
         hint = "labctl up"
-    elif absent:  # corosync runs there, so the links tell more
+    elif absent:  # the absent members do run corosync, so a broken link is the likely cause
         hint = links(roster, facts, node, answer, labs_own=False).hint or hint
     good = Text("All {count} nodes are corosync members.", count=len(roster.members))
     return judged("corosync.members", node.name, problems, good=good, hint=hint, look=look)
@@ -87,86 +92,79 @@ def members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> 
 def internal_only(roster: Roster, node: NodeSpec, answer: NodeFacts, *, labs_own: bool) -> CheckResult:
     """corosync.internal-only: the links that the lab file defines are on their networks.
 
-    A user's own cluster, and a link that a user has added, may use any address of the node.
+    A user's own cluster, and a link that a user has added, may use any address except a loopback one.
+    answer: the facts of `node`.
+    labs_own: labctl has set up this cluster from the lab file.
     """
     check = "corosync.internal-only"
     if answer.corosync is None or not answer.corosync.links:
         return _not_responding(check, node)
-    network_by_link = dict(enumerate(roster.lab.cluster.links if labs_own else ()))
+    wanted_network_by_link = dict(enumerate(roster.lab.cluster.links)) if labs_own else {}
     network_by_address = {str(nic.address): nic.network for nic in node.interfaces}
     address_by_link = {link.number: _resolved(link.address, answer) for link in answer.corosync.links}
 
     def is_wrong(number: int, address: str) -> bool:
-        if number in network_by_link:
-            return network_by_address.get(address) != network_by_link[number]
+        """Whether the link with this number uses another network than its wanted one, or else loopback."""
+        if number in wanted_network_by_link:
+            return network_by_address.get(address) != wanted_network_by_link[number]
         return address.startswith("127.")
 
-    problems = [
+    texts = [
         Text(
             "corosync link {number} uses address {found} instead of {right}",
             number=number,
-            right=node.address(network_by_link.get(number, roster.lab.cluster.links[0])),
+            right=node.address(wanted_network_by_link.get(number, roster.lab.cluster.links[0])),
             found=address,
         )
         for number, address in address_by_link.items()
         if is_wrong(number, address)
     ]
-    names = ", ".join(
+    used_networks = ", ".join(
         dict.fromkeys(network_by_address.get(address, address) for address in address_by_link.values())
     )
-    good = Text("corosync uses only these networks: {networks}.", networks=names)
+    good = Text("corosync uses only these networks: {networks}.", networks=used_networks)
     hint = f"labctl exec {node.name} -- cat /etc/corosync/corosync.conf"
-    ring = of_machine(node.name, "ring")
-    return judged(check, node.name, [CheckProblem(text, ring) for text in problems], good=good, hint=hint)
+    problems = [CheckProblem(text, breaks=of_machine(node.name, "ring")) for text in texts]
+    return judged(check, node.name, problems, good=good, hint=hint)
 
 
 def quorum(roster: Roster, facts: Facts) -> CheckResult:
     """quorum: every node that runs corosync has quorum, with correct votes and a safe no-quorum-policy."""
     corosync_by_node = {
-        node.name: answer.corosync
+        node.name: node_facts.corosync
         for node in roster.lab.nodes
-        if isinstance(answer := facts.get(node.name), NodeFacts) and answer.corosync is not None
+        if isinstance(node_facts := facts.get(node.name), NodeFacts) and node_facts.corosync is not None
     }
     quorum_part = of_cluster(roster.name, "quorum")
-    voters = any_ring(roster) | QUORUM_DEVICE
+    voter_parts = any_ring(roster) | QUORUM_DEVICE
     if not corosync_by_node:
-        silent = CheckProblem(Text("corosync is not responding on any node."), quorum_part, voters)
-        return failed("quorum", None, silent, "labctl up")
+        text = Text("corosync is not responding on any node.")
+        return failed("quorum", None, CheckProblem(text, breaks=quorum_part, after=voter_parts), "labctl up")
     problems: list[str | CheckProblem] = []
     hint: str | Fix = "labctl up"
-    nodes_by_report: dict[tuple[object, ...], list[str]] = {}  # what several nodes say is reported once
-    for name, corosync in corosync_by_node.items():
-        report = (
-            corosync.quorate,
-            corosync.total_votes,
-            corosync.expected_votes,
-            corosync.flags,
-            *corosync.members,
-        )
-        nodes_by_report.setdefault(report, []).append(name)
-    for names in nodes_by_report.values():
+    for names in _nodes_with_same_quorum_state(corosync_by_node):  # each state is reported once
         corosync = corosync_by_node[names[0]]
         values = {
             "node": ", ".join(names),
             "votes": corosync.total_votes,
             "expected": corosync.expected_votes,
         }
+        # This happens after a node was removed. With a quorum device, the extra votes are the device's.
+        expects_too_many_votes = 0 < corosync.votes < corosync.expected_votes and not corosync.device
         if corosync.waits_for_all:
-            problems.append(
-                CheckProblem(_waits_for_all_text(roster, corosync, ", ".join(names)), quorum_part, voters)
-            )
-        # The expected votes are too high, e.g. after a node was removed. A quorum device would add votes.
-        elif 0 < corosync.votes < corosync.expected_votes and not corosync.device:
+            waiting = _waits_for_all_text(roster, corosync, ", ".join(names))
+            problems.append(CheckProblem(waiting, breaks=quorum_part, after=voter_parts))
+        elif expects_too_many_votes:
             text = Text(
                 "{node} expects {expected} quorum votes, but the cluster's nodes have only {count}",
                 **values,
                 count=corosync.votes,
             )
-            problems.append(CheckProblem(text, quorum_part))
+            problems.append(CheckProblem(text, breaks=quorum_part))
             hint = Fix(names[0], ("corosync-quorumtool", "-e", str(corosync.votes)))
         elif not corosync.quorate:
             text = Text("{node} has no quorum ({votes} of {expected} votes)", **values)
-            problems.append(CheckProblem(text, quorum_part, voters))
+            problems.append(CheckProblem(text, breaks=quorum_part, after=voter_parts))
     if _ignores_quorum(roster, facts) and roster.reference:
         problems.append(
             Text(
@@ -184,6 +182,21 @@ def quorum(roster: Roster, facts: Facts) -> CheckResult:
     return judged("quorum", None, problems, good=good, hint=hint, look=look)
 
 
+def _nodes_with_same_quorum_state(corosync_by_node: Mapping[str, Corosync]) -> list[list[str]]:
+    """Group the nodes that report the same quorum, votes, flags and members."""
+    nodes_by_state: dict[tuple[object, ...], list[str]] = {}
+    for name, corosync in corosync_by_node.items():
+        state = (
+            corosync.quorate,
+            corosync.total_votes,
+            corosync.expected_votes,
+            corosync.flags,
+            *corosync.members,
+        )
+        nodes_by_state.setdefault(state, []).append(name)
+    return list(nodes_by_state.values())
+
+
 def any_ring(roster: Roster) -> frozenset[Part]:
     """Return the parts whose failure would explain that a member is missing from corosync's membership."""
     parts = of_machines((member.machine for member in roster.members), "ring")
@@ -192,21 +205,23 @@ def any_ring(roster: Roster) -> frozenset[Part]:
 
 def _ignores_quorum(roster: Roster, facts: Facts) -> bool:
     """Whether no-quorum-policy is ignore although neither the lab file nor its CIB asks for it."""
-    answer = facts.get(roster.reference or "")
-    have = answer.configuration.properties if isinstance(answer, NodeFacts) and answer.configuration else {}
-    if have.get("no-quorum-policy") != "ignore":
+    reference_facts = facts.get(roster.reference or "")
+    policy = reference_facts.configuration if isinstance(reference_facts, NodeFacts) else None
+    if policy is None or policy.properties.get("no-quorum-policy") != "ignore":
         return False
-    cib = read_configuration(roster.lab.cib_text)
-    wanted = {**(cib.properties() if cib else {}), **roster.lab.cluster.properties}
+    lab_cib = read_configuration(roster.lab.cib_text)
+    wanted = {**(lab_cib.properties() if lab_cib else {}), **roster.lab.cluster.properties}
     return wanted.get("no-quorum-policy") != "ignore"
 
 
-def _waits_for_all_text(roster: Roster, found: Corosync, nodes: str) -> str:
+def _waits_for_all_text(roster: Roster, corosync: Corosync, nodes: str) -> str:
     return Text(
         "{node} has enough votes, but wait_for_all withholds quorum until every node has joined"
         " once; missing: {absent}",
         node=nodes,
-        absent=", ".join(sorted(member.name for member in roster.members if member.id not in found.members)),
+        absent=", ".join(
+            sorted(member.name for member in roster.members if member.id not in corosync.members)
+        ),
     )
 
 
@@ -219,11 +234,11 @@ def _absent_member_text(peer: ClusterMember) -> str:
 def _lost_contact(text: str, node: NodeSpec, peer: ClusterMember) -> CheckProblem:
     """Return the problem that a node has lost contact with a peer.
 
-    It both breaks and follows from the same parts, so that only one of the nodes that report it is the root
-    cause. Both ends report it, and so does every other node if the peer is gone.
+    Several nodes report the same loss. Their problems break the same parts that also explain them (`after`),
+    so the first report counts as the root cause, and the others as its consequences.
     """
     parts = of_machines([node.name, peer.machine], "ring") if peer.machine else of_name("node", peer.name)
-    return CheckProblem(text, parts, parts)
+    return CheckProblem(text, breaks=parts, after=parts)
 
 
 def _not_responding(check: str, node: NodeSpec) -> CheckResult:
@@ -232,18 +247,25 @@ def _not_responding(check: str, node: NodeSpec) -> CheckResult:
     return failed(
         check,
         node.name,
-        CheckProblem(Text("corosync is not responding."), ring, ring),
+        CheckProblem(Text("corosync is not responding."), breaks=ring, after=ring),
         f"labctl logs {node.name}",
     )
 
 
-def _resolved(name: str, answer: NodeFacts) -> str:
+def _resolved(name: str, node_facts: NodeFacts) -> str:
     """Return the address of a host name as the node resolves it; anything else is returned unchanged."""
-    return answer.hosts.get(name.lower(), name)
+    return node_facts.hosts.get(name.lower(), name)
 
 
-def _is_filtered(other: NodeFacts | ProbeFailure | None, answer: NodeFacts, addresses: Sequence[str]) -> bool:
-    """Whether a peer with a failed link responds to ping, and either side has a packet filter."""
-    if not isinstance(other, NodeFacts) or other.corosync is None or not (answer.filters or other.filters):
+def _is_filtered(
+    peer_facts: NodeFacts | ProbeFailure | None, node_facts: NodeFacts, peer_addresses: Sequence[str]
+) -> bool:
+    """Whether a packet filter is the likely cause of a node's failed link to a peer.
+
+    That is so if the peer runs corosync and responds to ping, and either side has filter rules.
+    """
+    if not isinstance(peer_facts, NodeFacts) or peer_facts.corosync is None:
         return False
-    return any(answer.reach.get(address, False) for address in addresses)
+    if not (node_facts.filters or peer_facts.filters):
+        return False
+    return any(node_facts.reach.get(address, False) for address in peer_addresses)

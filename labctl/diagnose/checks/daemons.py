@@ -31,96 +31,152 @@ OF_CLUSTER = frozenset({"corosync", "pacemaker", QDEVICE, REMOTE})
 def daemons(
     node: NodeSpec, facts: Facts, answer: NodeFacts, roster: Roster | None, *, set_up: bool
 ) -> CheckResult:
-    """daemons: all are active or starting, and enabled at boot.
+    """daemons: the services that the machine needs are active or starting, and enabled at boot.
 
-    roster: the machine's cluster.  set_up: the lab was brought up beyond bare nodes.
+    answer: the facts of `node`.
+    roster: the machine's cluster, if it is in one.
+    set_up: the lab was brought up beyond bare nodes.
     """
-    if reason := answer.silent.get("units"):
-        found = Text("systemd is not responding: {reason}", reason=reason)
-        return failed(CHECK, node.name, found, f"labctl logs {node.name}")
+    if error := answer.silent.get("units"):
+        message = Text("systemd is not responding: {reason}", reason=error)
+        return failed(CHECK, node.name, message, f"labctl logs {node.name}")
     if roster and _is_member(node, roster) and not answer.corosync_conf and answer.corosync is None:
         return failed(CHECK, node.name, _without_conf(node, roster), "labctl up")
-    wanted: list[tuple[str, ...]] = [SSH, CHRONY] if Service.TIME in node.services else [SSH]
-    wanted += [(name,) for name in _of_role(node, answer, roster, set_up=set_up)]
-    labs_own = set_up and (roster is None or roster.is_as_described)
-    all_stopped = roster is not None and _is_member(node, roster) and _is_stopped(roster, facts)
-    with_all = of_cluster(roster.name, "stopped") if roster and all_stopped else frozenset()
-    problems, starting = [], []
-    commands: dict[tuple[str, ...], list[str]] = {("unmask",): [], ("enable", "--now"): [], ("start",): []}
-    for names in wanted:
-        unit, at_boot = answer.unit(*names), labs_own or names[0] not in OF_CLUSTER
+    # Each service is a tuple of the names that its unit has in different distributions.
+    services: list[tuple[str, ...]] = [SSH, CHRONY] if Service.TIME in node.services else [SSH]
+    services += [(name,) for name in _units_of_role(node, answer, roster, set_up=set_up)]
+    is_set_up_by_labctl = set_up and (roster is None or roster.is_as_described)
+    stopped_cluster: frozenset[Part] = frozenset()  # empty unless the whole cluster was stopped
+    if roster and _is_member(node, roster) and _is_stopped(roster, facts):
+        stopped_cluster = of_cluster(roster.name, "stopped")
+
+    problems: list[CheckProblem] = []
+    starting: list[str] = []
+    units_by_verb: dict[tuple[str, ...], list[str]] = {
+        ("unmask",): [],
+        ("enable", "--now"): [],
+        ("start",): [],
+    }
+    for names in services:
+        unit = answer.unit(*names)
+        # In a user's own cluster, the cluster's daemons may be started by hand.
+        must_start_at_boot = is_set_up_by_labctl or names[0] not in OF_CLUSTER
         if unit and answer.is_starting(unit.name):
             starting.append(unit.name)
-        elif text := _trouble(names[0], unit, at_boot=at_boot):
+        elif text := _trouble(names[0], unit, at_boot=must_start_at_boot):
             name = unit.name if unit else names[0]
-            breaks = frozenset() if unit and unit.active == "active" else _needing(node.name, name)
-            shared = with_all if name in OF_CLUSTER else frozenset()
-            files = of_machine(node.name, "files") if name in OF_CLUSTER else frozenset()
-            problems.append(CheckProblem(text, breaks | shared, shared | files))
-            commands[("enable", "--now") if at_boot else ("start",)].append(name)
+            problems.append(_unit_problem(text, node, name, unit, stopped_cluster))
+            units_by_verb[("enable", "--now") if must_start_at_boot else ("start",)].append(name)
             if unit and unit.enabled.startswith("masked"):
-                commands["unmask",].append(name)
+                units_by_verb[("unmask",)].append(name)
     if starting and not problems:
-        early = Text("These services are still starting: {units}.", units=", ".join(starting))
-        return skipped(CHECK, node.name, early)
-    names_ = ", ".join(names[0] for names in wanted)
+        too_early = Text("These services are still starting: {units}.", units=", ".join(starting))
+        return skipped(CHECK, node.name, too_early)
+
+    service_names = ", ".join(names[0] for names in services)
     good = (
-        Text("These services are active and enabled: {units}.", units=names_)
-        if labs_own
-        else Text("These services are active: {units}.", units=names_)
+        Text("These services are active and enabled: {units}.", units=service_names)
+        if is_set_up_by_labctl
+        else Text("These services are active: {units}.", units=service_names)
     )
-    hint: str | Fix = Fix(
-        node.name, in_order(("systemctl", *verb, *units) for verb, units in commands.items() if units)
-    )
-    if isinstance(hint, Fix) and not set_up and OF_CLUSTER & {*commands["start",]}:
-        hint = in_node(node.name, *hint.argv)  # `up --until nodes` leaves the cluster to its user
-    if roster and problems and all(problem.after & with_all for problem in problems):
-        with_pcs = {member.name for member in roster.members} <= {*(answer.pcs_hosts or ())}
-        if with_pcs:
+    hint = _systemctl_hint(node, units_by_verb, set_up=set_up)
+    is_only_cluster_stopped = bool(problems) and all(problem.after & stopped_cluster for problem in problems)
+    if roster and is_only_cluster_stopped:
+        pcs_knows_all_members = {member.name for member in roster.members} <= set(answer.pcs_hosts or ())
+        if pcs_knows_all_members:
             hint = in_node(node.name, "pcs", "cluster", "start", "--all")
         elif not node.is_plain:
             hint = "labctl up"
     return judged(CHECK, node.name, problems, good=good, hint=hint)
 
 
+def _unit_problem(
+    text: str, node: NodeSpec, name: str, unit: Unit | None, stopped_cluster: frozenset[Part]
+) -> CheckProblem:
+    """Return the problem of the unit `name`, with the parts that it breaks and those that would explain it.
+
+    unit: its state, or None if it is not installed.
+    stopped_cluster: the part that stands for a stop of the whole cluster; empty if there was no such stop.
+    """
+    is_active = unit is not None and unit.active == "active"
+    breaks = frozenset() if is_active else _parts_needing(node.name, name)
+    if name not in OF_CLUSTER:
+        return CheckProblem(text, breaks)
+    # The stop is in both sets, so that its first report is the root cause of those of the other members.
+    after = stopped_cluster | of_machine(node.name, "files")
+    return CheckProblem(text, breaks=breaks | stopped_cluster, after=after)
+
+
+def _systemctl_hint(
+    node: NodeSpec, units_by_verb: dict[tuple[str, ...], list[str]], *, set_up: bool
+) -> str | Fix:
+    """Return the systemctl commands that repair these units, as a Fix if `up` may run them.
+
+    set_up: labctl has set up the cluster. Otherwise, only the user may start the cluster's daemons.
+    """
+    argv = in_order(("systemctl", *verb, *units) for verb, units in units_by_verb.items() if units)
+    starts_cluster = not OF_CLUSTER.isdisjoint(units_by_verb[("start",)])
+    if starts_cluster and not set_up:
+        return in_node(node.name, *argv)
+    return Fix(node.name, argv)
+
+
 def _is_member(node: NodeSpec, roster: Roster) -> bool:
     return any(member.machine == node.name for member in roster.members)
 
 
-def _of_role(node: NodeSpec, answer: NodeFacts, roster: Roster | None, *, set_up: bool) -> list[str]:
-    wanted = ["corosync-qnetd"] if set_up and node.role == "qnetd" else []
+def _units_of_role(
+    node: NodeSpec, node_facts: NodeFacts, roster: Roster | None, *, set_up: bool
+) -> list[str]:
+    """Return the systemd units that a machine needs for its role in a cluster.
+
+    roster: the machine's cluster, if it is in one.
+    set_up: labctl has set up the cluster, so the roles and services of the lab file apply, too.
+    """
+    units = []
+    if set_up and node.role == "qnetd":
+        units.append("corosync-qnetd")
     if roster and _is_member(node, roster):
-        wanted += [
-            "corosync",
-            "pacemaker",
-            *([QDEVICE] if answer.corosync and answer.corosync.device else []),
-        ]
-    elif roster or (set_up and node.is_remote):
-        wanted.append(REMOTE)
-    return [*wanted, *(["pcsd"] if set_up and Service.PCSD in node.services else [])]
+        units += ["corosync", "pacemaker"]
+        if node_facts.corosync and node_facts.corosync.device:
+            units.append(QDEVICE)
+    elif roster or (set_up and node.is_remote):  # in a cluster, a node that is no member is a remote node
+        units.append(REMOTE)
+    if set_up and Service.PCSD in node.services:
+        units.append("pcsd")
+    return units
 
 
 def _without_conf(node: NodeSpec, roster: Roster) -> CheckProblem:
-    parts = _needing(node.name, "corosync") | _needing(node.name, "pacemaker")
-    if roster.found:
+    """Return the problem of a cluster member that has no corosync.conf."""
+    breaks = _parts_needing(node.name, "corosync") | _parts_needing(node.name, "pacemaker")
+    other_node_has_conf = roster.found
+    if other_node_has_conf:
         text = Text("Cluster {name} lists this node, but the node has no corosync.conf.", name=roster.name)
-        return CheckProblem(text, parts)
-    gone = of_cluster(roster.name, "stopped")
-    return CheckProblem(Text("There is no cluster: no node has a corosync.conf."), parts | gone, gone)
+        return CheckProblem(text, breaks)
+    # Every member reports this. With the cluster in both sets, only the first report is the root cause.
+    whole_cluster = of_cluster(roster.name, "stopped")
+    text = Text("There is no cluster: no node has a corosync.conf.")
+    return CheckProblem(text, breaks=breaks | whole_cluster, after=whole_cluster)
 
 
 def _is_stopped(roster: Roster, facts: Facts) -> bool:
-    """Whether the whole cluster was stopped, as by `pcs cluster stop --all`."""
-    answers = [
-        answer for member in roster.members if isinstance(answer := facts.get(member.machine), NodeFacts)
+    """Whether the whole cluster was stopped, as by `pcs cluster stop --all`.
+
+    That is assumed if several members have answered, and corosync is inactive but not masked on all of them.
+    """
+    units = [
+        member_facts.unit("corosync")
+        for member in roster.members
+        if isinstance(member_facts := facts.get(member.machine), NodeFacts)
     ]
-    units = [peer.unit("corosync") for peer in answers]
     return len(units) > 1 and all(
         unit and unit.active == "inactive" and not unit.enabled.startswith("masked") for unit in units
     )
 
 
 def _trouble(name: str, unit: Unit | None, *, at_boot: bool) -> str:
+    """Return what is wrong with a systemd unit, or "". at_boot: the unit must also be enabled."""
     if unit is None:
         return Text("systemd unit {unit} is not installed", unit=name)
     if unit.active != "active":
@@ -131,13 +187,13 @@ def _trouble(name: str, unit: Unit | None, *, at_boot: bool) -> str:
     return ""
 
 
-def _needing(machine: str, unit: str) -> frozenset[Part]:
-    """The unit, and what does not work without it."""
-    more = {
+def _parts_needing(machine: str, unit: str) -> frozenset[Part]:
+    """Return the parts of the lab that do not work without this unit, including the unit itself."""
+    dependents_by_unit = {
         "corosync": of_machine(machine, "ring"),
         "pacemaker": of_machine(machine, "pacemaker"),
         REMOTE: of_machine(machine, "pacemaker"),
         QDEVICE: QUORUM_DEVICE,
         **dict.fromkeys(("chrony", "chronyd"), of_machine(machine, "time")),
     }
-    return of_unit(machine, unit) | more.get(unit, frozenset())
+    return of_unit(machine, unit) | dependents_by_unit.get(unit, frozenset())

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.causes import TARGET, of_machine, of_machines
 from labctl.diagnose.checks.nodes import without_facts
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, judged, skipped
 from labctl.labfile.model import LabSpec, NodeSpec
-from labctl.nodes.facts import DiskFacts, Facts, NodeFacts, StorageFacts
+from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
 
 OF_LAB = ("storage.target", "storage.access", "storage.stranger", "storage.same", "storage.data")
 OF_NODE = ("storage.session", "storage.disks")
@@ -19,13 +19,13 @@ TARGET_LOG = "labctl logs target"
 
 def target(lab: LabSpec, storage: StorageFacts) -> CheckResult:
     """storage.target: the iSCSI target responds and exports every disk with the correct size."""
-    check, problems = "storage.target", []
+    problems = []
     if storage.target.trouble:
         problems.append(Text("the iSCSI target is not responding: {reason}", reason=storage.target.trouble))
     else:
-        served = storage.target.luns or {}
+        size_by_disk = storage.target.luns or {}
         for disk in lab.storage.disks:
-            size = served.get(disk.name)
+            size = size_by_disk.get(disk.name)
             if size is None:
                 problems.append(Text("the iSCSI target does not provide disk {disk}", disk=disk.name))
             elif size != disk.size * MIB:
@@ -42,23 +42,25 @@ def target(lab: LabSpec, storage: StorageFacts) -> CheckResult:
         target=lab.storage.target,
         disks=", ".join(disk.name for disk in lab.storage.disks),
     )
-    return judged(check, None, [CheckProblem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG)
+    return judged("storage.target", None, _as_target_problems(problems), good=good, hint=TARGET_LOG)
 
 
 def access(lab: LabSpec, storage: StorageFacts) -> CheckResult:
     """storage.access: the ACLs list exactly the nodes' initiators, and CHAP matches the lab file."""
     problems = []
-    wanted = {node.initiator: node.name for node in lab.members}
-    seen = set(storage.target.acls)
+    node_by_initiator = {node.initiator: node.name for node in lab.members}
+    allowed_initiators = set(storage.target.acls)
     problems += [
         Text(
-            "the iSCSI target's ACL lacks initiator {initiator} of {node}", initiator=name, node=wanted[name]
+            "the iSCSI target's ACL lacks initiator {initiator} of {node}",
+            initiator=name,
+            node=node_by_initiator[name],
         )
-        for name in sorted(set(wanted) - seen)
+        for name in sorted(set(node_by_initiator) - allowed_initiators)
     ]
     problems += [
         Text("the iSCSI target's ACL allows initiator {initiator}, which belongs to no node", initiator=name)
-        for name in sorted(seen - set(wanted))
+        for name in sorted(allowed_initiators - set(node_by_initiator))
     ]
     if storage.target.chap != bool(lab.storage.chap):
         problems.append(
@@ -67,36 +69,44 @@ def access(lab: LabSpec, storage: StorageFacts) -> CheckResult:
             else Text("CHAP authentication is enabled on the iSCSI target, but the lab file does not use it")
         )
     good = (
-        Text("The iSCSI target's ACL allows {count} initiators and requires CHAP.", count=len(wanted))
+        Text(
+            "The iSCSI target's ACL allows {count} initiators and requires CHAP.",
+            count=len(node_by_initiator),
+        )
         if lab.storage.chap
-        else Text("The iSCSI target's ACL allows {count} initiators.", count=len(wanted))
+        else Text("The iSCSI target's ACL allows {count} initiators.", count=len(node_by_initiator))
     )
-    return judged(
-        "storage.access", None, [CheckProblem(text, TARGET) for text in problems], good=good, hint=TARGET_LOG
-    )
+    return judged("storage.access", None, _as_target_problems(problems), good=good, hint=TARGET_LOG)
+
+
+def _as_target_problems(texts: Sequence[str]) -> list[CheckProblem]:
+    return [CheckProblem(text, breaks=TARGET) for text in texts]
 
 
 def _as_disk_problems(node: NodeSpec, texts: Sequence[str]) -> list[CheckProblem]:
     """Turn texts into problems of a node's shared disks, which a broken target would explain."""
     of_disks = of_machine(node.name, "disks")
-    return [CheckProblem(text, of_disks, of_disks | TARGET) for text in texts]
+    return [CheckProblem(text, breaks=of_disks, after=of_disks | TARGET) for text in texts]
 
 
 def session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
-    """storage.session: the target sees the node under its own name, from its own address."""
-    addresses = {str(nic.address) for nic in node.interfaces if nic.network == lab.storage.network}
-    found = {address for name, address in storage.target.sessions if name == node.initiator}
+    """storage.session: the node's initiator is logged in to the target.
+
+    With the userspace driver, it must also have logged in from the node's address on the storage network.
+    """
+    node_addresses = {str(nic.address) for nic in node.interfaces if nic.network == lab.storage.network}
+    session_addresses = {address for name, address in storage.target.sessions if name == node.initiator}
     problems = []
-    if not found:
+    if not session_addresses:
         problems.append(
             Text("initiator {initiator} is not logged in to the iSCSI target", initiator=node.initiator)
         )
-    elif storage.driver == "userspace" and not found <= addresses:
+    elif storage.driver == "userspace" and not session_addresses <= node_addresses:
         problems.append(
             Text(
                 "initiator {initiator} is logged in from unexpected addresses: {addresses}",
                 initiator=node.initiator,
-                addresses=", ".join(sorted(found - addresses)),
+                addresses=", ".join(sorted(session_addresses - node_addresses)),
             )
         )
     hint = f"labctl exec {node.name} -- iscsiadm -m session"
@@ -110,28 +120,30 @@ def session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
 
 
 def disks(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """storage.disks: the node has every disk by its name, in its size, and can read it now."""
+    """storage.disks: the node has every disk under its name and with its size, and can read it."""
     problems = []
     expected_sizes = {disk.name: disk.size * MIB for disk in lab.storage.disks}
-    found_sizes = {name: seen.size for name, seen in facts.disks.items()}
+    found_sizes = {name: device.size for name, device in facts.disks.items()}
     # A virtual machine's kernel chooses the device names, so the right sizes may be there under other names.
     if node.runtime.own_kernel and sorted(expected_sizes.values()) == sorted(found_sizes.values()):
         expected_sizes = found_sizes
     for disk in lab.storage.disks:
-        seen = facts.disks.get(disk.name)
-        if seen is None:
+        device = facts.disks.get(disk.name)
+        if device is None:
             problems.append(Text("/dev/{disk} does not exist", disk=disk.name))
-        elif seen.size != expected_sizes[disk.name]:
+        elif device.size != expected_sizes[disk.name]:
             problems.append(
                 Text(
                     "the size of /dev/{disk} is {found:.0f} MiB instead of {right} MiB",
                     disk=disk.name,
                     right=disk.size,
-                    found=seen.size / MIB,
+                    found=device.size / MIB,
                 )
             )
-        elif seen.trouble:
-            problems.append(Text("/dev/{disk} cannot be read: {reason}", disk=disk.name, reason=seen.trouble))
+        elif device.trouble:
+            problems.append(
+                Text("/dev/{disk} cannot be read: {reason}", disk=disk.name, reason=device.trouble)
+            )
     good = Text(
         "These disks are present and readable: {disks}.",
         disks=", ".join("/dev/" + disk.name for disk in lab.storage.disks),
@@ -144,10 +156,11 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
     """storage.same: a device name leads to the same disk on every node, judged by its world-wide name.
 
     A virtual machine's kernel names disks in the order in which it finds them (sd(4) is asynchronous). So
-    there it is enough that it has the same disks, under any names.
+    it is enough that a virtual machine has the same disks, under any names.
     """
-    disks_by_device = {disk.name: _disk_by_node(lab, facts, disk.name) for disk in lab.storage.disks}
-    if not any(len(found) > 1 for found in disks_by_device.values()):
+    # For each device name, such as sdb, this is the world-wide name (WWN) on each node that has the device.
+    wwns_by_device = {disk.name: _wwn_by_node(lab, facts, disk.name) for disk in lab.storage.disks}
+    if not any(len(wwn_by_node) > 1 for wwn_by_node in wwns_by_device.values()):
         return skipped(
             "storage.same",
             None,
@@ -156,30 +169,25 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
                 " `storage.disks`."
             ),
         )
-    nodes = {node for found in disks_by_device.values() for node, _ in found}
-    wwns_per_node = [
-        {disk.wwn for found in disks_by_device.values() for owner, disk in found if owner == node}
-        for node in nodes
-    ]
-    all_have_same_disks = all(wwns == wwns_per_node[0] for wwns in wwns_per_node)
+    all_have_same_disks = _all_have_same_disks(wwns_by_device)
     containers = {node.name for node in lab.members if not node.runtime.own_kernel}
     problems: list[str] = []
     renamed_devices: list[str] = []
-    for name, found in disks_by_device.items():
+    for name, wwn_by_node in wwns_by_device.items():
         nodes_by_wwn = {
-            wwn: ", ".join(node for node, disk in found if disk.wwn == wwn)
-            for wwn in sorted({disk.wwn for _, disk in found})
+            wwn: ", ".join(node for node, node_wwn in wwn_by_node.items() if node_wwn == wwn)
+            for wwn in sorted(set(wwn_by_node.values()))
         }
         where = Joined(
             "; ",
             [Text("disk WWN {wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_by_wwn.items()],
         )
-        containers_agree = len({disk.wwn for node, disk in found if node in containers}) < 2
-        # Different disks under one name are acceptable only if the virtual machines alone have other names.
-        if "" in nodes_by_wwn:
-            values = {"disk": name, "nodes": nodes_by_wwn[""]}
+        containers_agree = len({wwn for node, wwn in wwn_by_node.items() if node in containers}) < 2
+        if nodes_without_wwn := nodes_by_wwn.get(""):
+            values = {"disk": name, "nodes": nodes_without_wwn}
             problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **values))
         elif len(nodes_by_wwn) > 1 and all_have_same_disks and containers_agree:
+            # Only virtual machines have named the disks differently, which is acceptable.
             renamed_devices.append(Joined(": ", [name, where]))
         elif len(nodes_by_wwn) > 1:
             problems.append(
@@ -196,12 +204,22 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
     return judged("storage.same", None, problems, good=good, hint=hint)
 
 
+def _all_have_same_disks(wwns_by_device: Mapping[str, Mapping[str, str]]) -> bool:
+    """Whether all nodes see the same set of world-wide names, regardless of the device names."""
+    wwns_by_node: dict[str, set[str]] = {}
+    for wwn_by_node in wwns_by_device.values():
+        for node, wwn in wwn_by_node.items():
+            wwns_by_node.setdefault(node, set()).add(wwn)
+    return len({frozenset(wwns) for wwns in wwns_by_node.values()}) <= 1
+
+
 def stranger(storage: StorageFacts) -> CheckResult:
     """storage.stranger: an initiator without an ACL cannot log in."""
     trial = storage.trial
     if trial.untried:
         return skipped("storage.stranger", None, Text("Not tested: {reason}.", reason=trial.untried))
-    problems = [CheckProblem(trial.stranger, after=TARGET)] if trial.stranger else []
+    login_report = trial.stranger  # empty if the target has rejected the login
+    problems = [CheckProblem(login_report, after=TARGET)] if login_report else []
     good = Text("The iSCSI target rejects an initiator that is not in its ACL.")
     return judged("storage.stranger", None, problems, good=good, hint=TARGET_LOG)
 
@@ -211,8 +229,10 @@ def data(storage: StorageFacts) -> CheckResult:
     trial = storage.trial
     if trial.untried:
         return skipped("storage.data", None, Text("Not tested: {reason}.", reason=trial.untried))
-    values = {"writer": trial.writer, "reader": trial.reader, "reason": trial.written or trial.read}
-    if trial.written:
+    write_error = trial.written
+    read_error = trial.read
+    values = {"writer": trial.writer, "reader": trial.reader, "reason": write_error or read_error}
+    if write_error:
         text = Text("{writer} cannot write to the shared test disk: {reason}", **values)
     else:
         text = Text(
@@ -221,7 +241,7 @@ def data(storage: StorageFacts) -> CheckResult:
         )
     good = Text("{reader} read back the data that {writer} wrote to the shared test disk.", **values)
     after = TARGET | of_machines([trial.writer, trial.reader], "disks")
-    problems = [CheckProblem(text, after=after)] if trial.written or trial.read else []
+    problems = [CheckProblem(text, after=after)] if write_error or read_error else []
     return judged("storage.data", None, problems, good=good, hint=TARGET_LOG)
 
 
@@ -233,27 +253,28 @@ def none(lab: LabSpec, reason: str) -> list[CheckResult]:
 
 def every(lab: LabSpec, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
     """All checks of the shared disks."""
-    is_silent = bool(storage.target.trouble)
-    silent = Text("The iSCSI target is not responding; see the result of check `storage.target`.")
+    is_target_down = bool(storage.target.trouble)
+    target_down = Text("The iSCSI target is not responding; see the result of check `storage.target`.")
     results = [target(lab, storage)]
-    results.append(skipped("storage.access", None, silent) if is_silent else access(lab, storage))
+    results.append(skipped("storage.access", None, target_down) if is_target_down else access(lab, storage))
     for node in lab.members:
-        answer = facts.get(node.name)
-        if not isinstance(answer, NodeFacts):
+        node_facts = facts.get(node.name)
+        if not isinstance(node_facts, NodeFacts):
             results += [without_facts(check, node) for check in OF_NODE]
             continue
         results.append(
-            skipped("storage.session", node.name, silent) if is_silent else session(lab, storage, node)
+            skipped("storage.session", node.name, target_down)
+            if is_target_down
+            else session(lab, storage, node)
         )
-        results.append(disks(lab, node, answer))
+        results.append(disks(lab, node, node_facts))
     return [*results, same(lab, facts), stranger(storage), data(storage)]
 
 
-def _disk_by_node(lab: LabSpec, facts: Facts, disk: str) -> list[tuple[str, DiskFacts]]:
-    """Return each member that has a device of this name, with its facts about the device."""
-    found = [(node.name, facts.get(node.name)) for node in lab.members]
-    return [
-        (name, answer.disks[disk])
-        for name, answer in found
-        if isinstance(answer, NodeFacts) and disk in answer.disks
-    ]
+def _wwn_by_node(lab: LabSpec, facts: Facts, device: str) -> dict[str, str]:
+    """Return the world-wide name of this device on each member that has the device."""
+    return {
+        node.name: node_facts.disks[device].wwn
+        for node in lab.members
+        if isinstance(node_facts := facts.get(node.name), NodeFacts) and device in node_facts.disks
+    }

@@ -30,25 +30,28 @@ def duplicates(roster: Roster, facts: Mapping[str, NodeFacts | ProbeFailure]) ->
 
     The result has Pacemaker's names for the nodes. A node on which Pacemaker does not answer is not counted.
     """
-    answers = {name: answer for name, answer in facts.items() if isinstance(answer, NodeFacts)}
+    facts_by_machine = {
+        name: node_facts for name, node_facts in facts.items() if isinstance(node_facts, NodeFacts)
+    }
     nodes_by_resource: dict[str, set[str]] = {}
-    promoted_nodes_by_clone: dict[str, set[str]] = {}
-    most_promoted: dict[str, int] = {}
-    for partition in partitions(roster, {name: answer.membership for name, answer in answers.items()}):
-        for clone in answers[partition.reference].clones:
-            most_promoted |= dict.fromkeys(clone.members, clone.most_promoted)
+    promoted_nodes_by_resource: dict[str, set[str]] = {}
+    promoted_max_by_resource: dict[str, int] = {}
+    memberships = {name: node_facts.membership for name, node_facts in facts_by_machine.items()}
+    for partition in partitions(roster, memberships):
+        for clone in facts_by_machine[partition.reference].clones:
+            promoted_max_by_resource |= dict.fromkeys(clone.members, clone.most_promoted)
         for instance, node in _instances(roster, partition):
             if not partition.view.is_cloned(instance):
                 nodes_by_resource.setdefault(instance.id, set()).add(node)
             elif instance.role in PROMOTED:
-                promoted_nodes_by_clone.setdefault(primitive_of(instance.id), set()).add(node)
+                promoted_nodes_by_resource.setdefault(primitive_of(instance.id), set()).add(node)
 
     found = []
     for name, nodes in nodes_by_resource.items():
         if len(nodes) > 1:
             found.append(Duplicate(resource=name, nodes=sorted(nodes), promoted=False))
-    for name, nodes in promoted_nodes_by_clone.items():
-        if name in most_promoted and len(nodes) > most_promoted[name]:
+    for name, nodes in promoted_nodes_by_resource.items():
+        if name in promoted_max_by_resource and len(nodes) > promoted_max_by_resource[name]:
             found.append(Duplicate(resource=name, nodes=sorted(nodes), promoted=True))
     return found
 
@@ -56,17 +59,19 @@ def duplicates(roster: Roster, facts: Mapping[str, NodeFacts | ProbeFailure]) ->
 def _instances(roster: Roster, partition: Partition) -> Iterator[tuple[Resource, str]]:
     """Yield each resource that runs in this partition, with its node.
 
-    The partition's view of other nodes is outdated or a guess. Resources that may be on two nodes without
-    harm are left out, as are failed ones.
+    Nodes outside the partition are ignored, because its view of them is outdated. Failed resources are left
+    out, and so are those that may be on two nodes without harm: fence devices, connections to remote nodes,
+    and migrating resources.
     """
-    inside = {roster.name_of(machine) for machine in partition.machines}
-    inside |= {node.name for node in partition.view.nodes if node.remote and node.online}
+    partition_nodes = {roster.name_of(machine) for machine in partition.machines}
+    partition_nodes |= {node.name for node in partition.view.nodes if node.remote and node.online}
+    # The connection resource of a remote node has the node's name.
     connections = {node.name for node in partition.view.nodes if node.remote}
     for instance in partition.view.resources:
         is_harmless = instance.fences or instance.id in connections
         is_migrating = "Migrating" in (instance.role, instance.pending)
         if instance.runs and not (instance.failed or is_harmless or is_migrating):
-            yield from ((instance, node) for node in instance.nodes if node in inside)
+            yield from ((instance, node) for node in instance.nodes if node in partition_nodes)
 
 
 def duplicates_warning(found: Sequence[Duplicate]) -> str:

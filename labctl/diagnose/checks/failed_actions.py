@@ -71,11 +71,9 @@ class FailedOperation:
 
     @property
     def needs_repair(self) -> bool:
-        """Whether the user has to act.
-
-        That is not so for a failed monitor from which the cluster recovered.
-        """
-        return self.is_down or not all(failure.is_of_running_resource for failure in self.failures)
+        """Whether the user has to act. A failed monitor needs no repair if the cluster has recovered."""
+        only_monitors_failed = all(failure.is_of_running_resource for failure in self.failures)
+        return self.is_down or not only_monitors_failed
 
     @property
     def cleanup(self) -> tuple[str, ...]:
@@ -107,7 +105,10 @@ class FailedOperation:
 
 
 def failed_operations(view: ClusterView, causes: FailureCauses = NOT_EXAMINED) -> list[FailedOperation]:
-    """List a cluster's failed actions, those of the resources that are down first."""
+    """List a cluster's failed actions. Those whose resource is down come first.
+
+    Failures of the same action with the same result on several nodes are combined.
+    """
     by_key: dict[str, list[ActionFailure]] = {}
     for failure in view.failures:
         by_key.setdefault(failure_key(failure), []).append(failure)

@@ -18,12 +18,13 @@ def every(roster: Roster, facts: Facts) -> list[CheckResult]:
     """Return the results of fencing.levels and fencing.unused for one cluster."""
     if not roster.lab.fencing.enabled:
         return [skipped(check, None, WITHOUT) for check in OF_LAB]
-    found = setup(roster, facts)
-    if found is None or roster.view is None:
+    fence_setup = setup(roster, facts)
+    if fence_setup is None or roster.view is None:
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
-    machine, fencer = found[0], fencer_of(roster, facts, *found)
+    reporting_machine, cib = fence_setup
+    fencer = fencer_of(roster, facts, reporting_machine, cib)
     nodes = [node for node in roster.entries if node.machine and node.kind != "guest"]
-    return [_levels(fencer, nodes, machine), _unused(fencer, nodes, machine)]
+    return [_levels(fencer, nodes, reporting_machine), _unused(fencer, nodes, reporting_machine)]
 
 
 def _levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> CheckResult:
@@ -32,12 +33,15 @@ def _levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
     machine: where the suggested commands are to run.
     """
     members = {node.name for node in nodes if node.kind == "member"}
-    problems, doubts = [], []
-    hint = look = in_node(machine, "pcs", "stonith", "config")
+    problems = []
+    doubts = []
+    look = in_node(machine, "pcs", "stonith", "config")
+    hint = look
     for node in nodes:
         # The other members carry out the fencing. A node fences itself only if it is the only member.
-        attempt = fencer.attempt(node.name, members - {node.name} or members)
-        if attempt.succeeds is None:
+        other_members = members - {node.name}
+        attempt = fencer.attempt(node.name, other_members or members)
+        if attempt.succeeds is None:  # the outcome cannot be predicted
             doubts.append(attempt.obstacle)
         elif not attempt.succeeds:
             devices = fencer.candidates(node.name)
@@ -52,9 +56,10 @@ def _levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
 
 
 def _unused(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> CheckResult:
-    """fencing.unused: the lab's fencing does not take the place of a device that the user has added.
+    """fencing.unused: the lab's fence device does not take the place of a device that the user has added.
 
-    A device that the user's own levels leave out is only named.
+    If the user's own levels leave a device out, the check passes, and its message names that device.
+    machine: where the suggested commands are to run.
     """
     problems: list[CheckProblem] = []
     commands: list[tuple[str, ...]] = []
@@ -64,7 +69,7 @@ def _unused(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
             (name for name, device in fencer.devices.items() if is_labs(device, node.machine)), ""
         )
         levels = fencer.levels(node.name)
-        # The user's devices for this node that no level uses, or all of them if the node has no levels.
+        # These are the user's devices that the lab's device may displace.
         users_devices = [
             name
             for name in fencer.enabled_for(node.name)
@@ -73,22 +78,22 @@ def _unused(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
         # Only a device that can fence the node alone, unlike fence_kdump, can replace the lab's.
         replacements = [name for name in users_devices if fencer.is_sufficient(name)]
         values = {"devices": listed(users_devices), "host": node.name, "device": labs_device}
-        # The lab's device takes their place if it is the only level, or if there are no levels and it is
-        # enabled.
-        if users_devices and levels == ((labs_device,),):
+        is_labs_the_only_level = levels == ((labs_device,),)
+        is_labs_enabled = bool(labs_device) and not fencer.is_disabled(labs_device)
+        if users_devices and is_labs_the_only_level:
             text = Text(
                 "{devices} is never used, because the only fencing level of {host} names {device}", **values
             )
             if replacements:
                 target = fencer.setup.target_of(node.name) or node.name
                 commands.append(("pcs", "stonith", "level", "clear", "target", target))
-        elif replacements and not levels and labs_device and not fencer.is_disabled(labs_device):
+        elif replacements and not levels and is_labs_enabled:  # without levels, the fencer may use any device
             text = Text("the lab's device {device} may fence {host} instead of {devices}", **values)
         else:
             continue
-        # A device that has failed must be repaired before it replaces one that works.
+        # If one of the user's devices has failed, that failure is the root cause, to be repaired first.
         after = frozenset(part for name in users_devices for part in of_name("resource", name))
-        problems.append(CheckProblem(text, of_name("fencing", node.name), after))
+        problems.append(CheckProblem(text, breaks=of_name("fencing", node.name), after=after))
         if replacements and not fencer.is_disabled(labs_device):
             commands.append(("pcs", "stonith", "disable", labs_device))
     good = Text("Every enabled fence device is in use.")

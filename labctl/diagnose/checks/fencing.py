@@ -38,24 +38,36 @@ def setup(roster: Roster, facts: Facts) -> tuple[str, FenceSetup] | None:
 
     The cluster's reference node is asked first.
     """
-    for name in (roster.reference or "", *(node.name for node in roster.lab.nodes)):
-        if isinstance(answer := facts.get(name), NodeFacts) and answer.fencing is not None:
-            return name, answer.fencing
+    machines = [node.name for node in roster.lab.nodes]
+    if roster.reference:
+        machines.insert(0, roster.reference)
+    for machine in machines:
+        machine_facts = facts.get(machine)
+        if isinstance(machine_facts, NodeFacts) and machine_facts.fencing is not None:
+            return machine, machine_facts.fencing
     return None
 
 
 def fencer_of(roster: Roster, facts: Facts, machine: str, cib: FenceSetup) -> FencerModel:
-    """Build the model that predicts which devices Pacemaker's fencer uses. machine, cib: from setup()."""
-    source = facts.get(machine)
-    policy = (source.configuration if isinstance(source, NodeFacts) else None) or ClusterPolicy()
-    # The status adds each device's agent and whether it is disabled, and the policy its location constraints.
-    states = dict.fromkeys((device.id for device in cib.devices), DeviceState(agent=""))
-    for resource in roster.view.resources if roster.view else ():
+    """Build the model that predicts which devices Pacemaker's fencer uses.
+
+    cib: the fencing configuration that `machine` has reported.
+    """
+    machine_facts = facts.get(machine)
+    policy = ClusterPolicy()
+    if isinstance(machine_facts, NodeFacts) and machine_facts.configuration:
+        policy = machine_facts.configuration
+    # A device keeps this empty state if the cluster's status does not list it.
+    state_by_device = {device.id: DeviceState(agent="") for device in cib.devices}
+    resources = roster.view.resources if roster.view else ()
+    for resource in resources:
         if resource.fences:
-            names = names_of(resource)
-            locations = [rule for rule in policy.locations if rule.resource in names and not rule.promoted]
-            states[names[0]] = DeviceState(resource.agent.partition(":")[2], resource.disabled, locations)
-    return FencerModel(cib, states, {node.name: node.name for node in roster.entries}, policy.properties)
+            ids = names_of(resource)  # the device's own id, then those of its clone and group
+            locations = [rule for rule in policy.locations if rule.resource in ids and not rule.promoted]
+            agent = resource.agent.removeprefix("stonith:")
+            state_by_device[ids[0]] = DeviceState(agent, resource.disabled, locations)
+    display_names = {node.name: node.name for node in roster.entries}  # messages use the names unchanged
+    return FencerModel(cib, state_by_device, display_names, policy.properties)
 
 
 def is_labs(device: FenceDevice, machine: str) -> bool:
@@ -79,19 +91,27 @@ def to_write(roster: Roster, cib: FenceSetup) -> dict[str, str]:
 
 
 def has_own_order(node: ClusterMember, cib: FenceSetup) -> bool:
-    """Whether the user's devices take part in the node's fencing, which the lab's level would change."""
-    added = {
+    """Whether a device that the user has added takes part in fencing this node.
+
+    If so, adding the lab's fencing level would change the order in which the devices are used.
+    """
+    users_devices = {
         device.id for device in cib.devices if device.covers(node.name) and not is_labs(device, node.machine)
     }
     levels = cib.topology.get(cib.target_of(node.name) or "")
-    return any(added.intersection(level) for level in levels) if levels else bool(added)
+    if levels:  # Pacemaker then uses only the devices in these levels
+        return any(users_devices.intersection(level) for level in levels)
+    return bool(users_devices)
 
 
 def _lab_provides_device(node: ClusterMember, cib: FenceSetup) -> bool:
     """Whether the node's fencing is the lab's to provide, because the user has not set up their own."""
     if any(is_labs(device, node.machine) for device in cib.devices):
         return True
-    if levels := cib.topology.get(cib.target_of(node.name) or ""):  # Pacemaker then uses no other device
+    levels = cib.topology.get(cib.target_of(node.name) or "")
+    if levels:
+        # Pacemaker uses only the levels' devices. The lab may restore its device if that was deleted, but is
+        # still the first level.
         labs_id = f"fence-{node.machine}"
         is_missing = all(device.id != labs_id for device in cib.devices)
         return levels[0] == (labs_id,) and is_missing
@@ -99,26 +119,28 @@ def _lab_provides_device(node: ClusterMember, cib: FenceSetup) -> bool:
 
 
 def targets(roster: Roster, cib: FenceSetup | None, device: str) -> list[ClusterMember]:
-    """The nodes that a device fences."""
-    devices = [
-        candidate for candidate in (cib.devices if cib else ()) if candidate.id == device.partition(":")[0]
-    ]
-    return [node for node in roster.entries if any(device.covers(node.name) for device in devices)]
+    """Return the nodes that the device with this id fences. A clone instance's `:N` is ignored."""
+    if cib is None:
+        return []
+    device_id = device.partition(":")[0]
+    matches = [candidate for candidate in cib.devices if candidate.id == device_id]
+    return [node for node in roster.entries if any(match.covers(node.name) for match in matches)]
 
 
 def enabled(roster: Roster, facts: Facts) -> CheckResult:
     """fencing.enabled: the cluster property stonith-enabled is true, unless the lab file says otherwise."""
-    check, lab = "fencing.enabled", roster.lab
-    if not lab.fencing.enabled or not is_fencing_on(lab.cluster.properties):
+    check = "fencing.enabled"
+    if not roster.lab.fencing.enabled or not is_fencing_on(roster.lab.cluster.properties):
         return skipped(check, None, WITHOUT)
     fence_setup = setup(roster, facts)
     if fence_setup is None:
         return failed(check, None, CheckProblem(NO_CIB, after=any_pacemaker(roster)), "labctl up")
-    node, cib = fence_setup
-    off = Text("the cluster property {name} is false, but must be true", name=cib.switch)
-    fix = Fix(node, ("pcs", "property", "set", f"{cib.switch}=true"))
-    good = Text("The cluster property {name} is true.", name=cib.switch)
-    return judged(check, None, [] if cib.enabled else [off], good=good, hint=fix)
+    reporting_machine, cib = fence_setup
+    property_name = cib.switch  # stonith-enabled, or its newer name fencing-enabled
+    problem = Text("the cluster property {name} is false, but must be true", name=property_name)
+    fix = Fix(reporting_machine, ("pcs", "property", "set", f"{property_name}=true"))
+    good = Text("The cluster property {name} is true.", name=property_name)
+    return judged(check, None, [] if cib.enabled else [problem], good=good, hint=fix)
 
 
 def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
@@ -135,14 +157,14 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
         return skipped(check, node.machine, NO_CIB)
     reporting_machine, cib = fence_setup
     device_by_id = {device.id: device for device in cib.devices}
-    target = cib.target_of(node.name)
-    in_levels = [name for level in cib.topology.get(target or "", ()) for name in level]
+    topology_target = cib.target_of(node.name)
+    ids_in_levels = [name for level in cib.topology.get(topology_target or "", ()) for name in level]
     # If a node has fencing levels, Pacemaker uses only their devices.
-    device_ids = in_levels or [device.id for device in cib.devices if device.covers(node.name)]
+    device_ids = ids_in_levels or [device.id for device in cib.devices if device.covers(node.name)]
     if not device_ids and cib.watchdog:
         return passed(check, node.machine, Text("The node fences itself with its watchdog (SBD)."))
     breaks = of_name("fencing", node.name)
-    needs_level = not in_levels and not has_own_order(node, cib)
+    needs_level = not ids_in_levels and not has_own_order(node, cib)
     problems = [
         CheckProblem(text, breaks)
         for name in device_ids
@@ -159,16 +181,20 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
         )
         return failed(check, node.machine, CheckProblem(text, breaks), f"{look} {device_id}")
     if not device_ids:
-        all_devices = of_cluster(roster.name, "devices")  # one `up` adds all that are missing
+        # One `up` adds all missing devices, so only the first node that lacks one is to be the root cause.
+        all_devices = of_cluster(roster.name, "devices")
         text = Text("no fence device is configured to fence {host}", host=node.name)
-        problems.append(CheckProblem(text, all_devices | breaks, all_devices))
-    hint, restorable = "labctl up", _lab_provides_device(node, cib)
+        problems.append(CheckProblem(text, breaks=all_devices | breaks, after=all_devices))
+    hint = "labctl up"
+    restorable = _lab_provides_device(node, cib)  # whether `up` can write the node's fencing again
     if roster.lab.cib_text:  # `up` adds no device to a lab with its own CIB
+        restorable = False
         create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
-        hint, restorable = in_node(reporting_machine, "pcs", "stonith", *create), False
-    # The user's own levels are at fault, and `up` does not rewrite them.
-    if target and not restorable:
-        hint = in_node(reporting_machine, "pcs", "stonith", "level", "clear", "target", target)
+        hint = in_node(reporting_machine, "pcs", "stonith", *create)
+    if (
+        topology_target and not restorable
+    ):  # the node has levels that the user wrote, and `up` does not rewrite them
+        hint = in_node(reporting_machine, "pcs", "stonith", "level", "clear", "target", topology_target)
     good = Text("Fence devices for this node: {devices}.", devices=", ".join(device_ids))
     result = judged(check, node.machine, problems, good=good, hint=hint, look=look)
     return replace(result, restorable=restorable)
@@ -217,7 +243,7 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
     repairs: list[Sequence[str]] = []  # commands that `up` may run
     hint: str | Fix = "labctl up"
     look = in_node(reporting_machine, "pcs", "stonith", "status")
-    restorable = False
+    restorable = False  # whether one of the lab's own devices, which `up` can write again, has a problem
     fencer = fencer_of(roster, facts, reporting_machine, cib)
     needed = [device for device in cib.devices if _is_needed(roster, fencer, device)]
     for device in needed:
@@ -226,15 +252,13 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
         is_labs_device = any(is_labs(device, machine) for machine in roster.machines)
         if status and (banned := _banned_everywhere(reporting_machine, facts, status, device)):
             reason, command = banned
-            problems.append(CheckProblem(reason, device_part, after=of_name("constraint", device.id)))
+            problems.append(CheckProblem(reason, breaks=device_part, after=of_name("constraint", device.id)))
             hint = command or hint
         elif status and not status.runs and not status.disabled and active_nodes <= set(device.banned):
             continue  # it has no node to run on at present, but can still fence
-        elif text := _state_problem(device, status, labs=is_labs_device):
-            after = (
-                _parts_stopping(roster, cib, view, status) if status and not status.disabled else frozenset()
-            )
-            problems.append(CheckProblem(text, device_part, after))
+        elif text := _state_problem(device, status, is_labs_device=is_labs_device):
+            after = _parts_stopping(roster, cib, view, status)
+            problems.append(CheckProblem(text, breaks=device_part, after=after))
             look = f"labctl why {device.id}"
             restorable = restorable or is_labs_device
             repair = _repair_command(view, status) if status else ()
@@ -242,14 +266,11 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
                 hint = in_node(reporting_machine, *repair)
             elif repair:
                 repairs.append(repair)
-            else:
-                hint = hint if is_labs_device else look  # `up` writes only the lab's own devices again
+            elif not is_labs_device:  # `up` would not help, because it writes only the lab's own devices
+                hint = look
     if repairs:
         hint = Fix(reporting_machine, in_order(repairs))
-    if not cib.devices and not cib.watchdog:
-        problems.append(
-            CheckProblem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))
-        )
+    problems += _missing_device_problems(roster, cib)
     if view.being_fenced:
         problems += [_pending_fencing_problem(roster, view, target) for target in view.being_fenced]
         hint = in_node(reporting_machine, "pcs", "stonith", "history")
@@ -257,8 +278,16 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
     return replace(judged(check, None, problems, good=good, hint=hint, look=look), restorable=restorable)
 
 
+def _missing_device_problems(roster: Roster, cib: FenceSetup) -> list[CheckProblem]:
+    """Return one problem if the cluster has neither a fence device nor a watchdog, and otherwise none."""
+    if cib.devices or cib.watchdog:
+        return []
+    return [CheckProblem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))]
+
+
 def _status_by_id(view: ClusterView) -> dict[str, Resource]:
     """Map each primitive to its status. A clone has that of a started instance, if there is one."""
+    # Started instances are sorted last, so that they overwrite the others in the dict.
     started_last = sorted(view.resources, key=lambda instance: instance.is_started)
     return {resource.id.partition(":")[0]: resource for resource in started_last}
 
@@ -278,20 +307,24 @@ def _pending_fencing_problem(roster: Roster, view: ClusterView, target: str) -> 
 def _is_needed(roster: Roster, fencer: FencerModel, device: FenceDevice) -> bool:
     """Whether the cluster needs this device to be started.
 
-    It does not if the device's nodes have left the cluster, or if the user has disabled and replaced it.
+    A device is not needed if its targets have left the cluster, or if the user has disabled and replaced it.
     labctl.diagnose.checks.fence_levels checks whether the replacement is used.
     """
     nodes = [node.name for node in targets(roster, fencer.setup, device.id)]
-    if fencer.is_disabled(device.id):
-        nodes = [node for node in nodes if not any(map(fencer.is_sufficient, fencer.enabled_for(node)))]
-    return bool(nodes)
+    if not fencer.is_disabled(device.id):
+        return bool(nodes)
+    for node in nodes:
+        has_replacement = any(fencer.is_sufficient(other) for other in fencer.enabled_for(node))
+        if not has_replacement:
+            return True
+    return False
 
 
-def _state_problem(device: FenceDevice, status: Resource | None, *, labs: bool) -> str:
+def _state_problem(device: FenceDevice, status: Resource | None, *, is_labs_device: bool) -> str:
     """Return what is wrong with a device's state, or "".
 
     status: its resource in the cluster's status, if there is one.
-    labs: it is one of the lab's own devices.
+    is_labs_device: labctl has created the device, so it must not run on the node that it fences.
     """
     if status is None or status.role != "Started" or not status.nodes:
         role: str = status.role if status else Text("unknown to Pacemaker")
@@ -300,7 +333,7 @@ def _state_problem(device: FenceDevice, status: Resource | None, *, labs: bool) 
         return Text("fence device {device} is {role} instead of started", device=device.id, role=role)
     if status.failed:
         return Text("{name} has failed", name=device.id)
-    if labs and len(device.hosts) == 1 and device.hosts[0] in status.nodes:
+    if is_labs_device and len(device.hosts) == 1 and device.hosts[0] in status.nodes:
         values = {"device": device.id, "host": device.hosts[0]}
         return Text("fence device {device} is running on {host}, the node that it fences", **values)
     return ""
@@ -312,15 +345,24 @@ def _repair_command(view: ClusterView, device: Resource) -> Sequence[str]:
         return ("pcs", "stonith", "enable", device.id)
     if device.failed or view.has_failed(device.id):
         return ("pcs", "stonith", "cleanup", device.id)
-    return BUSY.argv if view.busy else ()
+    if view.busy:  # the cluster may be about to start the device
+        return BUSY.argv  # waits until the cluster is idle
+    return ()
 
 
-def _parts_stopping(roster: Roster, cib: FenceSetup, view: ClusterView, device: Resource) -> frozenset[Part]:
-    """Return the parts whose failure would explain that this device is stopped."""
+def _parts_stopping(
+    roster: Roster, cib: FenceSetup, view: ClusterView, device: Resource | None
+) -> frozenset[Part]:
+    """Return the parts of the lab whose failure would explain that this device is stopped.
+
+    No failure explains a device that is disabled, or unknown to Pacemaker (None).
+    """
+    if device is None or device.disabled:
+        return frozenset()
     bmcs = of_machines((target.machine for target in targets(roster, cib, device.id)), "bmc")
-    lost = (of_name("node", name) for name in view.lost)  # nothing starts until they are fenced
-    of_all = of_cluster(roster.name, "quorum") | of_cluster(roster.name, "maintenance")
-    return of_name("resource", device.id).union(bmcs, of_all, of_cluster(roster.name, "unfencing"), *lost)
+    lost_nodes = [of_name("node", name) for name in view.lost]  # nothing starts until they are fenced
+    cluster_wide = [of_cluster(roster.name, aspect) for aspect in ("quorum", "maintenance", "unfencing")]
+    return of_name("resource", device.id).union(bmcs, *cluster_wide, *lost_nodes)
 
 
 def _banned_everywhere(
@@ -330,22 +372,25 @@ def _banned_everywhere(
 
     reporting_machine: the one whose facts are used, and on which the command is to run.
     """
-    answer = facts.get(reporting_machine)
-    if status.runs or not (isinstance(answer, NodeFacts) and answer.cluster and answer.configuration):
+    machine_facts = facts.get(reporting_machine)
+    if status.runs or not isinstance(machine_facts, NodeFacts):
         return None
-    if answer.configuration.is_opt_in and not answer.configuration.allows([device.id, *status.parents]):
-        make_symmetric = in_node(reporting_machine, "pcs", "property", "set", "symmetric-cluster=true")
-        return Text(
+    view = machine_facts.cluster
+    policy = machine_facts.configuration
+    if view is None or policy is None:
+        return None
+    if policy.is_opt_in and not policy.allows([device.id, *status.parents]):
+        text = Text(
             "symmetric-cluster is false, and no location constraint allows fence device {device} to run",
             device=device.id,
-        ), make_symmetric
-    cluster_nodes = [
-        node.name for node in answer.cluster.nodes if not node.remote
-    ]  # a remote node runs no device
-    if not cluster_nodes or not {*cluster_nodes} <= {*device.banned}:
+        )
+        return text, in_node(reporting_machine, "pcs", "property", "set", "symmetric-cluster=true")
+    members = {node.name for node in view.nodes if not node.remote}  # a remote node runs no device
+    if not members or not members.issubset(device.banned):
         return None
     text = Text("location constraints ban fence device {device} from every node", device=device.id)
-    for rule in answer.configuration.locations:
+    for rule in policy.locations:
+        # Look for a leftover of `pcs resource ban` or `move`. A ban from the device's own target is intended.
         if rule.by_command and rule.resource in names_of(status) and rule.node not in device.hosts:
             return text, in_node(reporting_machine, "pcs", "resource", "clear", rule.resource)
     return text, f"labctl why {device.id}"

@@ -37,12 +37,12 @@ def placement_gaps(view: ClusterView, config: ClusterPolicy) -> list[PlacementGa
 
     A resource does not count as stopped if it is disabled, or if its site lacks a ticket that it needs.
     """
-    by_top: dict[str, list[Resource]] = {}
+    stopped_by_top_resource: dict[str, list[Resource]] = {}
     for resource in stopped(view):
         if not resource.disabled and _has_tickets(view, config, resource):
-            by_top.setdefault(resource.top, []).append(resource)
+            stopped_by_top_resource.setdefault(resource.top, []).append(resource)
     return [
-        *(PlacementGap("stopped", tuple(resources)) for resources in by_top.values()),
+        *(PlacementGap("stopped", tuple(resources)) for resources in stopped_by_top_resource.values()),
         *_missing_instances(view, config),
         *(PlacementGap("unpromoted", (resource,)) for resource in unpromoted(view, config)),
     ]
@@ -56,18 +56,21 @@ def _has_tickets(view: ClusterView, config: ClusterPolicy, resource: Resource) -
 def _missing_instances(view: ClusterView, config: ClusterPolicy) -> Iterator[PlacementGap]:
     """Yield the running clones that lack an instance on a healthy node where they should have one.
 
-    That is assumed if they have failed on that node, or if `pcs resource ban` has left a constraint for it.
-    Otherwise, a clone is probably not meant to run there.
+    A clone should have an instance on a node if its fail count, or a constraint left by
+    `pcs resource ban`, bars it from that node. Otherwise, it is probably not meant to run there.
     """
-    idle = {instance.id: instance for instance in view.resources if instance.parents and not instance.runs}
-    for resource in idle.values():
-        running = where(view, resource.id)
-        if not running:
+    stopped_instances = {
+        instance.id: instance for instance in view.resources if instance.parents and not instance.runs
+    }
+    for resource in stopped_instances.values():
+        running_nodes = where(view, resource.id)
+        if not running_nodes:
             continue
-        suspicious = {count.node for count in view.counts if count.resource == resource.id and count.bars}
+        # A fail count bars a resource from a node once it reaches the migration threshold.
+        barred_nodes = {count.node for count in view.counts if count.resource == resource.id and count.bars}
         for rule in config.locations:
             is_ban = rule.by_command and rule.score <= -INFINITY and not (rule.promoted or rule.conditional)
             if is_ban and rule.resource in names_of(resource):
-                suspicious.add(rule.node)
-        if nodes := sorted((suspicious & view.healthy).difference(running)):
-            yield PlacementGap("missing", (resource,), tuple(nodes))
+                barred_nodes.add(rule.node)
+        if nodes_without_instance := sorted((barred_nodes & view.healthy).difference(running_nodes)):
+            yield PlacementGap("missing", (resource,), tuple(nodes_without_instance))

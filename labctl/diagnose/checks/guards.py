@@ -14,9 +14,10 @@ RECREATE = "labctl down && labctl up"
 
 
 def guards(node: NodeSpec, facts: NodeFacts) -> CheckResult:
-    """node.guards: every guard that the node's image has is in place.
+    """node.guards: a container node has all guards of its image, which protect the host's kernel from it.
 
-    The repair does not use the script guard-host, which older images lack.
+    A guard is a program replaced by a script that refuses to run, a diverted file of a package, or a mount.
+    The fix restores each kind itself, because older images lack the script guard-host.
     """
     if node.runtime.own_kernel:
         return passed(CHECK, node.name, Text("The node has its own kernel, so it needs no guards."))

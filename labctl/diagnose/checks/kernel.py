@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from labctl.base.text import Text, listed
 from labctl.diagnose.checks.causes import of_cluster, of_name
-from labctl.diagnose.checks.result import CheckProblem, CheckResult, judged
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, Part, judged
 from labctl.diagnose.checks.roster import Roster
 from labctl.labfile.kernel_features import KernelFeature, feature_of
 from labctl.nodes.facts import NodeFacts
@@ -51,7 +51,8 @@ def limits(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
 
     facts: those of the cluster's reference node.
     """
-    view, lab = facts.cluster, roster.lab
+    view = facts.cluster
+    lab = roster.lab
     containers = {roster.name_of(node.name) for node in lab.nodes if not node.runtime.own_kernel}
     if view is None or not containers:
         return []
@@ -60,23 +61,21 @@ def limits(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
     for resource in view.resources:
         name = primitive_of(resource.id)
         feature = feature_of(resource.agent, mounts.get(name, {}))
-        if feature is None or f":{STUB_PROVIDER}:" in resource.agent:
+        is_stub = f":{STUB_PROVIDER}:" in resource.agent
+        if feature is None or is_stub or resource.disabled:
             continue
-        is_failing = not containers.isdisjoint(_failing_nodes(view, resource))
-        # With some virtual machines, the resource may be meant for those. A fence device can be started
-        # without being able to fence.
-        can_never_work = not lab.has_vms and (resource.fences or not _has_started(view, resource))
-        if not resource.disabled and (is_failing or can_never_work):
+        fails_in_container = not containers.isdisjoint(_failing_nodes(view, resource))
+        # A start proves that a resource works, but a fence device can start without being able to fence.
+        is_unproven = resource.fences or not _has_started(view, resource)
+        has_only_containers = not lab.has_vms  # otherwise, the resource may be meant for a virtual machine
+        if fails_in_container or (has_only_containers and is_unproven):
             affected.setdefault(feature, {})[name] = resource
-    return [
-        KernelLimit(
-            feature,
-            tuple(resources),
-            feature.command(lab),
-            next((name for name, resource in resources.items() if resource.agent in UNFENCING), ""),
-        )
-        for feature, resources in affected.items()
-    ]
+    kernel_limits = []
+    for feature, resources in affected.items():
+        # No resource starts on a node before its unfencing, so such a device blocks all others.
+        blocker = next((name for name, resource in resources.items() if resource.agent in UNFENCING), "")
+        kernel_limits.append(KernelLimit(feature, tuple(resources), feature.command(lab), blocker))
+    return kernel_limits
 
 
 def _failing_nodes(view: ClusterView, resource: Resource) -> set[str]:
@@ -84,9 +83,11 @@ def _failing_nodes(view: ClusterView, resource: Resource) -> set[str]:
     nodes = {
         action.node for action in view.failures if primitive_of(action.resource) == primitive_of(resource.id)
     }
-    if resource.agent in UNFENCING:
+    if resource.agent in UNFENCING:  # a failed unfencing (the action "on") counts as a failure of the device
         nodes |= {event.target for event in view.fencings if (event.action, event.status) == ("on", "failed")}
-    return nodes | set(() if resource.is_settled else resource.nodes)
+    if not resource.is_settled:
+        nodes.update(resource.nodes)
+    return nodes
 
 
 def _has_started(view: ClusterView, resource: Resource) -> bool:
@@ -95,14 +96,16 @@ def _has_started(view: ClusterView, resource: Resource) -> bool:
 
 def check(roster: Roster, facts: NodeFacts) -> CheckResult:
     """resources.kernel: no enabled resource needs a kernel that its nodes lack."""
-    found = limits(roster, facts)
+    kernel_limits = limits(roster, facts)
     problems = []
-    for limit in found:
-        unfencing = of_cluster(roster.name, "unfencing") if limit.blocker else frozenset()
-        breaks = unfencing.union(
-            *(of_name("resource", name) | of_name("kernel", name) for name in limit.resources)
-        )
+    for limit in kernel_limits:
+        breaks: frozenset[Part] = frozenset()
+        for name in limit.resources:
+            breaks |= of_name("resource", name) | of_name("kernel", name)
+        if limit.blocker:  # a fence device that cannot unfence the nodes
+            breaks |= of_cluster(roster.name, "unfencing")
         problems.append(CheckProblem(limit.text, breaks))
-    hint, look = (found[0].command, f"labctl why {found[0].resources[0]}") if found else ("", "")
+    hint = kernel_limits[0].command if kernel_limits else ""
+    look = f"labctl why {kernel_limits[0].resources[0]}" if kernel_limits else ""
     good = Text("No resource needs a kernel feature that its nodes lack.")
     return judged("resources.kernel", None, problems, good=good, hint=hint, look=look)

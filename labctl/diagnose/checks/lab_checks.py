@@ -64,21 +64,24 @@ def validate(
     failure_causes: Mapping[str, FailureCauses] = {},
     intended: Intent = NO_INTENT,
 ) -> list[CheckResult]:
-    """Every check's result, in a fixed order: node by node, then each cluster with its fencing.
+    """Return every check's result, in a fixed order: node by node, then each cluster with its fencing.
 
-    facts: of labctl.diagnose.gather; a lab's node without an entry is skipped.
-    stage: how far the lab was brought up; what comes later is skipped, except a cluster that a user built.
-    storage: of labctl.lab.storage.look; None counts as a lab without shared disks.
-    no_outside: why the host itself has no outbound connectivity; "" when it has and the probe asked for it.
-    tolerated_units: see labctl.diagnose.checks.nodes.units.
-    diagnoses, failure_causes: of labctl.diagnose.diagnosis, by each cluster's reference node. Without them,
-    a stopped resource has no reason, and a failed action only its result.
+    facts: what the probes found in each node. The checks of a node without an entry are skipped.
+    stage: how far the lab was brought up. Later stages are skipped, except for a cluster that a user built.
+    no_outside: why no external connectivity is expected; "" if the host has it and the probes tested it.
+    storage: the state of the shared disks. None counts as a lab without shared disks.
+    faults: the injected faults. The hint of a failure that they explain is the command that heals them.
+    tolerated_units: systemd units that fail in every node on this host, and so are no problem.
+    diagnoses: why resources are stopped, by each cluster's reference node.
+    failure_causes: why actions have failed, by each cluster's reference node.
+    intended: the standby and maintenance that an exercise has prepared, and that are no problem.
     """
-    set_up = lab.cluster.enabled and stage != "nodes"
+    set_up = lab.cluster.enabled and stage != "nodes"  # whether labctl has set up a cluster
+    # If it has not, only those clusters count whose corosync.conf was found on a machine.
     clusters = [roster for roster in rosters(lab, facts) if roster.found or set_up]
     results = _of_nodes(lab, facts, clusters, no_outside, tolerated_units, set_up=set_up)
     for roster in clusters:
-        of_cluster = [
+        cluster_results = [
             corosync.quorum(roster, facts),
             cluster.coordinator(roster, facts),
             cluster.online(roster, set_up=set_up, intended=intended),
@@ -86,35 +89,38 @@ def validate(
             *resources.every(roster, facts, diagnoses, failure_causes),
             *_fencing(lab, roster, facts),
         ]
-        name = roster.name if len(clusters) > 1 else ""
-        results += [result if result.node else replace(result, cluster=name) for result in of_cluster]
+        cluster_label = roster.name if len(clusters) > 1 else ""
+        results += [
+            result if result.node else replace(result, cluster=cluster_label) for result in cluster_results
+        ]
     if lab.cluster.enabled:
         results += _skipped_outside_clusters(lab, clusters)
     else:
         results += [bmc(lab, facts, node) for node in lab.nodes]
     results += [arbitration.qnetd(lab, facts, node) for node in lab.others if set_up and node.role == "qnetd"]
     results += _storage(lab, facts, stage, storage)
-    results = causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
+    results = [_with_lab_option(causes.by_faults(result, faults), lab) for result in results]
+    results = causes.linked(results)  # marks the failures that follow from another
     if any(node.is_plain for node in lab.members):
         return [_for_users_cluster(result, lab) for result in results]
     return results
 
 
 def _for_users_cluster(result: CheckResult, lab: LabSpec) -> CheckResult:
-    """On plain nodes, `up` repairs only the machines. Replace it in the hint of any other failure.
+    """Replace the hint `labctl up` if it would not help: on plain nodes, `up` does not repair the cluster.
 
-    The hint of the root cause takes its place, or else the command that shows more.
+    The new hint is that of the root cause if it is usable, or else the command that shows more.
     """
     up = for_lab(lab.name, "labctl up")
-    if result.hint != up:
+    if result.hint != up or result.id in REPAIRED_ON_PLAIN_NODES:
         return result
-    for failure in (result, result.cause):
-        if failure and failure.hint and (failure.hint != up or failure.id in REPAIRED_ON_PLAIN_NODES):
-            return replace(result, hint=failure.hint)
+    cause = result.cause
+    if cause and cause.hint and (cause.hint != up or cause.id in REPAIRED_ON_PLAIN_NODES):
+        return replace(result, hint=cause.hint)
     return replace(result, hint=result.look)
 
 
-def _addressed(result: CheckResult, lab: LabSpec) -> CheckResult:
+def _with_lab_option(result: CheckResult, lab: LabSpec) -> CheckResult:
     """The result with --lab added to its commands, which would otherwise address the default lab."""
     if not result.failed:
         return result
@@ -131,43 +137,51 @@ def _of_nodes(
     *,
     set_up: bool,
 ) -> list[CheckResult]:
-    """set_up: labctl has set up a cluster. A lab that is to have none gets no results about one."""
+    """Run the checks of the individual nodes. The results are ordered by check, and then by node.
+
+    no_outside: why no external connectivity is expected, or "".
+    tolerated_units: systemd units whose failure is no problem.
+    set_up: labctl has set up a cluster.
+    """
     results = [nodes.running(node, facts.get(node.name)) for node in lab.nodes]
-    checks = {
-        node.name: _of_machine(
-            lab,
-            facts,
-            node,
-            roster_of(clusters, node.name),
-            no_outside,
-            tolerated_units=tolerated_units,
-            set_up=set_up,
+    checks_by_node: dict[str, dict[str, OfNode]] = {}
+    for node in lab.nodes:
+        roster = roster_of(clusters, node.name)
+        machine_checks = _of_machine(
+            lab, facts, node, roster, no_outside, tolerated_units=tolerated_units, set_up=set_up
         )
-        | _of_cluster_node(lab, facts, node, clusters, set_up=set_up)
-        for node in lab.nodes
-    }
-    for name in (*OF_MACHINE, *CLUSTER_OF_NODE):
+        checks_by_node[node.name] = machine_checks | _of_cluster_node(
+            lab, facts, node, clusters, set_up=set_up
+        )
+    for check_id in (*OF_MACHINE, *CLUSTER_OF_NODE):
         for node in lab.nodes:
-            if check := checks[node.name].get(name):
-                answer = facts.get(node.name)
-                results.append(
-                    check(answer) if isinstance(answer, NodeFacts) else nodes.without_facts(name, node)
-                )
-            elif node.is_member and lab.cluster.enabled:
-                results.append(skipped(name, node.name, _outside(lab, clusters, node)))
+            check = checks_by_node[node.name].get(check_id)
+            node_facts = facts.get(node.name)
+            if check is None:
+                # A check that does not apply is reported only if the lab file makes the node a member.
+                if node.is_member and lab.cluster.enabled:
+                    results.append(skipped(check_id, node.name, _why_no_member(lab, clusters, node)))
+            elif isinstance(node_facts, NodeFacts):
+                results.append(check(node_facts))
+            else:
+                results.append(nodes.without_facts(check_id, node))
     return results
 
 
 def _skipped_outside_clusters(lab: LabSpec, clusters: Sequence[Roster]) -> list[CheckResult]:
-    """The fencing checks of the members in no cluster, and the checks of a cluster if there is none."""
+    """Return skipped results for the checks that need a cluster.
+
+    These are the fencing checks of each member that is in no cluster and, if there is no cluster at all, the
+    cluster-wide checks.
+    """
     results = [
-        skipped(name, node.name, _outside(lab, clusters, node))
-        for name in FENCING_OF_NODE
+        skipped(check_id, node.name, _why_no_member(lab, clusters, node))
+        for check_id in FENCING_OF_NODE
         for node in lab.members
         if roster_of(clusters, node.name) is None
     ]
     if not clusters:
-        results += [skipped(name, None, _why_no_cluster(lab)) for name in CLUSTER_OF_LAB]
+        results += [skipped(check_id, None, _why_no_cluster(lab)) for check_id in CLUSTER_OF_LAB]
     return results
 
 
@@ -177,20 +191,21 @@ def _why_no_cluster(lab: LabSpec) -> str:
     return Text("The lab was started with --until nodes, so labctl has not set up a cluster.")
 
 
-def _outside(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> str:
+def _why_no_member(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> str:
     """Why the checks of a member do not apply to a machine that the lab file describes as one."""
     if not clusters:
         return _why_no_cluster(lab)
     if roster_of(clusters, node.name):
         return Text("{node} is a Pacemaker Remote node.", node=node.name)
-    near = next(
+    # Suggest the cluster that the lab file puts the node in, or else the first one.
+    suggested = next(
         (cluster for cluster in clusters if cluster.lab.nodes[0].cluster == node.cluster), clusters[0]
     )
     add = ("pcs", "cluster", "node", "add", node.hostname, "--start", "--enable")
     return Text(
         "{node} is in no cluster. To add it: {command}",
         node=node.name,
-        command=for_lab(lab.name, in_node(near.reference or near.lab.nodes[0].name, *add)),
+        command=for_lab(lab.name, in_node(suggested.reference or suggested.lab.nodes[0].name, *add)),
     )
 
 
@@ -232,14 +247,20 @@ def _of_machine(
     tolerated_units: Collection[str],
     set_up: bool,
 ) -> dict[str, OfNode]:
-    """Check id → the check of a machine that answered its probe. roster: the machine's cluster."""
+    """Return the checks that apply to every machine, by id. Each is a function of the machine's facts.
+
+    roster: the machine's cluster, if it is in one.
+    no_outside: why no external connectivity is expected, or "".
+    tolerated_units: systemd units whose failure is no problem.
+    set_up: labctl has set up a cluster.
+    """
     return {
-        "node.units": lambda answer: nodes.units(
-            node, answer, resources.started_by(roster) if roster else (), tolerated_units
+        "node.units": lambda node_facts: nodes.units(
+            node, node_facts, resources.started_by(roster) if roster else (), tolerated_units
         ),
-        "daemons": lambda answer: daemons(node, facts, answer, roster, set_up=set_up),
-        "names.hostname": lambda answer: nodes.hostname(
-            node, answer, roster.name_of(node.name) if roster else None, lab.nodes
+        "daemons": lambda node_facts: daemons(node, facts, node_facts, roster, set_up=set_up),
+        "names.hostname": lambda node_facts: nodes.hostname(
+            node, node_facts, roster.name_of(node.name) if roster else None, lab.nodes
         ),
         "names.resolve": partial(nodes.resolve, lab, node),
         "time.source": partial(nodes.time_source, lab, node),
@@ -247,7 +268,7 @@ def _of_machine(
         "disk.room": partial(nodes.disk_space, node),
         "network.addresses": partial(network.addresses, lab, node),
         "network.reachable": partial(network.reachable, facts, lab, node),
-        "network.outside": lambda answer: network.outside(lab, node, answer, no_outside),
+        "network.outside": lambda node_facts: network.outside(lab, node, node_facts, no_outside),
         "node.guards": partial(guards, node),
     }
 
@@ -255,15 +276,20 @@ def _of_machine(
 def _of_cluster_node(
     lab: LabSpec, facts: Facts, node: NodeSpec, clusters: Sequence[Roster], *, set_up: bool
 ) -> dict[str, OfNode]:
-    """The same for the checks of corosync and pcs that apply to the machine."""
+    """Return the checks of corosync and pcs that apply to a machine, by id. Each is a function of its facts.
+
+    set_up: labctl has set up a cluster.
+    """
     roster = next(
         (cluster for cluster in clusters if any(member.machine == node.name for member in cluster.members)),
         None,
     )
-    labs_own = set_up and all(cluster.is_as_described for cluster in ([roster] if roster else clusters))
-    found: dict[str, OfNode] = {}
+    # A cluster is the lab's own if it is as `up` made it. For a machine that is no member, all must be.
+    relevant_clusters = [roster] if roster else clusters
+    labs_own = set_up and all(cluster.is_as_described for cluster in relevant_clusters)
+    checks: dict[str, OfNode] = {}
     if roster:
-        found |= {
+        checks |= {
             "corosync.links": partial(corosync.links, roster, facts, node, labs_own=labs_own),
             "corosync.members": partial(corosync.members, roster, facts, node),
             "corosync.internal-only": partial(corosync.internal_only, roster, node, labs_own=labs_own),
@@ -271,10 +297,10 @@ def _of_cluster_node(
         }
     if isinstance(node_facts := facts.get(node.name), NodeFacts) and node_facts.empty_files:
         peers = roster.lab.nodes if roster else ()  # there is no roster if every corosync.conf is empty
-        found["corosync.conf"] = partial(settings.emptied, facts, node, peers, labs_own=labs_own)
-    if wanted := pcs.wanted_hosts(lab, roster, labs_own=labs_own):
-        found |= {
-            "pcs.hosts": lambda answer: pcs.hosts(lab, node, answer, wanted),
-            "pcs.reach": lambda answer: pcs.reach(lab, facts, node, answer, wanted),
+        checks["corosync.conf"] = partial(settings.emptied, facts, node, peers, labs_own=labs_own)
+    if wanted_hosts := pcs.wanted_hosts(lab, roster, labs_own=labs_own):
+        checks |= {
+            "pcs.hosts": lambda answer: pcs.hosts(lab, node, answer, wanted_hosts),
+            "pcs.reach": lambda answer: pcs.reach(lab, facts, node, answer, wanted_hosts),
         }
-    return found
+    return checks

@@ -39,7 +39,8 @@ def _faulty_interfaces(
     The fix for a missing interface is a reboot, which brings it back.
     """
     for wanted in node.interfaces:
-        name, network = wanted.name, wanted.network
+        name = wanted.name
+        network = wanted.network
         expected = f"{wanted.address}/{lab.network(network).subnet.prefixlen}"
         nic = facts.nics.get(name)
         if nic is None:
@@ -63,7 +64,9 @@ def addresses(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """network.addresses: each interface is up and has its address with the subnet's prefix."""
     good = ", ".join(f"{nic.name} {nic.address}" for nic in node.interfaces) + "."
     faulty = list(_faulty_interfaces(lab, node, facts))
-    problems = [CheckProblem(text, _parts_on_network(lab, network, node.name)) for network, text, _ in faulty]
+    problems = [
+        CheckProblem(text, breaks=_parts_on_network(lab, network, node.name)) for network, text, _ in faulty
+    ]
     first_fix = next((fix for _, _, fix in faulty), "")
     return judged("network.addresses", node.name, problems, good=good, hint=first_fix)
 
@@ -76,7 +79,8 @@ def _parts_on_network(lab: LabSpec, network: str, *machines: str) -> frozenset[P
     parts = of_link(network, *machines)
     if network == lab.storage.network:
         parts |= of_machines(machines, "disks")
-    if network != lab.storage.network or network in lab.cluster.links:
+    is_only_for_disks = network == lab.storage.network and network not in lab.cluster.links
+    if not is_only_for_disks:
         parts |= of_machines(machines, "reach", "ring")
     return parts
 
@@ -85,11 +89,12 @@ def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFacts) -> 
     """network.reachable: every running peer answers in every shared network.
 
     A node that is not running fails node.running; it is not counted here again.
+    answer: the facts of `node`, which has sent the pings.
     """
-    shared = {nic.network for nic in node.interfaces}
-    peers = [other for other in lab.nodes if other.name != node.name]
-    running = [other for other in peers if isinstance(facts.get(other.name), NodeFacts)]
-    targets = [(other, nic) for other in running for nic in other.interfaces if nic.network in shared]
+    node_networks = {nic.network for nic in node.interfaces}
+    peers = [peer for peer in lab.nodes if peer.name != node.name]
+    running = [peer for peer in peers if isinstance(facts.get(peer.name), NodeFacts)]
+    targets = [(peer, nic) for peer in running for nic in peer.interfaces if nic.network in node_networks]
     if not targets:
         return skipped("network.reachable", node.name, Text("No other node is running."))
     if not answer.reach:
@@ -98,34 +103,35 @@ def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFacts) -> 
             node.name,
             Text("The node is not permitted to send pings (ICMP echo requests)."),
         )
-    unanswered = [
+    unanswered = [(peer, nic) for peer, nic in targets if not answer.reach.get(str(nic.address), False)]
+    problems = [
         CheckProblem(
             Text(
                 "{node} does not respond to ping on network {network} ({address})",
-                node=other.name,
+                node=peer.name,
                 network=nic.network,
                 address=nic.address,
             ),
-            _parts_on_network(lab, nic.network, node.name, other.name),
-            of_link(nic.network, node.name, other.name),
+            breaks=_parts_on_network(lab, nic.network, node.name, peer.name),
+            after=of_link(nic.network, node.name, peer.name),
         )
-        for other, nic in targets
-        if not answer.reach.get(str(nic.address), False)
+        for peer, nic in unanswered
     ]
-    first_unanswered = next(
-        (nic.address for _, nic in targets if not answer.reach.get(str(nic.address), False)), ""
-    )
+    first_unanswered = next((nic.address for _, nic in unanswered), "")
     good = Text(
         "All running peers respond to ping (peers: {count}, networks: {networks}).",
         count=len(running),
-        networks=len(shared),
+        networks=len(node_networks),
     )
     hint = f"labctl exec {node.name} -- ping -c1 {first_unanswered}"
-    return judged("network.reachable", node.name, unanswered, good=good, hint=hint)
+    return judged("network.reachable", node.name, problems, good=good, hint=hint)
 
 
 def outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckResult:
-    """network.outside: the node has external connectivity if the host has. why_not: why the host has none."""
+    """network.outside: the node has external connectivity if the host has it.
+
+    why_not: why no external connectivity is expected; "" if the host has it.
+    """
     check = "network.outside"
     if why_not:
         return skipped(
@@ -162,18 +168,22 @@ def outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) -> Che
 
 
 def stray_addresses(lab: LabSpec, facts: Facts) -> Iterator[str]:
-    """Warn about each address of a resource that is outside the subnets of its interface.
+    """Warn about each address that a resource has put on an interface whose subnet does not contain it.
 
-    It may still answer, because Linux replies to ARP on any interface (arp_ignore in ip-sysctl).
+    Such a mistake is easy to miss: the address may still answer, because Linux replies to ARP on any
+    interface (arp_ignore in ip-sysctl).
     """
     for node in lab.nodes:
-        answer = facts.get(node.name)
-        if not isinstance(answer, NodeFacts) or not answer.configuration_xml:
+        node_facts = facts.get(node.name)
+        if not isinstance(node_facts, NodeFacts) or not node_facts.configuration_xml:
             continue
         for interface in node.interfaces:
-            nic, subnet = answer.nics.get(interface.name), lab.network(interface.network).subnet
-            for address in map(ip_interface, nic.addresses if nic else ()):
-                if address.ip not in subnet and (resource := _resource_with(answer, str(address.ip))):
+            nic = node_facts.nics.get(interface.name)
+            if nic is None:
+                continue
+            subnet = lab.network(interface.network).subnet
+            for address in map(ip_interface, nic.addresses):
+                if address.ip not in subnet and (resource := _resource_with(node_facts, str(address.ip))):
                     yield Text(
                         "{resource} has put {address} on {interface} of {node}, whose subnet is {subnet};"
                         " see the resource's options ip and nic",
@@ -185,9 +195,9 @@ def stray_addresses(lab: LabSpec, facts: Facts) -> Iterator[str]:
                     )
 
 
-def _resource_with(answer: NodeFacts, address: str) -> str:
-    """The id of the resource that has an address; "" if there is none."""
-    cib = read_configuration(answer.configuration_xml)
+def _resource_with(node_facts: NodeFacts, address: str) -> str:
+    """Return the id of the resource whose parameter `ip` is this address, or "" if there is none."""
+    cib = read_configuration(node_facts.configuration_xml)
     if not cib:
         return ""
     for primitive in cib.primitives():

@@ -19,7 +19,7 @@ from labctl.pacemaker.cib.status import node_records
 def ineffective_constraints(cib: ET.Element, resources: Container[str] | None = None) -> Iterator[str]:
     """Report location constraints for a node name that the cluster lacks, such as a short name.
 
-    resources: only the constraints of these.
+    resources: if given, only the constraints of these resources are examined.
     """
     configuration = CibConfiguration(cib)
     # Only the status section names the nodes of a bundle.

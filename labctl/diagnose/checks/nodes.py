@@ -34,10 +34,11 @@ def running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResu
         )
     if facts is None:
         return skipped("node.running", node.name, Text("No data was collected from {node}.", node=node.name))
+    # The probe has failed. If the machine is on nevertheless, its logs may show why.
     hint = f"labctl logs {node.name}" if facts.state == "on" else "labctl up"
-    found = Text("{node} is expected to be running, but {reason}.", node=node.name, reason=facts.reason)
-    everything = of_machine(node.name, "reach", "ring", "pacemaker", "time")
-    return failed("node.running", node.name, CheckProblem(found, everything), hint)
+    text = Text("{node} is expected to be running, but {reason}.", node=node.name, reason=facts.reason)
+    all_machine_parts = of_machine(node.name, "reach", "ring", "pacemaker", "time")
+    return failed("node.running", node.name, CheckProblem(text, breaks=all_machine_parts), hint)
 
 
 def without_facts(check: str, node: NodeSpec) -> CheckResult:
@@ -55,36 +56,39 @@ def units(
     on another node.
     tolerated: units that fail in every node on this host; they count only if the cluster starts them.
     """
-    counted = [
+    relevant_units = [
         unit
         for unit in facts.failed_units
         if unit not in tolerated or unit.removesuffix(".service") in of_cluster
     ]
-    if facts.failed_units and not counted:
+    if facts.failed_units and not relevant_units:
         message = Text(
             "Only systemd units that the lab does not need have failed: {units}.",
             units=", ".join(facts.failed_units),
         )
         return passed("node.units", node.name, message)
-    broken = [
-        CheckProblem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit)) for unit in counted
+    problems = [
+        CheckProblem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit))
+        for unit in relevant_units
     ]
-    # systemd starts it again and again while `pcs quorum device remove` takes the device away.
-    removed_qdevice = {QDEVICE} if facts.corosync and not facts.corosync.device else set()
-    not_to_restart = removed_qdevice.union(of_cluster)
-    to_restart = [unit for unit in counted if unit.removesuffix(".service") not in not_to_restart]
-    arguments = ("restart", *to_restart) if to_restart else ("reset-failed", *counted)
+    not_to_restart = set(of_cluster)
+    # `pcs quorum device remove` can leave corosync-qdevice failed. Without a device, it is not needed.
+    if facts.corosync and not facts.corosync.device:
+        not_to_restart.add(QDEVICE)
+    to_restart = [unit for unit in relevant_units if unit.removesuffix(".service") not in not_to_restart]
+    arguments = ("restart", *to_restart) if to_restart else ("reset-failed", *relevant_units)
     fix = Fix(node.name, ("systemctl", *arguments))
-    return judged("node.units", node.name, broken, good=Text("No systemd unit has failed."), hint=fix)
+    return judged("node.units", node.name, problems, good=Text("No systemd unit has failed."), hint=fix)
 
 
 def hostname(
     node: NodeSpec, facts: NodeFacts, in_cluster: str | None, machines: Iterable[NodeSpec] = ()
 ) -> CheckResult:
-    """names.hostname: the node has a host name, and not that of another of these machines.
+    """names.hostname: the node's host name is neither a default, such as localhost, nor another machine's.
 
     Any other name is the user's choice, which `up` and a restore must keep.
     in_cluster: the node's name in its cluster, which is always accepted.
+    machines: the lab's machines, whose names are taken.
     """
     taken = {name for other in machines if other.name != node.name for name in (other.name, other.hostname)}
     is_unusable = facts.hostname in taken or facts.hostname.partition(".")[0] in NO_HOSTNAME
@@ -102,14 +106,14 @@ def name_problems(lab: LabSpec, nodes: Iterable[NodeSpec], facts: NodeFacts) -> 
     """Return a problem for each name of `nodes` that the node with these facts resolves wrongly."""
     problems: list[str] = []
     for other in nodes:
-        right = str(other.address(lab.cluster.links[0]))
+        expected_address = str(other.address(lab.cluster.links[0]))
         for name in (other.hostname, other.name, *other.aliases):
-            found = facts.names.get(name, ())
-            if found != (right,):
-                values = {"name": name, "right": right, "found": ", ".join(found)}
+            resolved = facts.names.get(name, ())
+            if resolved != (expected_address,):
+                values = {"name": name, "right": expected_address, "found": ", ".join(resolved)}
                 problems.append(
                     Text("the name {name} resolves to {found} instead of {right}", **values)
-                    if found
+                    if resolved
                     else Text("{name} does not resolve on this node (expected {right})", **values)
                 )
     return problems
@@ -119,28 +123,35 @@ def resolve(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """names.resolve: each node's names resolve to its address on the first cluster link, and to no other."""
     texts = name_problems(lab, lab.nodes, facts)
     # Each node has its full name, its short name and its aliases.
-    count = sum(2 + len(other.aliases) for other in lab.nodes)
+    name_count = sum(2 + len(other.aliases) for other in lab.nodes)
     if node.is_plain and texts:
-        # A role may write /etc/hosts, with one name for each node, on any of its networks.
-        unknown = [other for other in lab.nodes if not _has_usable_name(other, facts)]
-        texts, count = name_problems(lab, unknown, facts), len(lab.nodes)
-    problems = [CheckProblem(text, of_machine(node.name, "names")) for text in texts]
-    good = Text("All {count} hostnames resolve correctly.", count=count)
+        # On plain nodes, the user's automation may write /etc/hosts. So one name for each node is enough,
+        # and it may resolve to any of that node's addresses.
+        unresolved_nodes = [other for other in lab.nodes if not _has_usable_name(other, facts)]
+        texts = name_problems(lab, unresolved_nodes, facts)
+        name_count = len(lab.nodes)
+    problems = [CheckProblem(text, breaks=of_machine(node.name, "names")) for text in texts]
+    good = Text("All {count} hostnames resolve correctly.", count=name_count)
     return judged("names.resolve", node.name, problems, good=good, hint="labctl up")
 
 
-def _has_usable_name(node: NodeSpec, facts: NodeFacts) -> bool:
-    """Whether a name of this node resolves, and none leads to an address that the node does not have."""
+def _has_usable_name(node: NodeSpec, resolver_facts: NodeFacts) -> bool:
+    """Whether a name of this node resolves, and none leads to an address that the node does not have.
+
+    resolver_facts: those of the machine that has resolved the names.
+    """
     resolved: set[str] = set()
     for name in (node.hostname, node.name):
-        resolved.update(facts.names.get(name, ()))
+        resolved.update(resolver_facts.names.get(name, ()))
     return bool(resolved) and resolved <= {str(nic.address) for nic in node.interfaces}
 
 
 def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """time.source: the time server uses its local clock, and every other node synchronises with it."""
-    check, hint = "time.source", f"labctl exec {node.name} -- chronyc sources"
-    daemon, server = facts.unit("chronyd", "chrony"), lab.node(lab.time.server)
+    check = "time.source"
+    hint = f"labctl exec {node.name} -- chronyc sources"
+    daemon = facts.unit("chronyd", "chrony")
+    server = lab.node(lab.time.server)
     for machine in (node, server):
         if Service.TIME not in machine.services:
             return skipped(
@@ -148,21 +159,25 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
             )
     has_systemd_answered = "units" not in facts.silent
     is_stopped = has_systemd_answered and (daemon is None or daemon.active != "active")
-    if is_stopped or facts.stratum is None:
+    if is_stopped or facts.stratum is None:  # a chronyd that responds always reports a stratum
         clock_parts = of_machine(node.name, "time")
-        silent = CheckProblem(Text("chronyd is not responding."), clock_parts, clock_parts)
-        return failed(check, node.name, silent, f"labctl logs {node.name}")
+        not_responding = CheckProblem(
+            Text("chronyd is not responding."), breaks=clock_parts, after=clock_parts
+        )
+        return failed(check, node.name, not_responding, f"labctl logs {node.name}")
     if node.name == server.name:
         # In NTP, the strata 0 and 16 mean that the clock is not synchronised (RFC 5905, section 7.3).
         if 0 < facts.stratum < 16:
             serves = Text("This node is the lab's time server (stratum {stratum}).", stratum=facts.stratum)
             return passed(check, node.name, serves)
-        found = Text("This node is the lab's time server, but its own clock is not synchronised.")
-        return failed(check, node.name, CheckProblem(found, of_machine(node.name, "time")), hint)
-    addresses = {str(nic.address) for nic in server.interfaces}
-    source = next((source for source in facts.sources if source.address in addresses), None)
+        unsynchronised = Text("This node is the lab's time server, but its own clock is not synchronised.")
+        return failed(
+            check, node.name, CheckProblem(unsynchronised, breaks=of_machine(node.name, "time")), hint
+        )
+    server_addresses = {str(nic.address) for nic in server.interfaces}
+    source = next((source for source in facts.sources if source.address in server_addresses), None)
     values = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
-    # reach records which of the last polls were answered, and "*" marks the selected source (chronyc(1)).
+    # reach is 0 if none of the last polls was answered. The state "*" marks the selected source (chronyc(1)).
     if source is not None and source.reach > 0:
         selected = Text("The clock is synchronised with {server}.", **values)
         not_selected = Text(
@@ -171,11 +186,11 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         )
         return passed(check, node.name, selected if source.state == "*" else not_selected)
     if daemon and daemon.age < CHRONY_STARTS:
-        early = Text(
+        too_early = Text(
             "chronyd started only {seconds:.0f} s ago; it is too early to check synchronisation.",
             seconds=daemon.age,
         )
-        return skipped(check, node.name, early)
+        return skipped(check, node.name, too_early)
     no_response = Text("chronyd gets no response from the time server {server}.", **values)
     not_configured = Text(
         "The time server {server} is not among the {count} sources configured in chronyd.", **values
@@ -189,16 +204,23 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
 def time_agree(lab: LabSpec, facts: Facts, node: NodeSpec, answer: NodeFacts) -> CheckResult:
     """time.agree: the node's clock differs from the time server's by at most a second.
 
-    Each clock's offset is known only as an interval (NodeFacts.clock), so only the certain difference counts.
-    If the server has not answered, the clock is compared with that of labctl's host.
+    Each clock's offset from the host's clock is known only as an interval, so only the gap between the two
+    intervals counts. If the server has not answered, the node is compared with labctl's host.
+    answer: the facts of `node`.
     """
-    server = facts.get(lab.time.server)
-    base, whose = (server.clock, lab.time.server) if isinstance(server, NodeFacts) else ((0.0, 0.0), "labctl")
-    (earliest, latest), (base_earliest, base_latest) = answer.clock, base
-    ahead, behind = earliest - base_latest, base_earliest - latest
-    apart = max(ahead, behind, 0.0)
-    uncertainty = (latest - earliest + base_latest - base_earliest) / 2
-    values = {"seconds": apart, "whose": whose}
+    server_facts = facts.get(lab.time.server)
+    if isinstance(server_facts, NodeFacts):
+        reference_name = lab.time.server
+        reference_min, reference_max = server_facts.clock
+    else:
+        reference_name = "labctl"
+        reference_min = reference_max = 0.0
+    node_min, node_max = answer.clock
+    ahead = node_min - reference_max
+    behind = reference_min - node_max
+    apart = max(ahead, behind, 0.0)  # 0 if the intervals overlap
+    uncertainty = (node_max - node_min + reference_max - reference_min) / 2  # the intervals' mean width
+    values = {"seconds": apart, "whose": reference_name}
     if ahead > behind:
         text = Text("the clock is at least {seconds:.1f} s ahead of the clock of {whose}", **values)
     else:
@@ -206,7 +228,7 @@ def time_agree(lab: LabSpec, facts: Facts, node: NodeSpec, answer: NodeFacts) ->
     problems = [text] if apart > MAX_CLOCK_SKEW else []
     good = Text(
         "The node's clock matches the clock of {whose} to within {seconds:.2f} s.",
-        whose=whose,
+        whose=reference_name,
         seconds=max(apart, uncertainty),
     )
     hint = f"labctl exec {node.name} -- chronyc makestep"

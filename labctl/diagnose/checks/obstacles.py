@@ -69,6 +69,7 @@ def first(reasons: Iterable[PlacementReason]) -> PlacementReason | None:
     """Return the reason whose repair is suggested first: preferably one that a single command removes."""
 
     def rank(reason: PlacementReason) -> tuple[bool, bool, int]:
+        """Return the sort key: reasons with a command, then those that need no other repair, then ORDER."""
         position = ORDER.index(reason.code) if reason.code in ORDER else len(ORDER)
         return not reason.argv, not reason.is_alone, position
 
@@ -91,27 +92,28 @@ def stuck(view: ClusterView, resource: Resource) -> PlacementReason | None:
 def unfencing(view: ClusterView, nodes: Sequence[str], devices: str = "") -> PlacementReason | None:
     """If the unfencing of one of these nodes is pending or has failed, return that as a reason.
 
-    A start on such a node waits for its unfencing. The scheduler assumes that it succeeds, so only the
-    fencing history shows this.
+    A start on such a node waits for its unfencing. The scheduler assumes that every unfencing succeeds,
+    so only the fencing history shows a pending or failed one.
     devices: the unfencing devices, for the message.
     """
     # A pending action counts as the latest. The action "on" is an unfencing.
     history = sorted(view.fencings, key=lambda event: (event.status == "pending", event.at))
     last_unfencing = {event.target: event for event in history if event.action == "on"}
-    waiting = [
+    unsuccessful = [
         last_unfencing[node]
         for node in nodes
         if node in last_unfencing and last_unfencing[node].status != "success"
     ]
-    if not waiting:
+    if not unsuccessful:
         return None
-    names = ", ".join(short(event.target) for event in waiting)
+    names = ", ".join(short(event.target) for event in unsuccessful)
     subject = Text("{nodes} with {devices}", nodes=names, devices=devices) if devices else names
-    if waiting[0].status == "pending":
+    if unsuccessful[0].status == "pending":
         text = Text("the unfencing of {subject} has not finished", subject=subject)
-        return PlacementReason("unfencing", text, BUSY.argv)
+        return PlacementReason("unfencing", text, BUSY.argv)  # the command waits until the cluster is idle
     text = Text("the unfencing of {subject} has failed", subject=subject)
-    failure = Joined(": ", filter(None, (text, waiting[0].reason)))
+    error = unsuccessful[0].reason
+    failure = Joined(": ", [text, error] if error else [text])
     return PlacementReason("unfencing", failure, ("pcs", "stonith", "history"))
 
 

@@ -24,27 +24,37 @@ class Partition:
 
 
 def partitions(roster: Roster, known: Mapping[str, Membership]) -> tuple[Partition, ...]:
-    """The partitions in which Pacemaker runs, the authoritative one first. known: by machine.
+    """Return the partitions in which Pacemaker runs, the authoritative one first.
 
     Two nodes are together if each has the other in its corosync membership. Their memberships need not be
     equal: after a change, one node reports a moment before the other.
+    known: what each machine reports about its cluster's members.
     """
-    ids = {member.machine: member.id for member in roster.members}
-    views = {name: view for name in ids if name in known and (view := known[name].view)}
+    node_id_by_machine = {member.machine: member.id for member in roster.members}
+    # A machine has a view only if Pacemaker responds on it.
+    views = {
+        machine: view for machine in node_id_by_machine if machine in known and (view := known[machine].view)
+    }
 
     def sees(machine: str, other: str) -> bool:
-        """Whether one machine counts another as a member; according to corosync, or else to Pacemaker."""
+        """Whether `machine` counts `other` as a member.
+
+        corosync's membership decides. If that or the other's node id is unknown, Pacemaker's status does.
+        """
         corosync = known[machine].corosync
-        if corosync and corosync.members and ids[other]:
-            return ids[other] in corosync.members
+        if corosync and corosync.members and node_id_by_machine[other]:
+            return node_id_by_machine[other] in corosync.members
         return roster.name_of(other) in views[machine].online
 
     # Each round takes the most reliable of the remaining nodes, and all that are together with it.
-    found, remaining = [], dict(views)
-    while name := authoritative_node(
-        {roster.name_of(machine) or machine: view for machine, view in remaining.items()}
-    ):
-        reference = roster.machine_of(name) or name
+    found = []
+    remaining = dict(views)
+    while True:
+        view_by_name = {roster.name_of(machine) or machine: view for machine, view in remaining.items()}
+        reference_name = authoritative_node(view_by_name)
+        if not reference_name:  # no machine remains
+            break
+        reference = roster.machine_of(reference_name) or reference_name
         together = [
             machine
             for machine in remaining

@@ -13,29 +13,34 @@ from labctl.nodes.facts import Facts, NodeFacts
 
 
 def wanted_hosts(lab: LabSpec, roster: Roster | None, *, labs_own: bool) -> dict[str, NodeSpec]:
-    """The names by which a machine's pcs must know others. pcs uses the names in corosync.conf.
+    """Return the machines that a machine's pcs must have tokens for, by the names that pcs uses for them.
 
-    labs_own: labctl has set the lab up, and with it the tokens for every machine.
+    roster: the machine's cluster, if it is a member. pcs uses the members' names from corosync.conf.
+    labs_own: labctl has set the lab up, and with it the tokens for every machine that runs pcsd.
     """
-    members = {
-        member.name: lab.node(member.machine)
-        for member in (roster.members if roster else ())
-        if member.machine
-    }
-    wanted = {**({node.hostname: node for node in lab.nodes} if labs_own else {}), **members}
-    return {name: node for name, node in wanted.items() if Service.PCSD in node.services or not labs_own}
+    members = roster.members if roster else ()
+    member_by_name = {member.name: lab.node(member.machine) for member in members if member.machine}
+    if not labs_own:
+        return member_by_name
+    machine_by_name = {node.hostname: node for node in lab.nodes} | member_by_name
+    return {name: node for name, node in machine_by_name.items() if Service.PCSD in node.services}
 
 
 def hosts(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
-    """pcs.hosts: the node's pcs has a token for every wanted host."""
+    """pcs.hosts: the node's pcs has a token for every wanted host.
+
+    answer: the facts of `node`.
+    wanted: the machines that pcs must know, by the names that it uses for them.
+    """
     if Service.PCSD not in node.services and not answer.pcs_hosts and not answer.empty_pcs_files:
         return skipped("pcs.hosts", node.name, Text("pcs is not set up on {node}.", node=node.name))
     missing = ", ".join(name for name in wanted if name not in (answer.pcs_hosts or ()))
-    # pcs passes new tokens on to the other members, so one command repairs all that lack the same.
-    shared = of_name("token", missing) if answer.corosync_conf else frozenset()
+    # In a cluster, pcs passes new tokens on, so one command repairs all members that lack the same tokens.
+    # Their problems share this part, which makes only the first one a root cause.
+    token_part = of_name("token", missing) if answer.corosync_conf else frozenset()
     text = Text("pcs is not authenticated to {hosts}", hosts=missing)
     good = Text("pcs is authenticated to all {count} hosts.", count=len(wanted))
-    problems = [CheckProblem(text, shared, shared)] if missing else []
+    problems = [CheckProblem(text, breaks=token_part, after=token_part)] if missing else []
     problems += [CheckProblem(empty_file(path)) for path in answer.empty_pcs_files]
     return judged("pcs.hosts", node.name, problems, good=good, hint=_authorise(lab, node, wanted))
 
@@ -43,50 +48,60 @@ def hosts(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[str, Nod
 def reach(
     lab: LabSpec, facts: Facts, node: NodeSpec, node_facts: NodeFacts, wanted: dict[str, NodeSpec]
 ) -> CheckResult:
-    """pcs.reach: each pcsd that the node has a token for answers, and accepts the token."""
+    """pcs.reach: each pcsd that the node has a token for answers, and accepts the token.
+
+    wanted: the machines that pcs must know, by the names that it uses for them.
+    """
     check = "pcs.reach"
-    specs = {name: other for other in lab.nodes for name in lab.host_names(other)} | wanted
-    tested = {host: specs[host] for host in node_facts.pcsd if host in specs}
+    machine_by_name = {name: machine for machine in lab.nodes for name in lab.host_names(machine)} | wanted
+    tested = {host: machine_by_name[host] for host in node_facts.pcsd if host in machine_by_name}
     hint = _authorise(lab, node, wanted | tested)
     problems: list[CheckProblem] = []
-    waiting: list[str] = []
-    for host, spec in tested.items():
-        answer, other = node_facts.pcsd[host], facts.get(spec.name)
-        if not answer or not isinstance(other, NodeFacts):
+    starting: list[str] = []
+    for host, peer in tested.items():
+        # The error is "" (success), "token" (rejected), "address" (connection refused) or a message.
+        error = node_facts.pcsd[host]
+        peer_facts = facts.get(peer.name)
+        if not error or not isinstance(peer_facts, NodeFacts):
             continue
-        if other.is_starting("pcsd"):
-            waiting.append(spec.name)
-        elif answer == "token":
-            text = Text("pcsd on {node} rejects this node's authentication token", node=spec.name)
-            problems.append(CheckProblem(text, of_name("token", host), of_name("token", host)))
+        if peer_facts.is_starting("pcsd"):
+            starting.append(peer.name)
+        elif error == "token":
+            text = Text("pcsd on {node} rejects this node's authentication token", node=peer.name)
+            problems.append(CheckProblem(text, breaks=of_name("token", host), after=of_name("token", host)))
         else:
-            reason = Text("no service is listening at that address") if answer == "address" else answer
-            text = Text("pcsd on {node} cannot be reached: {reason}", node=spec.name, reason=reason)
-            pcsd = of_unit(spec.name, "pcsd")
-            path = of_machines([node.name, spec.name], "reach") | of_machine(node.name, "names")
-            problems.append(CheckProblem(text, pcsd, pcsd | path))
-            daemon = other.unit("pcsd")
+            reason = Text("no service is listening at that address") if error == "address" else error
+            text = Text("pcsd on {node} cannot be reached: {reason}", node=peer.name, reason=reason)
+            pcsd_part = of_unit(peer.name, "pcsd")
+            network_parts = of_machines([node.name, peer.name], "reach") | of_machine(node.name, "names")
+            problems.append(CheckProblem(text, breaks=pcsd_part, after=pcsd_part | network_parts))
+            daemon = peer_facts.unit("pcsd")
             if daemon is None or daemon.active != "active":
-                hint = in_node(spec.name, "systemctl", "start", "pcsd")
-            elif node_facts.names.get(host) == ():  # see names.resolve
+                hint = in_node(peer.name, "systemctl", "start", "pcsd")
+            elif node_facts.names.get(host) == ():  # the name resolves to no address
                 hint = "labctl up"
-            elif other.filters or node_facts.filters:
-                hint = in_node(spec.name if other.filters else node.name, "nft", "list", "ruleset")
-    if waiting and not problems:
-        return skipped(check, node.name, Text("pcsd is still starting on {nodes}.", nodes=", ".join(waiting)))
+            elif peer_facts.filters or node_facts.filters:
+                hint = in_node(peer.name if peer_facts.filters else node.name, "nft", "list", "ruleset")
+    if starting and not problems:
+        return skipped(
+            check, node.name, Text("pcsd is still starting on {nodes}.", nodes=", ".join(starting))
+        )
     if not tested:
         return skipped(
             check, node.name, Text("No pcsd connection was tested; see the result of check `pcs.hosts`.")
         )
     good = Text(
         "pcsd on {count} nodes is reachable and accepts this node's authentication token.",
-        count=len({spec.name for spec in tested.values()}),
+        count=len({peer.name for peer in tested.values()}),
     )
     return judged(check, node.name, problems, good=good, hint=hint)
 
 
 def _authorise(lab: LabSpec, node: NodeSpec, wanted: dict[str, NodeSpec]) -> str:
-    words = ["-u", "hacluster", "-p", lab.credentials.hacluster_password]
-    for name, other in wanted.items():
-        words += [name] if name in lab.host_names(other) else [name, f"addr={other.hostname}"]
-    return in_node(node.name, "pcs", "host", "auth", *words)
+    """Return the command that gives the node's pcs a token for each wanted machine, under the given name."""
+    arguments = ["-u", "hacluster", "-p", lab.credentials.hacluster_password]
+    for name, machine in wanted.items():
+        arguments.append(name)
+        if name not in lab.host_names(machine):  # such a name may not resolve, so pcs needs an address
+            arguments.append(f"addr={machine.hostname}")
+    return in_node(node.name, "pcs", "host", "auth", *arguments)

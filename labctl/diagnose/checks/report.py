@@ -27,20 +27,23 @@ def write_junit(
 ) -> None:
     """Write a JUnit file with one test case per result. Raises LabError.
 
-    CI systems identify a case across runs by its class and its name. GitLab shows the text of an element,
-    Jenkins its message too: https://docs.gitlab.com/ci/testing/unit_test_reports,
-    https://github.com/jenkinsci/junit-plugin (CaseResult).
+    CI systems identify a case across runs by its class and its name. The message is written both as an
+    attribute and as the element's text, because GitLab shows only the text
+    (https://docs.gitlab.com/ci/testing/unit_test_reports), and Jenkins shows both
+    (https://github.com/jenkinsci/junit-plugin, CaseResult).
 
     class_name: the class of all cases, for results whose node differs from run to run. By default, the class
     is the suite with the node, the cluster or "lab".
     seconds: each result's duration, by its id.
     passwords: the file is private if it quotes one of these, or anything that looks like a password.
     """
-    written = TestSuite(_xml(suite))
+    test_suite = TestSuite(_xml(suite))
     for result in results:
-        name = _xml(class_name or f"{suite}.{result.node or result.cluster or 'lab'}")
-        took = (seconds or {}).get(result.id)
-        case = TestCase(result.id, classname=name, time=None if took is None else round(took, 3))
+        case_class = _xml(class_name or f"{suite}.{result.node or result.cluster or 'lab'}")
+        duration = (seconds or {}).get(result.id)
+        case = TestCase(
+            result.id, classname=case_class, time=None if duration is None else round(duration, 3)
+        )
         message = _xml(result.message)
         if result.not_judged:
             error = Error(message, type_=result.not_judged.code)
@@ -51,19 +54,19 @@ def write_junit(
             failure.text = f"{message}\n{_xml(result.hint)}"
             case.result = [failure]
         elif result.status is CheckStatus.SKIPPED:
-            reason = Skipped(message)
-            reason.text = message
-            case.result = [reason]
-        written.add_testcase(case)
+            skip = Skipped(message)
+            skip.text = message
+            case.result = [skip]
+        test_suite.add_testcase(case)
     document = JUnitXml()
-    document.add_testsuite(written)
+    document.add_testsuite(test_suite)
     private = any(_has_password(f"{result.message}\n{result.hint}", passwords) for result in results)
     with output_file.writing(path, private=private) as file:
         document.write(file, pretty=True)
 
 
 def _has_password(text: str, passwords: Collection[str]) -> bool:
-    """Tell whether a text contains one of these passwords, or what a name or an option marks as one."""
+    """Whether a text contains one of these passwords, or a setting or option that looks like a password."""
     if any(password in text for password in passwords if password):
         return True
     return without_passwords(text) != text or PASSWORD_OPTION.search(text) is not None

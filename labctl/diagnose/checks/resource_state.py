@@ -31,14 +31,11 @@ def where(view: ClusterView, name: str, *, promoted: bool = False) -> tuple[str,
 
     promoted: count only promoted instances.
     """
-    active = [
-        instance
-        for instance in find(view, name)
-        if instance.runs and (instance.role in PROMOTED or not promoted)
-    ]
-    return tuple(
-        dict.fromkeys(node for instance in active for node in instance.nodes if node not in view.lost)
-    )
+    active = [instance for instance in find(view, name) if instance.runs]
+    if promoted:
+        active = [instance for instance in active if instance.role in PROMOTED]
+    nodes = [node for instance in active for node in instance.nodes if node not in view.lost]
+    return tuple(dict.fromkeys(nodes))
 
 
 def is_held(view: ClusterView, resource: Resource) -> bool:
@@ -48,35 +45,41 @@ def is_held(view: ClusterView, resource: Resource) -> bool:
 
 def stopped(view: ClusterView) -> list[Resource]:
     """The resources that run on no node, excluding fence devices, which have their own check."""
-    found = {resource.id: resource for resource in view.resources if not resource.fences}
-    running = {resource.id for resource in view.resources if resource.runs and not is_held(view, resource)}
-    return [resource for name, resource in found.items() if name not in running]
+    resource_by_id = {resource.id: resource for resource in view.resources if not resource.fences}
+    running_ids = {
+        resource.id for resource in view.resources if resource.runs and not is_held(view, resource)
+    }
+    return [resource for name, resource in resource_by_id.items() if name not in running_ids]
 
 
 def unmanaged(view: ClusterView) -> list[Resource]:
     """Running resources that are explicitly unmanaged, rather than blocked or in maintenance mode."""
     in_maintenance = {node.name for node in view.nodes if node.maintenance or view.maintenance}
-    found = {
+    running_by_id = {
         resource.id: resource
         for resource in view.resources
         if resource.runs and in_maintenance.isdisjoint(resource.nodes)
     }
-    return [resource for resource in found.values() if not (resource.managed or resource.blocked)]
+    return [resource for resource in running_by_id.values() if not (resource.managed or resource.blocked)]
 
 
 def unpromoted(view: ClusterView, config: ClusterPolicy) -> list[Resource]:
-    """Running promotable clones without a promoted instance, unless the configuration asks for that."""
-    found = {
+    """Return the running promotable clones that should have a promoted instance, but have none.
+
+    A clone need not have one if its target role is unpromoted, or if its promotion depends on a ticket.
+    """
+    unpromoted_by_id = {
         resource.id: resource
         for resource in view.resources
         if resource.role in UNPROMOTED and resource.target not in UNPROMOTED
     }
-    # An instance on a lost node counts, too, because no other is promoted until that node is fenced.
-    promoted = {
+    # A promoted instance on a lost node counts, too, because no other is promoted until that node is fenced.
+    promoted_ids = {
         resource.id for resource in view.resources if resource.role in (*PROMOTED, "Promoting", "Demoting")
     }
+    promoted_only_with_ticket = config.to_promote
     return [
         resource
-        for name, resource in found.items()
-        if name not in promoted and config.to_promote.isdisjoint(names_of(resource))
+        for name, resource in unpromoted_by_id.items()
+        if name not in promoted_ids and promoted_only_with_ticket.isdisjoint(names_of(resource))
     ]

@@ -53,16 +53,20 @@ UNITS_OF = {
 def every(
     roster: Roster, facts: Facts, diagnoses: Mapping[str, Diagnoses], causes: Mapping[str, FailureCauses]
 ) -> list[CheckResult]:
-    """All resource checks, based on the reference node's facts. diagnoses, causes: by reference node."""
-    node = roster.reference
-    if node is None or not isinstance(answer := facts.get(node), NodeFacts):
+    """Return the results of all resource checks of a cluster, based on the facts of its reference node.
+
+    diagnoses: why resources are stopped, by each cluster's reference node.
+    causes: why actions have failed, by each cluster's reference node.
+    """
+    reference = roster.reference
+    if reference is None or not isinstance(reference_facts := facts.get(reference), NodeFacts):
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
     return [
-        kernel.check(roster, answer),
-        failed(roster, node, answer, causes.get(node, {})),
-        running(roster, node, answer, diagnoses.get(node, {})),
-        moved(node, answer),
-        boot(roster, facts, answer),
+        kernel.check(roster, reference_facts),
+        failed(roster, reference, reference_facts, causes.get(reference, {})),
+        running(roster, reference, reference_facts, diagnoses.get(reference, {})),
+        moved(reference, reference_facts),
+        boot(roster, facts, reference_facts),
     ]
 
 
@@ -72,34 +76,39 @@ def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) 
     `up` may clean up the failures of fence devices and of connections to remote nodes by itself, because a
     BMC or a machine that was gone for a while leaves them behind.
     node, answer: the cluster's reference node and its facts.
+    causes: why the actions have failed, as far as that was examined.
     """
     view = answer.cluster or NOTHING
     remotes = {entry.name for entry in roster.entries if entry.kind == "remote"}
 
     def problem(text: str, resource: str, nodes: Sequence[str]) -> CheckProblem:
         """Return a resource's problem, which a failed BMC, kernel feature or node would explain."""
-        after = of_machines((target.machine for target in targets(roster, answer.fencing, resource)), "bmc")
-        after |= of_name("kernel", resource)
-        offline_remotes = remotes - view.healthy  # a remote node's connection resource has the node's name
-        gone = offline_remotes.intersection({resource, *nodes}) | view.lost.intersection(nodes)
+        fenced_nodes = targets(roster, answer.fencing, resource)  # empty unless it is a fence device
+        after = of_machines((target.machine for target in fenced_nodes), "bmc") | of_name("kernel", resource)
+        offline_remotes = remotes - view.healthy
+        # The resource's id counts as a node name, because a remote node's connection has the node's name.
+        absent_nodes = offline_remotes.intersection({resource, *nodes}) | view.lost.intersection(nodes)
+        for name in absent_nodes:
+            after |= of_name("node", name)
         breaks = of_name("resource", resource) | _units(roster, resource, nodes)
-        return CheckProblem(text, breaks, after.union(*(of_name("node", name) for name in gone)))
+        return CheckProblem(text, breaks=breaks, after=after)
 
     operations = failed_operations(view, causes)
     problems = [problem(operation.message, operation.resource, operation.nodes) for operation in operations]
     failed_ids = [operation.resource for operation in operations]
     for resource in view.resources:
+        is_reported = resource.id in failed_ids or primitive_of(resource.id) in failed_ids
         if resource.blocked:
             text = Text("resource {resource} is blocked", resource=resource.id)
-        elif resource.failed and {resource.id, primitive_of(resource.id)}.isdisjoint(failed_ids):
+        elif resource.failed and not is_reported:
             text = Text("{resource} is in a failed state", resource=resource.id)
         else:
             continue
         problems.append(problem(text, resource.id, resource.nodes))
         failed_ids.append(resource.id)
-    # A user's resource has to be repaired first, so its hint shows the cause.
-    evidence = next((operation.cause.command for operation in operations if operation.cause), "")
-    hint = evidence or _cleanup_hint(node, view, failed_ids, remotes)
+    # A cleanup helps only after the cause is repaired, so a command that shows the cause is the better hint.
+    show_cause = next((operation.cause.command for operation in operations if operation.cause), "")
+    hint = show_cause or _cleanup_hint(node, view, failed_ids, remotes)
     good = Text("None of the {count} resources has a failed action.", count=len(view.resources))
     look = f"labctl why {failed_ids[0]}" if failed_ids else ""
     return judged("resources.failed", None, problems, good=good, hint=hint, look=look)
@@ -109,11 +118,13 @@ def _cleanup_hint(node: str, view: ClusterView, failed_ids: list[str], remotes: 
     """Return the command that clears these resources' failures.
 
     It is a Fix, which `up` may run, if only fence devices and the connections to remote nodes have failed.
+    remotes: the names of the remote nodes, which are also the ids of their connections.
     """
     devices = {resource.id for resource in view.resources if resource.fences}
     pcs_noun = "stonith" if failed_ids and failed_ids[0] in devices else "resource"
-    single_resource = failed_ids[:1] if len(set(failed_ids)) == 1 else []  # without a name, pcs cleans up all
-    argv = ("pcs", pcs_noun, "cleanup", *single_resource)
+    argv: tuple[str, ...] = ("pcs", pcs_noun, "cleanup")  # without a resource's name, pcs cleans up all
+    if len(set(failed_ids)) == 1:
+        argv += (failed_ids[0],)
     return Fix(node, argv) if (devices | remotes).issuperset(failed_ids) else in_node(node, *argv)
 
 
@@ -157,41 +168,61 @@ class LeftOverConstraint:
 
 def left_over(policy: ClusterPolicy) -> list[LeftOverConstraint]:
     """List the constraints that `pcs resource move` and `ban` have left, grouped by resource and kind."""
-    nodes: dict[tuple[str, LeftOverKind], list[str]] = {}
+    nodes_by_resource_and_kind: dict[tuple[str, LeftOverKind], list[str]] = {}
     for rule in policy.locations:
         if rule.by_command:
-            kind: LeftOverKind = "stay" if rule.score > 0 else "demotion" if rule.promoted else "ban"
-            nodes.setdefault((rule.resource, kind), []).append(rule.node)
-    return [LeftOverConstraint(resource, kind, tuple(names)) for (resource, kind), names in nodes.items()]
+            kind: LeftOverKind
+            if rule.score > 0:
+                kind = "stay"
+            elif rule.promoted:  # the ban applies only to the promoted role
+                kind = "demotion"
+            else:
+                kind = "ban"
+            nodes_by_resource_and_kind.setdefault((rule.resource, kind), []).append(rule.node)
+    return [
+        LeftOverConstraint(resource, kind, tuple(names))
+        for (resource, kind), names in nodes_by_resource_and_kind.items()
+    ]
 
 
 def moved(node: str, answer: NodeFacts) -> CheckResult:
-    """resources.moved: no constraint is left over from `pcs resource move` or `ban`."""
+    """resources.moved: no constraint is left over from `pcs resource move` or `ban`.
+
+    node, answer: the cluster's reference node and its facts.
+    """
     constraints = left_over(answer.configuration or ClusterPolicy())
-    problems = [CheckProblem(left.text, of_name("constraint", left.resource)) for left in constraints]
-    hint = in_node(node, *in_order(left.repair for left in constraints))
+    problems = [
+        CheckProblem(constraint.text, breaks=of_name("constraint", constraint.resource))
+        for constraint in constraints
+    ]
+    hint = in_node(node, *in_order(constraint.repair for constraint in constraints))
     good = Text("No constraints are left over from `pcs resource move` or `ban`.")
     return judged("resources.moved", None, problems, good=good, hint=hint)
 
 
 def boot(roster: Roster, facts: Facts, answer: NodeFacts) -> CheckResult:
-    """resources.boot: no service that the cluster manages is also enabled in systemd."""
-    agents = {resource.id: resource.agent for resource in answer.cluster.resources} if answer.cluster else {}
+    """resources.boot: no service that the cluster manages is also enabled in systemd.
+
+    answer: the facts of the cluster's reference node.
+    """
+    agent_by_resource = (
+        {resource.id: resource.agent for resource in answer.cluster.resources} if answer.cluster else {}
+    )
     started_twice = [
         (machine, unit, resource)
-        for resource, agent in agents.items()
+        for resource, agent in agent_by_resource.items()
         for machine in roster.machines
         for unit in units_of(agent)
-        if isinstance(fact := facts.get(machine), NodeFacts) and unit in fact.at_boot
+        if isinstance(machine_facts := facts.get(machine), NodeFacts) and unit in machine_facts.at_boot
     ]
     problems = [
         Text(
             "{unit} is managed by the cluster as resource {resource}, but is also enabled at boot on {node}",
             unit=unit,
             resource=resource,
-            node=node,
+            node=machine,
         )
-        for node, unit, resource in started_twice
+        for machine, unit, resource in started_twice
     ]
     units_by_machine: dict[str, list[str]] = {}
     for machine, unit, _ in started_twice:
@@ -214,7 +245,8 @@ def started_by(roster: Roster) -> frozenset[str]:
 
 def units_of(agent: str) -> Sequence[str]:
     """The systemd units that run the same service as a resource agent."""
-    kind, _, name = agent.partition(":")
-    if kind in ("systemd", "service", "lsb"):
+    standard, _, name = agent.partition(":")  # e.g. systemd:httpd or ocf:heartbeat:apache
+    if standard in ("systemd", "service", "lsb"):
         return (name.removesuffix(".service"),)
-    return UNITS_OF.get(name.rpartition(":")[2], ())
+    agent_type = name.rpartition(":")[2]
+    return UNITS_OF.get(agent_type, ())

@@ -29,38 +29,47 @@ REPAIRED_BY_UP = ("offline", "lost", "quorum")  # it brings nodes back
 
 
 def running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagnoses) -> CheckResult:
-    """resources.running: every enabled resource is running; otherwise the message gives the reason."""
-    view, config = answer.cluster or NOTHING, answer.configuration or ClusterPolicy()
+    """resources.running: every enabled resource is running; otherwise the message gives the reason.
+
+    node, answer: the cluster's reference node and its facts.
+    diagnoses: the scheduler's reasons for the resources that do not run as they should.
+    """
+    view = answer.cluster or NOTHING
+    config = answer.configuration or ClusterPolicy()
     problems: list[CheckProblem] = []
     reasons: list[PlacementReason] = []
-    names: list[str] = []
+    affected_ids: list[str] = []
     for gap in placement_gaps(view, config):
         diagnosis = _diagnosis(view, gap, diagnoses)
         problems.append(
             CheckProblem(describe_gap(view, gap, diagnosis), after=_explaining_parts(roster, gap, diagnosis))
         )
         reasons += diagnosis.reasons
-        names.append(gap.names[0])
+        affected_ids.append(gap.names[0])
     for resource in unmanaged(view):
-        reasons.append(_unmanaged_reason(resource))
-        problems.append(CheckProblem(reasons[-1].text))
-        names.append(resource.id)
-    look = f"labctl why {names[0]}" if names else ""
+        reason = _unmanaged_reason(resource)
+        reasons.append(reason)
+        problems.append(CheckProblem(reason.text))
+        affected_ids.append(resource.id)
+    look = f"labctl why {affected_ids[0]}" if affected_ids else ""
     hint = _repair(node, reasons) or look
     return judged("resources.running", None, problems, good=_passed_message(view), hint=hint, look=look)
 
 
 def _diagnosis(view: ClusterView, gap: PlacementGap, diagnoses: Diagnoses) -> PlacementDiagnosis:
-    """Return the status's own reason for a gap, or else the scheduler's. Its text is empty without either."""
+    """Return why the resources of a gap do not run as they should. The text is empty if that is unknown.
+
+    A reason that the cluster's status shows takes precedence over the scheduler's `diagnoses`.
+    """
     if reason := stuck(view, gap.resources[0]):
         return PlacementDiagnosis(reason.text, (reason,))
     return diagnoses.get(gap.key, PlacementDiagnosis(""))
 
 
 def describe_gap(view: ClusterView, gap: PlacementGap, diagnosis: PlacementDiagnosis) -> str:
-    """State a gap and its reasons as a clause."""
-    names = listed(gap.names, len(gap.names))
-    if is_held(view, gap.resources[0]):
+    """Return a clause that says which resources are stopped, lack an instance or are unpromoted, and why."""
+    names = listed(gap.names, len(gap.names))  # all of them, however many
+    if is_held(view, gap.resources[0]):  # it last ran on a lost node that has not been fenced yet
         return Text(
             "{resource} cannot start on another node: {reason}", resource=names, reason=diagnosis.text
         )
@@ -80,7 +89,10 @@ def _explaining_parts(roster: Roster, gap: PlacementGap, diagnosis: PlacementDia
     view = roster.view or NOTHING
     parts = [of_cluster(roster.name, aspect) for aspect in ("quorum", "maintenance", "unfencing")]
     for name in gap.names:
-        parts += [of_name("kernel", name), of_name("node", name)]  # a connection has the name of its node
+        parts.append(of_name("kernel", name))
+        parts.append(
+            of_name("node", name)
+        )  # the resource may be the connection to a remote node of this name
     # Bringing a node back does not help if another reason also keeps the resources off that node.
     barred_nodes: set[str] = set()
     for reason in diagnosis.reasons:
@@ -111,7 +123,7 @@ def _repair(node: str, reasons: Sequence[PlacementReason]) -> str | Fix:
     if reason is None:
         return ""
     if reason == BUSY:
-        return Fix(node, BUSY.argv)  # `up` may wait
+        return Fix(node, BUSY.argv)  # the command only waits for the cluster, so `up` may run it
     if reason.argv:
         return in_node(node, *reason.argv)
     return "labctl up" if reason.code in REPAIRED_BY_UP else ""

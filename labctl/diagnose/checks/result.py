@@ -84,9 +84,14 @@ def passed(check: str, node: str | None, message: str) -> CheckResult:
 
 
 def failed(check: str, node: str | None, found: str | CheckProblem, hint: str | Fix) -> CheckResult:
-    """found: a whole sentence."""
+    """Return the result of a failed check.
+
+    found: the problem, whose text must be a whole sentence.
+    hint: the command to suggest. If it is a Fix, `up` may also run it.
+    """
     problem = _problem(found)
-    fix, command = (hint, in_node(hint.node, *hint.argv)) if isinstance(hint, Fix) else (None, hint)
+    fix = hint if isinstance(hint, Fix) else None
+    command = in_node(hint.node, *hint.argv) if isinstance(hint, Fix) else hint
     return CheckResult(check, node, CheckStatus.FAILED, problem.text, command, fix, problems=(problem,))
 
 
@@ -99,21 +104,24 @@ def not_judged(check: str, node: str | None, cause: NotJudged) -> CheckResult:
 
 
 def after_internal_failure(results: Iterable[CheckResult], failure: LabError | None) -> list[CheckResult]:
-    """If labctl itself has failed, that comes first, and no check counts as a fault of the lab."""
+    """Adjust the results for a failure of labctl itself, if there was one.
+
+    That failure becomes the first result. Each failed check becomes a "not judged" consequence of it, so
+    that none counts as a fault of the lab.
+    """
     if failure is None:
         return list(results)
-    cause = NotJudged.of(failure)
-    root, message = not_judged(INTERNAL, None, cause), Text("not judged")
-    return [
-        root,
-        *(
-            replace(root, id=result.id, node=result.node, cluster=result.cluster, message=message, cause=root)
-            if result.failed
-            else result
-            for result in results
-            if result.id != INTERNAL
-        ),
-    ]
+    root = not_judged(INTERNAL, None, NotJudged.of(failure))
+    consequence = replace(root, message=Text("not judged"), cause=root)
+    adjusted = [root]
+    for result in results:
+        if result.id == INTERNAL:  # `root` replaces an earlier report of an internal failure
+            continue
+        if result.failed:
+            adjusted.append(replace(consequence, id=result.id, node=result.node, cluster=result.cluster))
+        else:
+            adjusted.append(result)
+    return adjusted
 
 
 def judged(
@@ -125,7 +133,12 @@ def judged(
     hint: str | Fix,
     look: str = "",
 ) -> CheckResult:
-    """Failed with all the problems in one message, passed when there are none."""
+    """Return a failed result with all problems in one message, or a passed one if there are none.
+
+    good: the message if the check passes.
+    hint: the command that fixes the problems.
+    look: a command that shows more about them.
+    """
     if not problems:
         return passed(check, node, good)
     found = tuple(map(_problem, problems))

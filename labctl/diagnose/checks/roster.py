@@ -81,10 +81,11 @@ class Roster:
         return entry.name if entry else None
 
     def machine_of(self, name: str) -> str | None:
-        """The machine of a node, whose name Pacemaker compares without case; None if it has none."""
-        return (
-            next((entry.machine for entry in self.entries if entry.name.lower() == name.lower()), "") or None
-        )
+        """Return the machine of the node with this name, or None. As in Pacemaker, case is ignored."""
+        for entry in self.entries:
+            if entry.name.lower() == name.lower():
+                return entry.machine or None
+        return None
 
 
 def rosters(lab: LabSpec, facts: Facts) -> tuple[Roster, ...]:
@@ -98,53 +99,54 @@ def memberships(facts: Facts) -> dict[str, Membership]:
 
 
 def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster, ...]:
-    """Return the lab's clusters, in the order of their first machines. known: see memberships().
+    """Return the lab's clusters, in the order of their first machines.
 
     There is at least one, unless the lab file disables the cluster. A machine is in one cluster at most.
 
     Nodelists can disagree, because a node that was removed while it was off keeps the old one. A nodelist
     with quorum counts first, then one of a running Pacemaker, then the one that most machines have.
+    known: what each machine that has answered reports about its cluster's members.
     """
     if not lab.cluster.enabled:
         return ()
-    machines = _Machines(lab, known)
+    matcher = _Machines(lab, known)
     nodelists = {
         node.name: members
         for node in lab.nodes
-        if node.name in known and (members := machines.members(node.name, known[node.name]))
+        if node.name in known and (members := matcher.members(node.name, known[node.name]))
     }
     listed_machines = {
         name: {member.machine for member in members if member.machine} for name, members in nodelists.items()
     }
 
     def rank(name: str) -> tuple[bool, bool, int]:
+        """Return the credibility of this machine's nodelist, as a sort key."""
         view = known[name].view
-        return (
-            bool(view and view.quorate),
-            bool(view),
-            list(listed_machines.values()).count(listed_machines[name]),
-        )
+        runs_pacemaker = view is not None
+        has_quorum = view is not None and view.quorate
+        agreeing_count = list(listed_machines.values()).count(listed_machines[name])
+        return has_quorum, runs_pacemaker, agreeing_count
 
-    found: list[Roster] = []
+    clusters: list[Roster] = []
     taken: set[str] = set()
     # Each nodelist, the most credible first, becomes a cluster unless it has a machine of an earlier one.
     for name in sorted(nodelists, key=rank, reverse=True):
         if taken.isdisjoint(listed_machines[name]):
             taken |= listed_machines[name]
-            found.append(_found_roster(lab, known[name].cluster_name, nodelists[name], known))
+            clusters.append(_found_roster(lab, known[name].cluster_name, nodelists[name], known))
     # Remote nodes are added afterwards, so that they take no machine that is a member somewhere.
-    for index, roster in enumerate(found):
-        remotes = machines.remotes(roster, taken)
-        found[index] = replace(roster, entries=(*roster.entries, *remotes))
-        taken.update(found[index].machines)
+    for index, roster in enumerate(clusters):
+        remotes = matcher.remotes(roster, taken)
+        clusters[index] = replace(roster, entries=(*roster.entries, *remotes))
+        taken.update(clusters[index].machines)
     # A cluster of the lab file whose machines are all unused is still expected.
-    found += [
+    clusters += [
         _described_roster(cluster, known)
         for cluster in lab.clusters
         if taken.isdisjoint(node.name for node in cluster.nodes)
     ]
-    order = [node.name for node in lab.nodes]
-    return tuple(sorted(found, key=lambda roster: order.index(roster.lab.nodes[0].name)))
+    lab_order = [node.name for node in lab.nodes]
+    return tuple(sorted(clusters, key=lambda roster: lab_order.index(roster.lab.nodes[0].name)))
 
 
 def roster_of(clusters: Iterable[Roster], machine: str) -> Roster | None:
@@ -163,12 +165,16 @@ def find_machine(lab: LabSpec, clusters: Iterable[Roster], name: str) -> NodeSpe
 def _found_roster(
     lab: LabSpec, name: str, members: tuple[ClusterMember, ...], known: Mapping[str, Membership]
 ) -> Roster:
-    """Return the roster of a cluster whose corosync.conf was found on the machines."""
-    names = {member.machine for member in members}
-    nodes = [node for node in lab.nodes if node.name in names]
+    """Return the roster of the cluster `name`, whose corosync.conf was found on the machines.
+
+    known: what each machine reports about its cluster's members.
+    """
+    member_machines = {member.machine for member in members}
+    nodes = [node for node in lab.nodes if node.name in member_machines]
     cluster_spec = lab.cluster_of(nodes[0]) if nodes[0].is_member else lab.clusters[0]
-    # The user has built the cluster from other machines than the lab file says.
     if tuple(nodes) != cluster_spec.nodes:
+        # The user has built the cluster from other machines than the lab file says. So the roster gets a
+        # copy of the cluster's description in which those machines are the members.
         as_member = {"role": "member", "cluster": cluster_spec.nodes[0].cluster}
         cluster_spec = cluster_spec.model_copy(
             update={"nodes": tuple(node.model_copy(update=as_member) for node in nodes)}
@@ -180,10 +186,11 @@ def _described_roster(cluster: LabSpec, known: Mapping[str, Membership]) -> Rost
     """Return the roster of a cluster that only the lab file describes, since no machine has its nodelist."""
     members = tuple(ClusterMember(node.member_name, node.name) for node in cluster.nodes)
     roster = _with_reference(Roster(cluster, cluster.cluster.name, members), known)
-    return replace(roster, entries=(*members, *_described_remotes(cluster, ())))
+    return replace(roster, entries=(*members, *_described_remotes(cluster, taken=())))
 
 
 def _described_remotes(cluster: LabSpec, taken: Iterable[str]) -> Iterator[ClusterMember]:
+    """Yield the remote nodes that the lab file gives this cluster, except the machines in `taken`."""
     return (
         ClusterMember(node.member_name, node.name, "remote")
         for node in cluster.remotes
@@ -206,10 +213,13 @@ class _Machines:
     """Finds machines by address and by node id."""
 
     def __init__(self, lab: LabSpec, known: Mapping[str, Membership]) -> None:
-        self._lab, self._known = lab, known
+        """Index the machines by address and by name. known: what each machine reports about itself."""
+        self._lab = lab
+        self._known = known
         self._by_address = {
             address: name for name, membership in known.items() for address in membership.addresses
         }
+        # An address from the lab file takes precedence over one that a machine reports.
         self._by_address |= {str(nic.address): node.name for node in lab.nodes for nic in node.interfaces}
         self._by_name = {
             name.lower(): node.name
@@ -225,28 +235,34 @@ class _Machines:
     def members(self, machine: str, membership: Membership) -> tuple[ClusterMember, ...]:
         """Return the nodelist of one machine's corosync.conf, with each entry matched to a machine.
 
-        It is empty if the machine itself is not in it.
+        The result is empty if that nodelist lacks the machine itself.
+        membership: what `machine` has reported.
         """
         pacemaker_name_by_id = {
             node.id: node.name for node in (membership.view.nodes if membership.view else ()) if node.name
         }
-        found = []
+        members = []
         for listed in membership.nodelist:
-            by_address = (self.at(address, membership) for address in listed.addresses or (listed.name,))
-            its_machine = self._machine_running(listed) or next(filter(None, by_address), "")
-            name = pacemaker_name_by_id.get(str(listed.id)) or self._node_name(listed, its_machine)
-            found.append(ClusterMember(name, its_machine, "member", listed.id, listed.addresses))
-        return tuple(found) if any(member.machine == machine for member in found) else ()
+            addresses = listed.addresses or (listed.name,)
+            machines_at_addresses = (self.at(address, membership) for address in addresses)
+            listed_machine = self._machine_running(listed) or next(filter(None, machines_at_addresses), "")
+            name = pacemaker_name_by_id.get(str(listed.id)) or self._node_name(listed, listed_machine)
+            members.append(ClusterMember(name, listed_machine, "member", listed.id, listed.addresses))
+        lists_itself = any(member.machine == machine for member in members)
+        return tuple(members) if lists_itself else ()
 
     def _machine_running(self, listed: NodelistEntry) -> str:
         """Return the machine whose corosync runs as this node, or "".
 
         The name and the addresses are compared, because other clusters use the same node ids.
         """
-        for name, membership in self._known.items():
-            running = membership.corosync
-            if running and running.nodelist.get(running.id) == (listed.name, listed.addresses):
-                return name
+        for machine, membership in self._known.items():
+            corosync = membership.corosync
+            if corosync is None:
+                continue
+            local_entry = corosync.nodelist.get(corosync.id)
+            if local_entry == (listed.name, listed.addresses):
+                return machine
         return ""
 
     def _node_name(self, listed: NodelistEntry, machine: str) -> str:
@@ -255,10 +271,14 @@ class _Machines:
         It is the entry's name or first address, unless that is an IP address (lib/cluster/corosync.c,
         pcmk__corosync_name), and otherwise the machine's host name.
         """
-        names = [name for name in (listed.name, *listed.addresses[:1]) if name]
-        if chosen := next((name for name in names if not _is_address(name)), ""):
-            return chosen
-        return self._lab.node(machine).hostname if machine else next(iter(names), str(listed.id))
+        candidates = [name for name in (listed.name, *listed.addresses[:1]) if name]
+        for candidate in candidates:
+            if not _is_address(candidate):
+                return candidate
+        if machine:
+            return self._lab.node(machine).hostname
+        # The entry is no machine of the lab, so its host name is unknown.
+        return candidates[0] if candidates else str(listed.id)
 
     def remotes(self, roster: Roster, taken: set[str]) -> list[ClusterMember]:
         """Return a cluster's remote and guest nodes, or those of the lab file if no CIB can be read.
@@ -267,12 +287,14 @@ class _Machines:
         """
         if roster.reference is None:
             return list(_described_remotes(roster.lab, taken))
-        membership, remotes = self._known[roster.reference], []
+        membership = self._known[roster.reference]
+        remotes = []
         for connection in membership.connections:
             machine = self.at(connection.address, membership)
             kind: Kind = "guest" if connection.guest else "remote"
-            unclaimed = "" if machine in taken else machine
-            remotes.append(ClusterMember(connection.name, unclaimed, kind, 0, (connection.address,)))
+            if machine in taken:
+                machine = ""  # the node is still listed, but without a machine
+            remotes.append(ClusterMember(connection.name, machine, kind, addresses=(connection.address,)))
         return remotes
 
 

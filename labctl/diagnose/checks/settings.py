@@ -27,9 +27,11 @@ def empty_file(path: str) -> str:
 def emptied(
     facts: Facts, node: NodeSpec, peers: Sequence[NodeSpec], answer: NodeFacts, *, labs_own: bool
 ) -> CheckResult:
-    """corosync.conf, for a node on which that file or an authkey is empty.
+    """corosync.conf: report a node's empty corosync.conf or authkey. Call it only if there is such a file.
 
-    peers: the nodes of its cluster.  labs_own: labctl has set the cluster up, so `up` repairs it.
+    peers: the nodes of its cluster, from which the files could be copied.
+    answer: the facts of `node`.
+    labs_own: labctl has set the cluster up, so `up` repairs the files.
     """
     problems = []
     for path in answer.empty_files:
@@ -42,8 +44,8 @@ def emptied(
 def _copy_from_peer(facts: Facts, node: NodeSpec, peers: Sequence[NodeSpec], paths: Sequence[str]) -> str:
     """Return the command that copies the files from an intact peer, or else one that shows them."""
     for peer in peers:
-        answer = facts.get(peer.name)
-        if isinstance(answer, NodeFacts) and answer.conf and not answer.empty_files:
+        peer_facts = facts.get(peer.name)
+        if isinstance(peer_facts, NodeFacts) and peer_facts.conf and not peer_facts.empty_files:
             commands = [f"labctl cp {peer.name}:{path} {node.name}:{path}" for path in paths]
             if PACEMAKER_KEY in paths:  # the copy belongs to root, but Pacemaker's daemons must read it
                 commands.append(in_node(node.name, "chown", "hacluster:haclient", PACEMAKER_KEY))
@@ -56,40 +58,55 @@ def corosync_conf(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
 
     corosync reads the file at its next start, so a difference may cause trouble much later.
     """
-    known = {spec.name: _settings(fact.conf) for spec in lab.nodes
-             if isinstance(fact := facts.get(spec.name), NodeFacts) and fact.conf}  # fmt: skip
-    mine, problems, like = known.get(node.name, ()), [], [node.name]
-    if mine and mine != (usual := Counter(known.values()).most_common(1)[0][0]):
-        like = [name for name, settings in known.items() if settings == usual]
-        lines = [line for line in (*mine, *usual) if (line in mine) != (line in usual)]
-        values = {"nodes": ", ".join(like), "lines": ", ".join(dict.fromkeys(lines))}
-        problems.append(
-            Text("corosync.conf differs from the copy on {nodes} in these lines: {lines}", **values)
-        )
-    hint = in_node(like[0], "pcs", "cluster", "sync", "corosync")
+    settings_by_node = {
+        peer.name: _settings(peer_facts.conf)
+        for peer in lab.nodes
+        if isinstance(peer_facts := facts.get(peer.name), NodeFacts) and peer_facts.conf
+    }
+    node_settings = settings_by_node.get(node.name, ())
+    problems = []
+    sync_source = node.name
+    if node_settings:
+        majority_settings, _count = Counter(settings_by_node.values()).most_common(1)[0]
+        if node_settings != majority_settings:
+            majority = [name for name, settings in settings_by_node.items() if settings == majority_settings]
+            sync_source = majority[0]
+            extra_lines = [line for line in node_settings if line not in majority_settings]
+            missing_lines = [line for line in majority_settings if line not in node_settings]
+            differing_lines = dict.fromkeys([*extra_lines, *missing_lines])
+            values = {"nodes": ", ".join(majority), "lines": ", ".join(differing_lines)}
+            problems.append(
+                Text("corosync.conf differs from the copy on {nodes} in these lines: {lines}", **values)
+            )
+    hint = in_node(sync_source, "pcs", "cluster", "sync", "corosync")
     good = Text("corosync.conf is the same on all nodes that have one.")
     return judged("corosync.conf", node.name, problems, good=good, hint=hint)
 
 
 @lru_cache(maxsize=8)
 def _settings(conf: str) -> tuple[str, ...]:
-    """Its lines without comments and white space."""
+    """Return the lines of a corosync.conf without comments, and with white space normalised."""
     return tuple(" ".join(line.split()) for line in significant_lines(conf))
 
 
 def properties(roster: Roster, facts: Facts) -> CheckResult:
     """cluster.properties: all names and values are valid, so Pacemaker does not fall back to a default.
 
-    An unreadable value of the lab file is named by `up`, and is no fault of the cluster.
+    An unparsable value that comes from the lab file is not reported here, because `up` warns about it.
     """
-    check, asked = "cluster.properties", roster.reference or ""
-    if not isinstance(answer := facts.get(asked), NodeFacts) or answer.configuration is None:
+    check = "cluster.properties"
+    reference = roster.reference or ""
+    reference_facts = facts.get(reference)
+    if not isinstance(reference_facts, NodeFacts) or reference_facts.configuration is None:
         return skipped(check, None, NO_CLUSTER)
-    have, file = answer.configuration.properties, roster.lab.cluster.properties
-    wrong = [(str(path[-1]), problem) for path, _, problem in wrong_properties(have)]
-    wrong += unparsable_values({name: value for name, value in have.items() if file.get(name) != value})
+    in_cluster = reference_facts.configuration.properties
+    in_lab_file = roster.lab.cluster.properties
+    # Each item is a property's name, which is the last key of the reported path, and what is wrong with it.
+    wrong = [(str(path[-1]), problem) for path, _, problem in wrong_properties(in_cluster)]
+    not_from_lab_file = {name: value for name, value in in_cluster.items() if in_lab_file.get(name) != value}
+    wrong += unparsable_values(not_from_lab_file)
     problems = [Text("{name}: {problem}", name=name, problem=problem) for name, problem in wrong]
-    hint = in_node(asked, "pcs", "property", "unset", *(name for name, _ in wrong))
+    hint = in_node(reference, "pcs", "property", "unset", *(name for name, _ in wrong))
     return judged(
         check, None, problems, good=Text("All cluster properties have valid names and values."), hint=hint
     )

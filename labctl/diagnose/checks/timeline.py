@@ -48,15 +48,15 @@ def sentence(event: LogEvent) -> str:
 
 def why_fenced(reason: str) -> str:
     """Pacemaker's reason for a fencing, in plain words."""
-    if found := re.fullmatch(r"(.+) failed there", reason):
-        return Text("{resource} failed on the node", resource=found[1])
-    if found := re.fullmatch(r"(.+) is thought to be active there", reason):
-        return Text("{resource} may still be active on the node", resource=found[1])
+    if match := re.fullmatch(r"(.+) failed there", reason):
+        return Text("{resource} failed on the node", resource=match[1])
+    if match := re.fullmatch(r"(.+) is thought to be active there", reason):
+        return Text("{resource} may still be active on the node", resource=match[1])
     return REASONS.get(reason, reason)
 
 
 def concerning(events: Sequence[LogEvent], name: str, also: Sequence[str] = ()) -> list[LogEvent]:
-    """The events that concern a resource or node. also: further names of it."""
+    """Return the events that concern a resource or node. also: other names of that resource or node."""
     wanted = {name, *also}
     return [
         event
@@ -74,13 +74,16 @@ def last_fencing(events: Sequence[LogEvent], host: str) -> tuple[LogEvent, str] 
     if not fenced:
         return None
     last = fenced[-1]
-    decided = [
+    decisions = [
         event for event in events if (event.kind, event.about) == ("to-fence", host) and event.at <= last.at
     ]
-    # A node passes the request to fence itself on to the fencer of another one, which is then the client.
-    is_passed_on = last.reason == "pacemaker-fenced" and decided and last.at - decided[-1].at < 300
-    if last.reason and not is_passed_on:
-        return last, Text("fencing was requested by {client}", client=last.reason)
-    if decided:
-        return last, why_fenced(decided[-1].reason)
+    client = last.reason  # a "fenced" event has the requesting client as its reason
+    # A node that must fence itself passes the request on to another node's fencer, which then is the client.
+    # The real reason is the scheduler's decision, if there was one in the five minutes before.
+    is_recently_decided = bool(decisions) and last.at - decisions[-1].at < 300
+    is_passed_on = client == "pacemaker-fenced" and is_recently_decided
+    if client and not is_passed_on:
+        return last, Text("fencing was requested by {client}", client=client)
+    if decisions:
+        return last, why_fenced(decisions[-1].reason)
     return last, Text("the cluster scheduled the fencing automatically")

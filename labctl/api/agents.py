@@ -42,9 +42,13 @@ def check_agent(
     """Test an OCF resource agent, which includes powering off a node. `.ok` is the verdict.
 
     file: a file on the host, or the name of an agent on the nodes, e.g. ocf:heartbeat:Dummy.
+    parameters, meta: the parameters and the meta attributes of the test resource.
+    junit: also write the results to this JUnit file.
+    lock_timeout: the seconds to wait if another command is changing the lab.
     Raises UsageError, Busy or ActionFailed if the test cannot start.
     """
-    path, request = Path(file), AgentTestRequest.checked(parameters or {}, meta or {}, mode)
+    path = Path(file)
+    request = AgentTestRequest.checked(parameters or {}, meta or {}, mode)
     output_file.require_paths(junit, inputs=[path])
     lab.require_cluster()
     lab.require_running()

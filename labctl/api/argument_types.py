@@ -27,9 +27,13 @@ def require_type(name: str, value: object, annotation: str) -> None:
 
     An annotation with a type that is not in ACCEPTED accepts any value.
     """
-    words = annotation.split(" | ")
-    if ACCEPTED.keys() >= set(words) and not any(isinstance(value, ACCEPTED[word]) for word in words):
-        raise TypeError(f"{name} must be {' or '.join(words)}, not {type(value).__name__}: {value!r:.80}")
+    type_names = annotation.split(" | ")
+    if any(type_name not in ACCEPTED for type_name in type_names):
+        return
+    if not any(isinstance(value, ACCEPTED[type_name]) for type_name in type_names):
+        raise TypeError(
+            f"{name} must be {' or '.join(type_names)}, not {type(value).__name__}: {value!r:.80}"
+        )
 
 
 def checked(function: Function) -> Function:
@@ -38,11 +42,13 @@ def checked(function: Function) -> Function:
 
     @functools.wraps(function)
     def call(*args: Any, **kwargs: Any) -> object:
+        """Raise TypeError for an argument that does not fit its annotation, or else call the function."""
         __tracebackhide__ = True  # pytest then shows the caller's line
         for name, value in signature.bind(*args, **kwargs).arguments.items():
             parameter = signature.parameters[name]
-            is_default = value is None and not parameter.default  # None may stand for an empty default
-            if parameter.kind is parameter.VAR_KEYWORD or is_default:
+            # A caller may pass None in place of a default such as "" or 0.
+            stands_for_default = value is None and not parameter.default
+            if parameter.kind is parameter.VAR_KEYWORD or stands_for_default:
                 continue
             # The annotation of *args describes each of its values.
             arguments = value if parameter.kind is parameter.VAR_POSITIONAL else [value]

@@ -67,12 +67,15 @@ def audit_saved(
 ) -> Audit:
     """Predict what each failure would do to the cluster in a file. `.ok` is the verdict.
 
+    corosync_conf: the cluster's corosync.conf, in place of any that `file` contains.
+    family: the distribution whose Pacemaker makes the predictions.
     After Ctrl-C it returns the results so far, with `.interrupted`. Raises BadFile, UsageError, HostLacks.
     """
     check_options(options, file, corosync_conf)
     source = _read(context, file, corosync_conf)
     sandbox = pacemaker_sandbox(context, family, source.cib.get("crm_feature_set", ""))
-    # Another version of Pacemaker in the twin could decide differently.
+    # The audit suggests a twin, a lab that reproduces its findings. That lab should run the same Pacemaker
+    # as the sandbox, because another version could decide differently.
     twin_family = family if sandbox.family == HOST else sandbox.family
     source = _with_twin(source, corosync_conf, options.get("agents", ()), twin_family)
     return _audit(context, source, sandbox, family, options)
@@ -80,14 +83,19 @@ def audit_saved(
 
 @operation
 def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[AuditOptions]) -> Audit:
-    """As audit_saved(), for the CIB and corosync.conf of a lab. cluster: needed if it has several."""
+    """Predict what each failure would do to a lab's cluster, from its CIB and corosync.conf.
+
+    The options and the result are those of audit_saved().
+    cluster: the cluster's name, which is needed if the lab has several.
+    """
     check_options(options)
     refuse_during_exam(lab)
-    known = lab.require_cluster()
+    resolved = lab.require_cluster()
     lab.require_running()
     source = _read_lab(lab, cluster)
-    sandbox = lab_sandbox(lab.context, known.lab.family, "" if known.lab.is_plain else known.image)
-    return _audit(lab.context, source, sandbox, known.lab.family, options)
+    image_id = "" if resolved.lab.is_plain else resolved.image  # "" selects the family's current node image
+    sandbox = lab_sandbox(lab.context, resolved.lab.family, image_id)
+    return _audit(lab.context, source, sandbox, resolved.lab.family, options)
 
 
 def _read_lab(lab: LabHandle, cluster: str | None) -> AuditInput:
@@ -99,24 +107,26 @@ def _read_lab(lab: LabHandle, cluster: str | None) -> AuditInput:
     from labctl.pacemaker.corosync_conf import COROSYNC_CONF
     from labctl.pacemaker.scheduler.simulation import live_cib
 
-    known = lab.resolved()
+    resolved = lab.resolved()
     with lab.engine() as engine:
-        facts = examine_resources(engine, known, since=0).facts
-        running = {
-            roster.name: roster for roster in rosters(known.lab, facts) if roster.view and roster.reference
+        facts = examine_resources(engine, resolved, since=0).facts
+        running_clusters = {
+            roster.name: roster for roster in rosters(resolved.lab, facts) if roster.view and roster.reference
         }
-        roster = _chosen_cluster(lab, running, cluster)
-        machine = roster.reference or ""
-        node, node_facts = engine.node(machine), facts.get(machine)
+        roster = _chosen_cluster(lab, running_clusters, cluster)
+        reference = roster.reference or ""
+        node = engine.node(reference)
+        node_facts = facts.get(reference)
         cib = xml_or_none(node_facts.whole_cib) if isinstance(node_facts, NodeFacts) else None
-        if cib is None:
+        if cib is None:  # the probe did not return it
             cib = live_cib(node)
         conf = node.get(COROSYNC_CONF).decode(errors="replace")
-    machines = {entry.name: entry.machine for entry in roster.entries if entry.machine}
-    quorum_servers = [other.name for other in known.lab.others if other.role == "qnetd"]
+    # The commands that reproduce a finding need the lab's machine for each of the cluster's names.
+    machine_by_name = {entry.name: entry.machine for entry in roster.entries if entry.machine}
+    quorum_servers = [other.name for other in resolved.lab.others if other.role == "qnetd"]
     if len(quorum_servers) == 1:
-        machines[QUORUM_DEVICE] = quorum_servers[0]
-    return AuditInput(lab.name, cib, conf, FaultLab(lab.name, machines), machine=machine)
+        machine_by_name[QUORUM_DEVICE] = quorum_servers[0]
+    return AuditInput(lab.name, cib, conf, FaultLab(lab.name, machine_by_name), machine=reference)
 
 
 def _chosen_cluster(lab: LabHandle, running: Mapping[str, Roster], name: str | None) -> Roster:
@@ -128,7 +138,7 @@ def _chosen_cluster(lab: LabHandle, running: Mapping[str, Roster], name: str | N
             code="audit.no_cluster",
         )
     if name is None:
-        name = min(running)
+        name = min(running)  # the only cluster, or else an example for the error's fix
         if len(running) > 1:
             raise UsageError(
                 Text("Lab {lab} has several clusters: {names}.", lab=lab.name, names=", ".join(running)),
@@ -160,26 +170,33 @@ def _read(context: Context, file: File, corosync_conf: File | None, default_conf
 def _with_twin(
     source: AuditInput, corosync_conf: File | None, agents: Collection[File], family: str
 ) -> AuditInput:
-    """Add to a saved cluster the twin that reproduces its failures, if it can have one."""
+    """Add the commands that create a twin, a lab in which the saved cluster's failures can be reproduced.
+
+    If the cluster cannot have a twin, it is returned without them.
+    corosync_conf, agents, family: the arguments for `labctl import`, which creates the twin.
+    """
     if source.assumed.nodes or source.assumed.adds_fencing:
-        return source  # a twin of the file would lack them
-    report, configuration = TwinReport(), CibConfiguration(copy.deepcopy(source.cib))
+        return source  # a twin of the file would lack the nodes or the fencing that the audit has assumed
+    report = TwinReport()  # the functions below need one, but it is not shown
+    configuration = CibConfiguration(copy.deepcopy(source.cib))
     conf = source.corosync_conf
     settings = corosync.read(conf, report) if conf else corosync.CorosyncSettings()
     try:
         nodes.refuse_unsupported(configuration)
         machines = nodes.machines(configuration, settings, report)
-    except BadFile:
+    except BadFile:  # `labctl import` would refuse this cluster
         return source
     if any(_is_stream(str(file)) for file in (source.name, corosync_conf, *agents) if file):
         note = Text("Save the input in a file to get the commands that reproduce a finding.")
         return replace(source, notes=[*source.notes, note])
-    setup = (
+    setup_commands = (
         _import_command(source.name, corosync_conf, agents, family),
         f"labctl up --lab {TWIN} --file {TWIN}/compose.yaml",
     )
-    names = {QUORUM_DEVICE if node.role == "qnetd" else node.name: node.service for node in machines}
-    return replace(source, fault_lab=FaultLab(TWIN, names, setup))
+    machine_by_name = {
+        QUORUM_DEVICE if node.role == "qnetd" else node.name: node.service for node in machines
+    }
+    return replace(source, fault_lab=FaultLab(TWIN, machine_by_name, setup_commands))
 
 
 def _import_command(file: str, corosync_conf: File | None, agents: Collection[File], family: str) -> str:
@@ -202,14 +219,20 @@ def _is_stream(name: str) -> bool:
 def _audit(
     context: Context, source: AuditInput, sandbox: Sandbox, family: str, options: AuditOptions
 ) -> Audit:
-    """Examine the scenarios of a cluster, prove the fixes, and write the requested files."""
+    """Examine the failure scenarios of a cluster, prove the fixes, and write the requested files.
+
+    family: the one that the user has asked for, which may differ from the sandbox's.
+    """
     catalog = AgentCatalog(options.get("agents", ()))
     waivers = read_waivers(Path(path)) if (path := options.get("waivers")) else ()
-    sources = _with_old_cluster(context, source, options)
+    sources = _with_old_cluster(context, source, options)  # the audited cluster is the last one
     scheduler = BatchScheduler(sandbox)
 
     def prepare(cluster: AuditInput, cib: ET.Element) -> Baseline:
-        """Bring a cluster to rest with this CIB, which is its own or a changed copy."""
+        """Simulate a cluster until it is stable, and return that state, from which the failures start.
+
+        cib: the cluster's CIB, or a copy of it with a fix applied.
+        """
         saved = saved_cluster(cluster.assumed.applied(cib), cluster.name, sandbox, family, cluster.notes)
         baseline = Baseline(
             saved,
@@ -229,12 +252,13 @@ def _audit(
             runs.append(AuditRun(prepare(cluster, cluster.cib), scheduler))
         plans = [planned_scenarios(run, options, is_old=run is not runs[-1]) for run in runs]
         began = time.monotonic()
-        interrupted = _is_interrupted(partial(_examine, context, runs, plans))
-        seconds_per_scenario = (time.monotonic() - began) / max(1, sum(map(len, plans)))
+        interrupted = _run_until_ctrl_c(partial(_examine, context, runs, plans))
+        scenario_count = sum(len(plan) for plan in plans)
+        seconds_per_scenario = (time.monotonic() - began) / max(1, scenario_count)
         summary = AuditSummary(sources, runs, plans, waivers, version)
         prover = FixProver(runs[-1], source.cib, partial(prepare, sources[-1]))
         if options.get("proofs", True) and not interrupted:
-            interrupted = _is_interrupted(
+            interrupted = _run_until_ctrl_c(
                 partial(_prove, context, summary, prover, options, seconds_per_scenario)
             )
     return _write(context, summary.result(prover.proofs, interrupted=interrupted), prover, options)
@@ -242,19 +266,21 @@ def _audit(
 
 def _with_old_cluster(context: Context, source: AuditInput, options: AuditOptions) -> list[AuditInput]:
     """Return the clusters to examine: that of --against if it is given, then the audited one."""
-    against, against_conf = options.get("against"), options.get("against_corosync_conf")
+    against = options.get("against")
+    against_conf = options.get("against_corosync_conf")
     if not against:
         return [source]
     old = _read(context, against, against_conf, default_conf=source.corosync_conf)
-    # The output of --fixed-cib lacks the corosync.conf that its input may have had.
+    # The audited file may be the output of --fixed-cib for the old cluster. Such a file has no corosync.conf,
+    # so it borrows the old cluster's.
     has_same_nodes = CibConfiguration(old.cib).nodes().keys() == CibConfiguration(source.cib).nodes().keys()
     if has_same_nodes and not source.corosync_conf and not against_conf:
         source = replace(source, corosync_conf=old.corosync_conf)
     return [old, source]
 
 
-def _is_interrupted(step: Callable[[], None]) -> bool:
-    """Run a step whose partial results remain after Ctrl-C. Return whether the user has pressed that."""
+def _run_until_ctrl_c(step: Callable[[], None]) -> bool:
+    """Run a step, and return whether Ctrl-C has interrupted it. The step's partial results remain."""
     try:
         step()
     except KeyboardInterrupt:
@@ -276,7 +302,10 @@ def _prove(
     options: AuditOptions,
     seconds_per_scenario: float,
 ) -> None:
-    """Prove the fixes of the open findings. If that will take long, hand over the findings first."""
+    """Test the suggested fixes of the open findings by simulation.
+
+    If that will take long, the findings are first passed to the callback `on_findings`, without proofs.
+    """
     fixable = [finding for finding in summary.findings if finding.is_open and finding.changes]
     if "on_findings" in options:
         expected_seconds = seconds_per_scenario * prover.scenario_count(fixable)
@@ -287,12 +316,12 @@ def _prove(
 
 def _write(context: Context, result: Audit, prover: FixProver, options: AuditOptions) -> Audit:
     """Write the files of --fixed-cib, --junit and --html. Return the result with the fixed CIB's name."""
-    if (path := options.get("fixed_cib")) and not result.interrupted:
+    if (fixed_cib_path := options.get("fixed_cib")) and not result.interrupted:
         cib = prover.fixed(prover.proven)
         ET.indent(cib)
         text = ET.tostring(cib, encoding="unicode") + "\n"
-        output_file.write(path, text, private=True)
-        result = result.model_copy(update={"fixed_cib": str(path)})
+        output_file.write(fixed_cib_path, text, private=True)
+        result = result.model_copy(update={"fixed_cib": str(fixed_cib_path)})
     if junit := options.get("junit"):
         audit_junit.write_junit(result, Path(junit))
     if html := options.get("html"):

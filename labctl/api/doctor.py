@@ -78,7 +78,7 @@ def check_host(
         findings = _findings()
         if fix:
             doctor.fix(findings, context.say)
-            findings = _findings()
+            findings = _findings()  # as they are after the repair
         if accept and not any(finding.blocks for finding in findings):
             findings += _acceptance(context, family, storage, mode)
         findings += _tolerated_units()
@@ -96,7 +96,9 @@ def _findings() -> list[HostFinding]:
 
     The trials that start something need root, and are left out if a basic requirement is missing.
     """
+    # These keep labs from using LIO, the kernel's iSCSI target.
     lio_obstacles = lio_host.lacks(lio_host.inspect("", labs_root(), ""))
+    # The findings about virtual machines assume the nodes of the default lab, and its iSCSI target.
     guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in load_lab("doctor").nodes]
     vm_findings = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
     findings = doctor.examine(state_root())
@@ -114,7 +116,7 @@ def _families_finding() -> HostFinding:
         unproven=", ".join(name for name in families() if not load_family(name).proven),
         auto=Joined(", ", map(_with_end_of_life, auto_order.candidates(AUTO, ImageStore(image_store())))),
     )
-    return HostFinding.of("families", True, message, required=False)
+    return HostFinding.of("families", ok=True, message=message, required=False)
 
 
 def _with_end_of_life(name: str) -> str:
@@ -143,10 +145,11 @@ def _acceptance(
             family=chosen.family,
             driver=chosen.driver,
         )
-        result = HostFinding.of("acceptance", True, message)
+        result = HostFinding.of("acceptance", ok=True, message=message)
     except (ActionFailed, HostLacks) as error:
-        result = HostFinding.of("acceptance", False, error.message, error.fix)
-    return [*(HostFinding.of("fallback", None, note, required=False) for note in progress.notes), result]
+        result = HostFinding.of("acceptance", ok=False, message=error.message, mend=error.fix)
+    warnings = [HostFinding.of("fallback", ok=None, message=note, required=False) for note in progress.notes]
+    return [*warnings, result]
 
 
 def _tolerated_units() -> list[HostFinding]:
@@ -155,7 +158,7 @@ def _tolerated_units() -> list[HostFinding]:
     from labctl.trials.acceptance import units
 
     return [
-        HostFinding.of("failed-units", None, units.warning(verdict), required=False)
+        HostFinding.of("failed-units", ok=None, message=units.warning(verdict), required=False)
         for verdict in verdicts.latest_passed()
         if verdict.tolerated_units
     ]

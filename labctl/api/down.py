@@ -33,22 +33,28 @@ def down(lab: LabHandle, *, keep: bool = False, lock_timeout: float = 0) -> Down
 
 @operation
 def down_all(context: Context, *, keep: bool = False, lock_timeout: float = 0) -> DownResult:
-    """Remove every lab. A failure does not stop the others: the last is raised, earlier ones are warnings."""
+    """Remove every lab, or with `keep` only power each off.
+
+    A failure does not stop the others: the last error is raised, and earlier ones are warnings.
+    """
     return _down(context, teardown.labs(), keep=keep, lock_timeout=lock_timeout)
 
 
 def _down(context: Context, names: Sequence[str], *, keep: bool, lock_timeout: float) -> DownResult:
     """Remove or power off each lab. An error is raised only after all have been tried."""
     began = time.monotonic()
-    end = _power_off if keep else _remove
-    done: list[str] = []
+    done: list[str] = []  # without the labs that were off already, or did not exist
     errors: list[LabError] = []
     for name in names:
         context.stage(name)
         try:
-            with nullcontext() if keep else _keeping_progress(name, alone=len(names) == 1):
-                if end(name, context, lock_timeout):
+            if keep:
+                if _power_off(name, context, lock_timeout):
                     done.append(name)
+            else:
+                with _keeping_progress(name, is_only_lab=len(names) == 1):
+                    if _remove(name, context, lock_timeout):
+                        done.append(name)
         except LabError as error:
             errors.append(error)
     for earlier in errors[:-1]:
@@ -62,11 +68,15 @@ def _down(context: Context, names: Sequence[str], *, keep: bool, lock_timeout: f
 
 
 def _remove(name: str, context: Context, lock_timeout: float) -> bool:
+    """Remove a lab, and return whether it existed."""
     return teardown.take_down(name, say=context.say, lock_timeout=lock_timeout)
 
 
 def _power_off(name: str, context: Context, lock_timeout: float) -> bool:
-    """Power a lab off, after recording how far its open exercise is solved. Returns whether it ran."""
+    """Power a lab off, and return whether it was running.
+
+    If it has an open exercise, the tasks that are solved so far are recorded first.
+    """
     from labctl.lab.power_off import power_off  # slow to import
 
     if lab_paths(name).course.exists() and (lab := LabHandle(name, context)).running:
@@ -76,14 +86,15 @@ def _power_off(name: str, context: Context, lock_timeout: float) -> bool:
     return power_off(name, say=context.say, warn=context.warn, lock_timeout=lock_timeout)
 
 
-def _keeping_progress(name: str, *, alone: bool) -> AbstractContextManager[None]:
-    """Return a context for removing a lab, which first saves course progress that is stored in that lab.
+def _keeping_progress(name: str, *, is_only_lab: bool) -> AbstractContextManager[None]:
+    """Return a context manager around a lab's removal, which saves the course progress stored in that lab.
 
-    alone: only this lab is removed, so a student whom the caller names is meant for it.
+    is_only_lab: no other lab is removed. Only then is the progress credited to the student whom the caller
+    has named, instead of to the lab's creator.
     """
     paths = lab_paths(name)
     if not paths.course.exists():
         return nullcontext()
     from labctl.course import migration
 
-    return migration.before_removal(paths, use_named=alone)
+    return migration.before_removal(paths, use_named=is_only_lab)

@@ -65,7 +65,9 @@ class FaultInfo(Result):
 
     @classmethod
     def of(cls, active: ActiveFault) -> Self:
-        fault, left = active.fault, active.left
+        """Convert the record of an active fault to its public form, in which an unset option is None."""
+        fault = active.fault
+        seconds_left = active.left
         return cls(
             id=active.id,
             kind=fault.kind,
@@ -77,10 +79,10 @@ class FaultInfo(Result):
             disk=fault.disk or None,
             amount=fault.amount or None,
             since=timestamp(active.since),
-            seconds_left=None if left is None else round(left, 1),
+            seconds_left=None if seconds_left is None else round(seconds_left, 1),
             trouble=active.trouble or None,
             arguments=fault.words,
-            lasts=fault.kind not in KINDS or KINDS[fault.kind].lasts,
+            lasts=fault.kind not in KINDS or KINDS[fault.kind].lasts,  # an unknown kind is assumed to last
         )
 
 
@@ -186,18 +188,23 @@ def during(
     try:
         yield fault
     finally:
+        # A new Cancellation lets the healing run even if the caller's was cancelled.
         _heal_if_active(lab.with_context(cancel=Cancellation()), fault.id)
 
 
 @operation
 def _heal_if_active(lab: LabHandle, fault_id: str) -> None:
-    """The fault may have expired, or have ended with a reboot of its node or with the lab."""
+    """Heal a fault, unless it has expired, or has ended with a reboot of its node or with the lab."""
     if lab.running:
         with lab.engine() as engine:
             client.ensure_healed(lab.paths, [fault_id], timeout_factor=engine.timeout_factor)
 
 
 def _specification(kind: str, nodes: Sequence[str | Named], options: FaultOptions) -> Fault:
+    """Check the types of the arguments of inject(), and convert them to a Fault.
+
+    Raises TypeError, and UsageError for an invalid duration.
+    """
     if unexpected := sorted(options.keys() - FaultOptions.__annotations__.keys()):
         raise TypeError(f"unexpected keyword argument {unexpected[0]!r}")
     for name in ("between", "daemon", "disk", "amount"):
@@ -220,6 +227,7 @@ def _specification(kind: str, nodes: Sequence[str | Named], options: FaultOption
 
 
 def _seconds(duration: float | str | None) -> float | None:
+    """Convert a duration such as 30 or "5m" to seconds. None, for no limit, stays None. Raises UsageError."""
     if isinstance(duration, str):
         return amount.seconds(duration)
     if duration is not None and not 0 < duration < math.inf:
@@ -236,7 +244,7 @@ def _require_no_drill(lab: LabHandle) -> None:
         return
     try:
         with lock.held(lab.name, "labctl fault"):
-            pass  # the record is that of a killed drill
+            pass  # a running drill would hold the lock, so the drill's file is only a leftover
     except Busy as busy:
         raise Busy(
             busy.message,
@@ -246,8 +254,8 @@ def _require_no_drill(lab: LabHandle) -> None:
 
 
 def _unsupported(lab: LabHandle) -> dict[str, Unsupported]:
-    """Return the kinds that the lab's first running node does not support."""
-    found = {}
+    """Return the kinds of fault that the lab's first running node does not support, each with the reason."""
+    obstacle_by_kind = {}
     with lab.engine() as engine:
         connection = LabConnection(lab.paths, lab.description(), engine)
         running = {name for name, machine in engine.observe().items() if machine.state is State.ON}
@@ -255,5 +263,5 @@ def _unsupported(lab: LabHandle) -> dict[str, Unsupported]:
         for kind in ALL:
             with suppress(LabError):  # the node does not respond
                 if obstacle := kind.unsupported(connection, nodes[:1]):
-                    found[kind.name] = obstacle
-    return found
+                    obstacle_by_kind[kind.name] = obstacle
+    return obstacle_by_kind

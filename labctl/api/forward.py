@@ -21,6 +21,7 @@ class Forward:
     """Forwards 127.0.0.1:`host_port` to `address`:`port` until it is closed or the lab stops."""
 
     def __init__(self, lab: LabHandle, listener: socket.socket, address: str, port: int) -> None:
+        """Start a thread that forwards each connection to `listener` to this address and port in the lab."""
         self.context = lab.context
         self.host_port: int = listener.getsockname()[1]
         self.address = address
@@ -39,9 +40,10 @@ class Forward:
         self._serving.result()
 
     def close(self) -> None:
+        """Stop forwarding, and wait for the thread to end. A second call does nothing."""
         stop, self._stop = self._stop, None
         if stop is not None:
-            os.eventfd_write(stop, 1)
+            os.eventfd_write(stop, 1)  # tells the forwarding thread to return
             self._thread.shutdown()
             os.close(stop)
 
@@ -64,7 +66,8 @@ def forward(lab: LabHandle, address: str, port: int, host_port: int | None = Non
     try:
         address = str(IPv4Address(address))
     except ValueError:
-        # It is the name of a node.
+        # It is the name of a node, which stands for the node's address on the first cluster link.
         description = lab.description()
         address = str(description.node(address).address(description.cluster.links[0]))
-    return Forward(lab, listen(host_port or 0, host_port or 0), address, port)
+    listen_port = host_port or 0  # with 0, the kernel chooses a free port
+    return Forward(lab, listen(first=listen_port, last=listen_port), address, port)

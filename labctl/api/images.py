@@ -125,7 +125,8 @@ def build(
 @operation
 def save(context: Context, file: Path | str, family: str = AUTO, *, mode: Mode | None = None) -> ImageSaved:
     """Write a node image to a compressed archive. mode: with "vm", include the layer for virtual machines."""
-    began, path = time.monotonic(), Path(file)
+    began = time.monotonic()
+    path = Path(file)
     with _store() as store:
         image, size = archive.save(_preferred(family), path, store, context.say, with_kernel=mode == "vm")
     return ImageSaved.of(image, time.monotonic() - began, file=str(path.absolute()), file_size=size)
@@ -134,7 +135,8 @@ def save(context: Context, file: Path | str, family: str = AUTO, *, mode: Mode |
 @operation
 def load(context: Context, file: Path | str) -> ImageLoaded:
     """Load a node image from an archive."""
-    began, path = time.monotonic(), Path(file)
+    began = time.monotonic()
+    path = Path(file)
     with _store() as store:
         image = archive.load(path, store, context.say)
     return ImageLoaded.of(image, time.monotonic() - began, file=str(path.absolute()))
@@ -181,18 +183,20 @@ def prune(context: Context, *, everything: bool = False, dry_run: bool = False) 
 
 
 def _preferred(family: str) -> str:
-    from labctl.trials.acceptance.selection import (
-        preferred_family,  # imports most of labctl.lab, which is slow
-    )
+    """Return the family. `auto` becomes the family that `up` would try first, if its image is stored."""
+    from labctl.trials.acceptance.selection import preferred_family  # slow to import
 
     return preferred_family(family)
 
 
 @contextmanager
 def _store(*, dry_run: bool = False) -> Iterator[ImageStore]:
-    """Yield the image store once podman is installed, and turn a full disk in the block into HostLacks."""
+    """Yield the image store once podman is installed, and turn a full disk in the block into HostLacks.
+
+    dry_run: do not install anything.
+    """
     if not dry_run:
-        packages.install_missing(["up"])
+        packages.install_missing(["up"])  # the packages that `labctl up` needs, which include podman
     require_podman()
     try:
         yield ImageStore(image_store())

@@ -36,9 +36,11 @@ class _LazyMethod:
         self._load = load
 
     def __set_name__(self, owner: type, name: str) -> None:
-        self._owner, self._name = owner, name
+        self._owner = owner
+        self._name = name
 
     def __get__(self, instance: object, owner: type | None = None) -> Any:
+        """Load the function, put it in this descriptor's place in the class, and return it as a method."""
         from labctl.api.argument_types import checked
 
         function = checked(self._load())
@@ -164,9 +166,10 @@ class Lab(LabHandle):
 
     def _unless_interrupted(self, result: Partial) -> Partial:
         """Return the result, or raise Cancelled or KeyboardInterrupt if the operation was interrupted."""
-        if result.interrupted:  # the operation has cleaned up; Ctrl-C must still stop the caller
+        # An interrupted operation cleans up and returns normally, but its caller must stop, too.
+        if result.interrupted:
             with self.context.active():
-                self.context.cancel.check()
+                self.context.cancel.check()  # raises Cancelled if a cancellation was the cause
             raise KeyboardInterrupt
         return result
 

@@ -50,13 +50,14 @@ def logs(lab: LabHandle, node: str | None = None, *, unit: str | None = None, li
     description = lab.description()
     if lines < 1:
         raise UsageError(Text("The number of lines must be at least 1."), code="logs.invalid_lines")
-    target = node is not None and is_target(description, node)
-    has_journal = not target or description.has_vms  # the target's container runs no systemd
+    wants_target = node is not None and is_target(description, node)
+    # In a lab without virtual machines, the target is a container that runs no systemd.
+    has_journal = not wants_target or description.has_vms
     if unit and not has_journal:
         raise _not_for_target(lab, "--unit")
     sections = []
     if node:
-        names = [TARGET if target else description.node(node).name]
+        names = [TARGET if wants_target else description.node(node).name]
     else:
         names = [spec.name for spec in description.nodes]
         sections = [
@@ -82,6 +83,7 @@ def follow(lab: LabHandle, node: str | None, *, unit: str | None = None, lines: 
     if is_target(description, node):
         raise _not_for_target(lab, "--follow")
     transport = Transport(lab.paths, lab.require_running(), description)
+    # The wrapper ends journalctl when its input closes. With silent=True, that is when this process ends.
     argv = ["sh", "-c", UNTIL_END_OF_INPUT, "sh", *_journalctl(unit, lines), "-f"]
     return run.attach(transport.command(description.node(node), argv), silent=True)
 
@@ -91,33 +93,36 @@ def _read(lab: LabHandle, engine: Engine, name: str, journalctl: list[str] | Non
 
     journalctl: the command to run, or None for a machine without a journal.
     """
-    problem = None
+    journal_error = None
     if journalctl:
         try:
             journal = engine.node(name).run(journalctl, timeout=JOURNAL_SECONDS).stdout
             return Log(name=name, source="journal", text=journal.rstrip())
         except LabError as error:
-            problem = error.message
+            journal_error = error.message
         with contextlib.suppress(LabError):
             if journal := _stored_journal(lab, engine, name, journalctl):
-                return Log(name=name, source="journal", text=journal.rstrip(), error=problem)
+                return Log(name=name, source="journal", text=journal.rstrip(), error=journal_error)
     try:
-        return Log(name=name, source="console", text=_last_lines(engine.console(name), lines), error=problem)
+        return Log(
+            name=name, source="console", text=_last_lines(engine.console(name), lines), error=journal_error
+        )
     except LabError as error:
-        return Log(name=name, source="unavailable", text="", error=problem or error.message)
+        return Log(name=name, source="unavailable", text="", error=journal_error or error.message)
 
 
 def _stored_journal(lab: LabHandle, engine: Engine, name: str, journalctl: list[str]) -> str:
-    """Read the journal of a container that does not answer, in a temporary one with its volumes.
+    """Read the journal of a container that does not answer, from a temporary container with its volumes.
 
-    The host may have no journalctl, or one that is too old for the files. Raises LabError.
+    A container is used because the host may have no journalctl, or one that is too old for the files.
+    Returns "" if the journal cannot be read this way, or would not help. Raises LabError.
     """
     machine = engine.observe().get(name)
     if machine is None or lab.description().node(name).runtime.engine != "podman":
         return ""
-    if machine.has_init_failed:  # only the console has the reason
+    if machine.has_init_failed:  # the container could not boot, and only its console shows why
         return ""
-    engine.writable_layer(name)  # the journal may be on the node's disk, which this mounts
+    engine.writable_layer(name)  # called only because it mounts the node's disk, which may hold the journal
     options = ["--rm", "--network=none", "--pull=never", f"--volumes-from={name}:ro", "--entrypoint="]
     options += ["--env=SYSTEMD_COLORS=0"]  # as PID 1, journalctl assumes a console
     # A host may refuse podman's default limits, and the eBPF program of a cgroup's device rules.

@@ -40,7 +40,10 @@ def ls(_: Context) -> LabList:
 
 @operation
 def states(_: Context) -> dict[str, bool]:
-    """Whether each lab is running, by name. Unlike Lab.running for each, it lists the processes once."""
+    """Return whether each lab is running, by name.
+
+    The host's processes are listed only once, which is faster than asking Lab.running for each lab.
+    """
     running = set(bubble.running(labs_root()))
     return {name: name in running for name in labs()}
 
@@ -49,15 +52,15 @@ def _info(name: str) -> LabInfo:
     """Describe one lab for the list. A missing or unreadable record gives placeholders, and no error."""
     paths = lab_paths(name)
     try:
-        version, nodes, family = record.read_summary(paths) or ("?", 0, "?")
+        version, node_count, family = record.read_summary(paths) or ("?", 0, "?")
     except LabError:
-        version, nodes, family = Text("unknown (the lab's state file is unreadable)"), 0, "?"
+        version, node_count, family = Text("unknown (the lab's state file is unreadable)"), 0, "?"
     running = bubble.find(paths) is not None
     forwards = [ForwardedPort.of(*forward) for forward in bubble.forwards(paths)] if running else []
     return LabInfo(
         lab=name,
         state="up" if running else "off",
-        nodes=nodes,
+        nodes=node_count,
         family=family,
         version=version,
         ports=[forward.host_port for forward in forwards],

@@ -89,10 +89,12 @@ class Node:
     ) -> RunResult:
         """Run a command without a shell. The result has `rc`, `stdout`, `stderr` and `ok`.
 
-        user: instead of root; it starts in their home directory.  env: additional variables.
+        user: run it as this user instead of root, in their home directory.
+        env: additional environment variables.
         timeout: seconds, by default 120 times the lab's timeout factor. The command is killed when it
         expires, and when the operation is cancelled.
-        Raises TimedOut, ActionFailed if the node is not running, and with `check` CommandFailed.
+        check: raise CommandFailed if the command fails.
+        Raises TimedOut, and ActionFailed if the node is not running.
         """
         if not argv or not all(isinstance(argument, str | os.PathLike | int) for argument in argv):
             raise UsageError(
@@ -115,10 +117,11 @@ class Node:
                     node=self.name,
                     seconds=timeout,
                 ),
-                # Keep only the command's output. The text before it describes the wrapped command.
+                # The details have the wrapped command line, the line "exit code -1", and then the command's
+                # output. Only the output is of use to the caller.
                 details=error.details.partition("\nexit code -1")[2].strip(),
             ) from None
-        # podman or ssh has failed, and not the command. A node that is off explains that best.
+        # These exit codes may be those of podman or ssh, so report it if the node is not running.
         if done.rc in CLIENT_FAILED:
             self._require_on()
         result = RunResult(argv, done.rc, done.stdout, done.stderr)
@@ -133,7 +136,7 @@ class Node:
         A virtual machine that does not accept ssh is reached through the engine instead.
         """
         transport = transport_of(self._lab)
-        command, kill = marked(argv)
+        command, kill_command = marked(argv)  # the second command kills the processes of the first
         if not transport.reaches(self._spec):
             self._require_on()
             with self._lab.engine() as engine:
@@ -145,15 +148,17 @@ class Node:
         if stdin and self._spec.runtime.transport == "podman":
             from labctl.nodes.engine.podman_exec import draining_input
 
-            command = draining_input(command)
-        client = transport.command(self._spec, command, stdin=stdin is not None)
-        with run.cleanup_on_exit(transport.command(self._spec, kill, stdin=False)):
-            return run.run(client, timeout=timeout, check=False, stdin=stdin)
+            command = draining_input(command)  # podman loses the output if input remains unread
+        host_command = transport.command(self._spec, command, stdin=stdin is not None)
+        with run.cleanup_on_exit(transport.command(self._spec, kill_command, stdin=False)):
+            return run.run(host_command, timeout=timeout, check=False, stdin=stdin)
 
     def _require_on(self) -> None:
+        """Raise ActionFailed if the node is known not to be running."""
         from labctl.api.power import states
 
-        if states(self._lab, [self.name]).get(self.name, State.ON) is not State.ON:
+        state = states(self._lab, [self.name]).get(self.name)  # None if the engine does not answer
+        if state is not None and state is not State.ON:
             raise ActionFailed(
                 Text("{node} is not running.", node=self.name),
                 fix=f"labctl up{self._lab.flag}",
@@ -180,6 +185,8 @@ class Node:
         deadline = Deadline.fixed(limit)
 
         def succeeded() -> RunResult:
+            """Run the command once. Return its result if it has succeeded, or else raise NotYet."""
+            # Even an attempt just before the deadline gets enough time to finish.
             seconds = max(deadline.remaining, scaled(LAST_TRY_SECONDS, self._lab.resolved()))
             result = self.run(*argv, user=user, env=env, timeout=seconds, check=False)
             if not result.ok or output not in result.stdout:
@@ -202,6 +209,7 @@ class Node:
         hosts = [host] if host else ["127.0.0.1", *self.addresses.values()]
 
         def connects() -> bool:
+            """Return True if the node can connect to the port on one of the hosts, or else raise NotYet."""
             seconds = scaled(CONNECT_SECONDS, self._lab.resolved())
             result = self.run("python3", "-ISc", CONNECT, str(seconds), str(port), *hosts, check=False)
             if not result.ok:
@@ -261,22 +269,11 @@ def _in_session(argv: tuple[str, ...], user: str | None, env: Mapping[str, str] 
         return argv
     as_user = ("runuser", "--user", user, "--") if user else ()
     variables = (f"{name}={value}" for name, value in (env or {}).items())
-    # env(1) would take a program whose name has an equals sign for a variable.
-    return (
-        *as_user,
-        "sh",
-        "-c",
-        IN_HOME,
-        "sh",
-        "env",
-        "--",
-        *variables,
-        "sh",
-        "-c",
-        'exec "$@"',
-        "sh",
-        *argv,
-    )
+    in_home = ("sh", "-c", IN_HOME, "sh")
+    with_variables = ("env", "--", *variables)
+    # A shell starts the program, because env(1) would take a name with an equals sign for a variable.
+    through_shell = ("sh", "-c", 'exec "$@"', "sh")
+    return (*as_user, *in_home, *with_variables, *through_shell, *argv)
 
 
 def _on_host(path: str | Path) -> CopyEndpoint:

@@ -36,20 +36,20 @@ def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
     lab.require_running()
     refuse_after_submission(lab)
     name = lab.description().node(node).name
-    before = states(lab, [name]).get(name)
-    if action != "off":
+    previous_state = states(lab, [name]).get(name)
+    if action in ("on", "cycle"):
         _require_no_fault_against_boot(lab, name)
-        if before is State.MISSING:
+        if previous_state is State.MISSING:
             raise ActionFailed(
                 Text("The container or VM of {node} does not exist.", node=name),
                 fix=f"labctl up{lab.flag}",
                 code="node.missing",
             )
-    if action != "on" and before is State.ON:
+    if action in ("off", "cycle") and previous_state is State.ON:
         # The node's own journal cannot record the loss of power, so the lab's history does.
         fault_history.append(lab.paths, LogEvent(time.time(), "power-off", name, name))
     switch(lab.paths, action, name)
-    if action == "on" and before is State.FROZEN:  # it never lost power, so it is still frozen
+    if action == "on" and previous_state is State.FROZEN:  # it never lost power, so it is still frozen
         report_stopped_nodes(lab, [name])
     return PowerResult(lab=lab.name, node=name, power="off" if action == "off" else "on")
 
@@ -80,7 +80,10 @@ def states(lab: LabHandle, names: Iterable[str]) -> dict[str, State]:
 
 
 def report_stopped_nodes(lab: LabHandle, names: Iterable[str]) -> None:
-    """Tell the user which of these nodes are not running, and how to start them. podman and ssh do not."""
+    """Tell the user which of these nodes are not running, and how to start them.
+
+    The errors of podman and ssh do not say that.
+    """
     up = f"labctl up{lab.flag}"
     for name, state in states(lab, names).items():
         if state is State.OFF:

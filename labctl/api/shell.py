@@ -26,23 +26,26 @@ class NodeShell:
     """A root login shell in a node; a CommandChannel. It is ended by close(), or when this process ends."""
 
     def __init__(self, lab: LabHandle, node: str, size: tuple[int, int]) -> None:
+        """Start the shell. size: the terminal's columns and rows. Raises ActionFailed if the node is off."""
         self.context = replace(lab.context, cancel=Cancellation())  # close() must work after a cancellation
         transport = transport_of(lab)
-        self._lab, self._node = LabHandle(lab.name, self.context), transport.lab.node(node)
-        self._boot = self._current_boot()
-        if self._boot is None:
+        self._lab = LabHandle(lab.name, self.context)
+        self._node = transport.lab.node(node)
+        self._boot_at_start = self._current_boot()  # close() compares it, to detect a reboot
+        if self._boot_at_start is None:  # the node is not running
             raise ActionFailed(
                 Text("{node} is not running.", node=self._node.name),
                 fix=f"labctl up{lab.flag}",
                 code="node.not_running",
             )
-        command, kill = marked(["bash", "-l"])
+        command, kill_command = marked(["bash", "-l"])
         self._channel = open_channel(transport, self._node, command, size)
-        self._exit = contextlib.ExitStack()
-        self._cleanup = run.CleanupHandle()
-        if self._node.runtime.transport == "podman":  # sshd hangs up by itself; podman does not
-            killer = run.cleanup_on_exit(transport.command(self._node, kill, stdin=False))
-            self._cleanup = self._exit.enter_context(killer)
+        self._exit_stack = contextlib.ExitStack()
+        self._kill_handle = run.CleanupHandle()  # has no effect unless it is replaced below
+        # sshd ends the shell when its client is gone. podman does not, so the shell has to be killed.
+        if self._node.runtime.transport == "podman":
+            kill_on_exit = run.cleanup_on_exit(transport.command(self._node, kill_command, stdin=False))
+            self._kill_handle = self._exit_stack.enter_context(kill_on_exit)
 
     def fileno(self) -> int:
         return self._channel.fileno()
@@ -54,12 +57,15 @@ class NodeShell:
     def close(self) -> int | None:
         """End the shell.
 
-        Returns its exit code if the user had ended it; None if it was cut off or still ran.
+        Returns its exit code if the user had ended it; None if it was cut off or was still running.
         """
-        with self._exit:
-            code = self._channel.close()
-            self._cleanup.requested = code is None
-        return None if code in CUT_OFF or self._current_boot() != self._boot else code
+        with self._exit_stack:
+            code = self._channel.close()  # None if the shell is still running
+            self._kill_handle.requested = code is None  # if so, leaving the block kills it
+        if code in CUT_OFF:
+            return None
+        has_node_stopped_or_rebooted = self._current_boot() != self._boot_at_start
+        return None if has_node_stopped_or_rebooted else code
 
     def _current_boot(self) -> str | None:
         """Return the node's start time, which identifies its boot, or None if it is not running."""
@@ -85,6 +91,8 @@ def open_module(
 ) -> CommandChannel:
     """Run a Python module on a terminal of the host, with the lab's state directory.
 
+    _lab: only provides the context, and with it the state directory.
     command: the module's name and its arguments.
+    size: the terminal's columns and rows.
     """
     return HostTerminal(run.python_module(*command), size, environment)

@@ -41,9 +41,10 @@ class SnapshotInfo(Result):
 
     @classmethod
     def of(cls, stored: snapshot.Snapshot) -> Self:
-        # Most fields have the same name in the stored snapshot. A note of labctl's own is translated.
+        """Convert a stored snapshot, which has most of the fields under the same names."""
         values = {name: getattr(stored, name) for name in cls.model_fields if hasattr(stored, name)}
-        values |= {"note": recognised(stored.note, snapshot.NOTES), "size_text": format_size(stored.size)}
+        values["note"] = recognised(stored.note, snapshot.NOTES)  # makes a note by labctl translatable
+        values["size_text"] = format_size(stored.size)
         return cls.model_validate(values)
 
 
@@ -115,7 +116,8 @@ def create(
 def list_snapshots(lab: LabHandle) -> SnapshotList:
     """List the lab's snapshots, newest first. Raises UsageError."""
     paths = lab.require_exists()
-    readable, damaged = [], []
+    readable = []
+    damaged = []
     for name in snapshot.names(paths):
         try:
             readable.append(ListedSnapshot.of(snapshot.load(paths, name)))
@@ -137,12 +139,14 @@ def restore(lab: LabHandle, name: str, *, save: bool = True, lock_timeout: float
         created = snapshot.load(lab.paths, name).created if name in snapshot.names(lab.paths) else None
         require_own_work(lab, created)
     progress = UpProgress(lab.context.say, lab.context.stage)
-    paths, saved = lab.require_exists(), None
+    paths = lab.require_exists()
+    saved: str | None = None  # the name of the snapshot in which unfinished work is saved
     if paths.course.exists() or in_exam(lab):
         from labctl.api.course import saving  # loads the course
 
         with saving.locked(lab, f"labctl snapshot restore {name} --lab {lab.name}", lock_timeout):
-            # Without discard_first, the restore itself is refused if there is no space to save.
+            # save=None saves the work if possible. That is enough, because the restore itself is refused
+            # if there is no space for saving.
             restored, saved = saving.restore_in_course(
                 lab, name, progress, save=None if save else False, discard_first=not save
             )

@@ -99,22 +99,25 @@ class Inventory(Result):
 def ssh_config(lab: LabHandle) -> SshConfig:
     """How to reach the nodes with ssh; the result's `text` is a file for `ssh -F`.
 
-    The key file is readable by the context's owner. Raises NotPermitted if the lab's ports refuse them.
+    The key file is readable by the context's owner. Raises NotPermitted if that user may not connect.
     """
     lab.require_running()
-    nodes, ports, user = lab.description().nodes, bubble.ssh_ports(lab.paths), callers.caller()
+    nodes = lab.description().nodes
+    port_by_node = bubble.ssh_ports(lab.paths)
+    caller_uid = callers.caller()
     restart = f"labctl down --keep{lab.flag} && labctl up{lab.flag}"
-    if user not in bubble.callers_of(lab.paths):
+    if caller_uid not in bubble.callers_of(lab.paths):
         raise NotPermitted(
             Text("Only root and the user who started lab {lab} can connect to it.", lab=lab.name),
             fix=restart,
             code="lab.not_owner",
         )
-    if without := [node.name for node in nodes if node.name not in ports]:  # added while the lab was running
+    # A node that was added while the lab was running has no port yet.
+    if nodes_without_port := [node.name for node in nodes if node.name not in port_by_node]:
         lab.context.warn(
             Text(
                 "No ssh port is forwarded to {nodes}. To add one: {command}",
-                nodes=", ".join(without),
+                nodes=", ".join(nodes_without_port),
                 command=restart,
             )
         )
@@ -123,22 +126,25 @@ def ssh_config(lab: LabHandle) -> SshConfig:
             node=node.name,
             names=list(dict.fromkeys((node.name, node.hostname, f"{node.name}.{lab.name}"))),
             address="127.0.0.1",
-            port=ports[node.name],
+            port=port_by_node[node.name],
         )
         for node in nodes
-        if node.name in ports
+        if node.name in port_by_node
     ]
-    key = str(lent_key.lend(lab.paths, user))
-    return SshConfig(lab=lab.name, user="root", identity_file=key, options=OPTIONS, hosts=hosts)
+    key_file = str(lent_key.lend(lab.paths, caller_uid))  # a key file that this user can read
+    return SshConfig(lab=lab.name, user="root", identity_file=key_file, options=OPTIONS, hosts=hosts)
 
 
 @operation
 def inventory(lab: LabHandle) -> Inventory:
     """An Ansible dynamic inventory of the nodes."""
-    config, description = ssh_config(lab), lab.description()
+    config = ssh_config(lab)
+    description = lab.description()
     options = shlex.join(word for name, value in config.options.items() for word in ("-o", f"{name}={value}"))
-    hostvars = {
-        host.node: HostVariables(
+    hostvars = {}
+    for host in config.hosts:
+        node = description.node(host.node)
+        hostvars[host.node] = HostVariables(
             ansible_host=host.address,
             ansible_port=host.port,
             ansible_user=config.user,
@@ -157,9 +163,6 @@ def inventory(lab: LabHandle) -> Inventory:
                 password=description.fencing.password,
             ),
         )
-        for host in config.hosts
-        for node in [description.node(host.node)]
-    }
     groups = {name: {"hosts": hosts} for name, hosts in inventory_groups(description, hostvars).items()}
     return Inventory.model_validate({"meta": InventoryMeta(hostvars=hostvars), **groups})
 
@@ -183,12 +186,14 @@ def inventory_groups(description: LabSpec, reachable: Collection[str]) -> dict[s
         "machines": [node.name for node in nodes if node.runtime.engine == "libvirt"],
     }
     if not description.is_one_cluster:
-        for view in description.clusters:  # Ansible does not allow dashes in group names
-            groups[view.cluster.name.replace("-", "_")] = [node.name for node in view.nodes]
+        for cluster_spec in description.clusters:  # Ansible does not allow dashes in group names
+            groups[cluster_spec.cluster.name.replace("-", "_")] = [node.name for node in cluster_spec.nodes]
         for node in description.others:
             groups.setdefault(node.role, []).append(node.name)
     for node in nodes:
         for name in node.groups:
-            groups[name] = list(dict.fromkeys([*groups.get(name, ()), node.name]))
-    # Hosts and groups share one namespace in Ansible.
+            members = groups.setdefault(name, [])
+            if node.name not in members:
+                members.append(node.name)
+    # Hosts and groups share one namespace in Ansible, so a group with a node's name gets a suffix.
     return {f"{name}_nodes" if name in reachable else name: hosts for name, hosts in groups.items() if hosts}

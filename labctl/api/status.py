@@ -54,22 +54,23 @@ class Status(LabStatus):
 @operation
 def status(lab: LabHandle, *, events: bool = False) -> Status:
     """The state of nodes, cluster, resources and shared disks. events: add the last hours' history."""
-    known = lab.resolved()
+    resolved = lab.resolved()
     full_disk.warn_if_full(lab.paths, lab.context.warn)
     if not lab.running:
-        off = {node.name: ObservedMachine(node.name, State.OFF) for node in known.lab.nodes}
+        machines_off = {node.name: ObservedMachine(node.name, State.OFF) for node in resolved.lab.nodes}
         # A lab that is off has no problems, unless one of its services has crashed.
-        problems = list(map(Check.of, after_internal_failure((), crashes.lasting(lab.paths))))
+        crash = crashes.lasting(lab.paths)
+        problems = [Check.of(result) for result in after_internal_failure(results=(), failure=crash)]
         return Status(
-            **dict(lab_status(known.lab, off, {})),
+            **dict(lab_status(resolved.lab, machines_off, facts={})),
             problems=problems,
             events=[] if events else None,
             faults=[],
         )
     with lab.engine() as engine:
-        examined = examine_for_status(engine, known, since=HISTORY_SECONDS if events else 0)
+        examined = examine_for_status(engine, resolved, since=HISTORY_SECONDS if events else 0)
     state = lab_status(
-        known.lab, examined.machines, examined.facts, examined.storage, examined.failure_causes
+        resolved.lab, examined.machines, examined.facts, examined.storage, examined.failure_causes
     )
     return Status(
         **dict(state),

@@ -27,9 +27,9 @@ def random_name(prefix: str) -> str:
 def removed_on_exit(lab: LabHandle) -> Iterator[None]:
     """Remove the lab after the block. A separate process does so if this one is killed."""
     with lab.context.active():
-        state = f"LABCTL_STATE={state_root()}"
+        state_variable = f"LABCTL_STATE={state_root()}"
     arguments = ["down", "--lab", lab.name, "--wait", str(LOCK_SECONDS)]
-    with run.cleanup_on_exit(["env", state, *run.python_module("labctl", *arguments)]):
+    with run.cleanup_on_exit(["env", state_variable, *run.python_module("labctl", *arguments)]):
         try:
             yield
         finally:
@@ -45,9 +45,9 @@ class TemporaryLab:
     def __init__(self, lab: LabHandle, *, guarded: bool = True) -> None:
         self._lab = lab
         self._guarded = guarded
-        self._options: Mapping[str, Any] | None = None
-        self._failures: list[tuple[Mapping[str, Any], LabError]] = []
-        self._removal = ExitStack()
+        self._options: Mapping[str, Any] | None = None  # those of the existing lab
+        self._failures: list[tuple[Mapping[str, Any], LabError]] = []  # the options whose start has failed
+        self._removal = ExitStack()  # closing it removes the lab
 
     def provide(self, options: Mapping[str, Any], **at_creation: Any) -> bool:
         """Make sure that the lab exists with these options of `up`. Returns whether it had to be created.
@@ -65,6 +65,7 @@ class TemporaryLab:
                 raise earlier_error
         self.remove()
         self._lab.context.say(Text("starting the temporary lab {lab}", lab=self._lab.name))
+        # Either way, remove() takes the lab down. With a guard, that also happens if this process is killed.
         if self._guarded:
             self._removal.enter_context(removed_on_exit(self._lab))
         else:

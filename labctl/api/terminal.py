@@ -47,17 +47,20 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
     """Run a command in a node, or a login shell if argv is empty. It is killed when this process ends."""
     lab.require_running()
     refuse_after_submission(lab)
-    terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))  # None if closed
-    command, kill = marked(argv or ["bash", "-l"])
-    # This is the fast path: it does not load the lab's description.
+    # A standard stream that is closed is None.
+    has_terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))
+    command, kill_command = marked(
+        argv or ["bash", "-l"]
+    )  # the second command kills the processes of the first
+    # A container can usually be found without loading the lab's description, which is faster.
     if container := record.container_named(lab.paths, node):
-        return _in_container(lab, container, command, kill, terminal=terminal)
+        return _in_container(lab, container, command, kill_command, terminal=has_terminal)
     transport = transport_of(lab)
     spec = transport.lab.node(node)
     if spec.runtime.transport == "podman":
-        return _in_container(lab, spec.name, command, kill, terminal=terminal)
-    if not transport.reaches(spec):
-        if terminal and not argv:
+        return _in_container(lab, spec.name, command, kill_command, terminal=has_terminal)
+    if not transport.reaches(spec):  # a virtual machine that does not accept ssh
+        if has_terminal and not argv:
             raise ActionFailed(
                 Text("{node} does not accept ssh, and its guest agent cannot open a shell.", node=spec.name),
                 details=Text(
@@ -67,16 +70,16 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
                 fix=f"labctl console {spec.name}{lab.flag}",
                 code="exec.no_terminal",
             )
-        return _through_guest_agent(lab, spec.name, command, kill)
-    with run.cleanup_on_exit(transport.command(spec, kill, stdin=False)) as cleanup:
-        return run.attach(transport.command(spec, command, terminal=terminal), cleanup=cleanup)
+        return _through_guest_agent(lab, spec.name, command, kill_command)
+    with run.cleanup_on_exit(transport.command(spec, kill_command, stdin=False)) as cleanup:
+        return run.attach(transport.command(spec, command, terminal=has_terminal), cleanup=cleanup)
 
 
 def _in_container(lab: LabHandle, name: str, command: list[str], kill: list[str], *, terminal: bool) -> int:
     """Run a command in a container node. kill: the command that ends it if this process ends first."""
     _require_free_space(lab)
     if not terminal:
-        command = lingering(command)
+        command = lingering(command)  # discards unread input, which would make podman lose the output
     with run.cleanup_on_exit(in_container(lab.paths, name, kill, stdin=False)) as cleanup:
         code = run.attach(in_container(lab.paths, name, command, terminal=terminal), cleanup=cleanup)
     if code == PODMAN_FAILED:
@@ -91,7 +94,10 @@ def _require_free_space(lab: LabHandle) -> None:
 
 
 def _through_guest_agent(lab: LabHandle, name: str, command: list[str], kill: list[str]) -> int:
-    """Run a command in a virtual machine without ssh, and print its output when it has ended."""
+    """Run a command in a virtual machine without ssh, print its output at the end, and return its exit code.
+
+    kill: the command that ends it after Ctrl-C.
+    """
     lab.context.note(
         Text(
             "{node} does not accept ssh. Using its guest agent; output appears when the command ends.",
@@ -113,7 +119,10 @@ def _through_guest_agent(lab: LabHandle, name: str, command: list[str], kill: li
 
 @operation
 def execute_all(lab: LabHandle, argv: Sequence[str], on_line: OnLine) -> int:
-    """Run a command on all nodes in parallel; the highest exit code."""
+    """Run a command on all nodes in parallel, and return the highest exit code.
+
+    on_line: receives a node's name, one line of its output, and whether that is standard error.
+    """
     transport = transport_of(lab)
     if not argv:
         raise UsageError(
@@ -125,12 +134,14 @@ def execute_all(lab: LabHandle, argv: Sequence[str], on_line: OnLine) -> int:
     nodes = transport.lab.nodes
     if transport.lab.has_containers:
         _require_free_space(lab)
-    with run.cleanup_on_exit(*(transport.command(node, kill, stdin=False) for node in nodes)) as cleanup:
+    kill_commands = [transport.command(node, kill, stdin=False) for node in nodes]
+    with run.cleanup_on_exit(*kill_commands) as cleanup:
         code = _in_parallel(
             {node.name: transport.command(node, command, stdin=False) for node in nodes}, on_line
         )
+        # If a signal has ended a podman or ssh client, its command may still run in the node.
         cleanup.requested = code >= run.SIGNALLED
-    if code >= PODMAN_FAILED:
+    if code >= PODMAN_FAILED:  # podman or ssh itself may have failed, e.g. because a node is off
         _report_stopped(lab, [node.name for node in nodes])
     return code
 
@@ -145,14 +156,15 @@ def _in_parallel(commands: Mapping[str, Sequence[str]], on_line: OnLine) -> int:
         on_line(name, line, is_error)
 
     def run_on(name: str) -> int:
-        out, err = partial(forward, name, False), partial(forward, name, True)
-        return run.shell_code(run.stream(commands[name], timeout=None, on_line=out, on_error=err).rc)
+        on_stdout = partial(forward, name, False)
+        on_stderr = partial(forward, name, True)
+        result = run.stream(commands[name], timeout=None, on_line=on_stdout, on_error=on_stderr)
+        return run.shell_code(result.rc)
 
     with ThreadPool(len(commands)) as pool:
         try:
-            return max(
-                future.result() for future in as_completed([pool.submit(run_on, name) for name in commands])
-            )
+            futures = [pool.submit(run_on, name) for name in commands]
+            return max(future.result() for future in as_completed(futures))
         finally:
             pool.cancel()  # after an error, such as a closed pipe, the others might run for ever
 
@@ -183,9 +195,10 @@ def host_shell(lab: str) -> list[str]:
     account = caller_account()
     shell = (account.pw_shell if account else os.environ.get("SHELL")) or "/bin/sh"
     # A shell that runuser(1) starts with -u stays in the terminal's session, so job control works.
-    user = ["runuser", "-u", account.pw_name, "--"] if account else []
+    as_user = ["runuser", "-u", account.pw_name, "--"] if account else []
+    # The interpreter's directory is added to PATH, because the command labctl is installed there.
     path = os.pathsep.join([os.environ.get("PATH", os.defpath), str(Path(sys.executable).parent)])
-    return [*user, "env", f"LABCTL_LAB={lab}", f"PATH={path}", shell, "-i"]
+    return [*as_user, "env", f"LABCTL_LAB={lab}", f"PATH={path}", shell, "-i"]
 
 
 @operation
@@ -206,7 +219,8 @@ def copy_to_all(lab: LabHandle, source: str, target: str, on_line: OnLine) -> in
         )
     names = [node.name for node in transport.lab.nodes]
     code = _in_parallel({name: _copy_command(transport, source, name + target) for name in names}, on_line)
-    if code and transport.lab.has_vms:  # podman can copy into a container that is off
+    # Only a virtual machine has to be running, because podman can also copy into a stopped container.
+    if code != 0 and transport.lab.has_vms:
         _report_stopped(lab, names)
     return code
 
@@ -215,12 +229,11 @@ def _copy_command(transport: Transport, source: str, target: str) -> list[str]:
     """Return the command that copies between two paths, of which at least one has the form NODE:PATH."""
 
     def location(text: str) -> CopyEndpoint:
+        """Parse NODE:PATH or a path on the host. A colon after a slash is part of a host's path."""
         name, colon, path = text.partition(":")
-        return (
-            CopyEndpoint(transport.lab.node(name), path)
-            if colon and "/" not in name
-            else CopyEndpoint(None, text)
-        )
+        if colon and "/" not in name:
+            return CopyEndpoint(transport.lab.node(name), path)
+        return CopyEndpoint(None, text)
 
     ends = location(source), location(target)
     if not any(end.node for end in ends):
@@ -237,11 +250,11 @@ def podman(lab: LabHandle, arguments: Sequence[str]) -> int:
     """Run podman in the lab's namespaces."""
     from labctl.lab.bubble import podman_environment, publishing_environment
 
-    enter = lab.require_running().enter("--mount", "--net", "--pid", "--cgroup")
+    enter_command = lab.require_running().enter("--mount", "--net", "--pid", "--cgroup")
     # Publishing a port needs podman's firewall, which the lab's own configuration turns off.
     publishes = any(word == "-P" or word.startswith(("-p", "--publish")) for word in arguments)
-    environment = publishing_environment if publishes else podman_environment
-    return run.attach([*enter, "podman", *arguments], env=environment(lab.paths))
+    environment_for = publishing_environment if publishes else podman_environment
+    return run.attach([*enter_command, "podman", *arguments], env=environment_for(lab.paths))
 
 
 @operation
@@ -252,12 +265,18 @@ def serial_console(lab: LabHandle, node: str) -> int:
     lab.require_running()
     refuse_after_submission(lab)
     description = lab.description()
-    target = is_target(description, node)
-    name = TARGET if target else description.node(node).name
-    if not (description.has_vms if target else description.node(node).runtime.engine == "libvirt"):
+    is_iscsi_target = is_target(description, node)
+    if is_iscsi_target:
+        name = TARGET
+        is_vm = description.has_vms  # the iSCSI target is a virtual machine if any node is one
+    else:
+        spec = description.node(node)
+        name = spec.name
+        is_vm = spec.runtime.engine == "libvirt"
+    if not is_vm:
         raise UsageError(
             Text("{node} is a container and has no console.", node=name),
-            fix=f"labctl {'logs' if target else 'exec'} {name}{lab.flag}",
+            fix=f"labctl {'logs' if is_iscsi_target else 'exec'} {name}{lab.flag}",
             code="console.not_a_vm",
         )
     return virsh(lab, ["console", "--force", name])

@@ -62,11 +62,18 @@ def import_cluster(
 ) -> ImportResult:
     """Write a lab file and a CIB into a new directory. The arguments are those of `labctl import`.
 
+    The files describe a twin: a lab that imitates the cluster in `file`, with stubs for most of its agents.
+    corosync_conf: the cluster's corosync.conf, in place of any that `file` contains.
+    keep_agents: the agents that are not replaced by stubs.
+    stub_attributes: node attributes for the stubs to set.
+    agents: YAML files that describe the cluster's own agents, or directories of such files.
     Raises BadFile, UsageError, HostLacks.
     """
-    directory, family = Path(output), valid_family(family)
+    directory = Path(output)
+    family = valid_family(family)
     twin_output.require_free(directory)
-    source, catalog = read_saved(context, Path(file), corosync_conf), AgentCatalog(agents)
+    source = read_saved(context, Path(file), corosync_conf)
+    catalog = AgentCatalog(agents)
     sandbox = pacemaker_sandbox(context, family, source.root.get("crm_feature_set", ""))
     report = TwinReport()
     for note in source.notes:
@@ -74,8 +81,8 @@ def import_cluster(
     with blaming_the_image(sandbox):
         cib = checked(source.root, sandbox, str(file), report)
         promotions = _ensure_status(cib, str(file), sandbox, catalog)
-    # A CIB with the schema of Pacemaker 3 needs nodes that have that version.
-    if family == AUTO and schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
+    if family == AUTO and _needs_pacemaker_3(cib):
+        # The sandbox has accepted this CIB, so its family fits, unless the sandbox is the host.
         family = families_with("pacemaker3")[0] if sandbox.family == HOST else sandbox.family
     twin = convert(
         cib,
@@ -88,6 +95,7 @@ def import_cluster(
         promotions=promotions,
     )
     account = caller_account() if os.geteuid() == 0 else None
+    owner = (account.pw_uid, account.pw_gid) if account else (os.geteuid(), os.getegid())
     twin_output.write(
         directory,
         {
@@ -95,7 +103,7 @@ def import_cluster(
             LIST_FILE: "".join(f"{substitution.line}\n" for substitution in report.substitutions),
             LAB_FILE: twin.lab_file,
         },
-        (account.pw_uid, account.pw_gid) if account else (os.geteuid(), os.getegid()),
+        owner,
     )
     return ImportResult(
         lab_file=str(directory / LAB_FILE),
@@ -107,22 +115,29 @@ def import_cluster(
     )
 
 
+def _needs_pacemaker_3(cib: ET.Element) -> bool:
+    """Whether the major version of a CIB's schema is too new for Pacemaker 2."""
+    return schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]
+
+
 def _ensure_status(
     cib: ET.Element, name: str, sandbox: Sandbox, catalog: AgentCatalog
 ) -> dict[str, AgentPromotion]:
-    """If a CIB has no status section, add the one that the audit would start from, by running the scheduler.
+    """Give a CIB a status section if it has none, and return how its agents set their promotion scores.
 
-    Returns how the agents of its promotable clones set their promotion scores.
+    The added status is the stable state that the scheduler reaches, from which an audit would start, too.
+    name: the CIB's name in messages.
     """
-    configuration, had_status = CibConfiguration(cib), has_status(cib)
+    configuration = CibConfiguration(cib)
+    had_status = has_status(cib)
     has_promotable_clone = any(map(configuration.is_promotable, configuration.section("resources")))
     if not configuration.nodes() or (had_status and not has_promotable_clone):
         return {}
-    baseline = Baseline(
-        saved_cluster(copy.deepcopy(cib), name, sandbox), "", has_status=had_status, catalog=catalog
-    )
+    cluster = saved_cluster(copy.deepcopy(cib), name, sandbox)
+    no_corosync_conf = ""
+    baseline = Baseline(cluster, no_corosync_conf, has_status=had_status, catalog=catalog)
     if not had_status:
-        BatchScheduler(sandbox).drive([baseline.prepare()])
+        BatchScheduler(sandbox).drive([baseline.prepare()])  # runs the scheduler until the cluster is stable
         child(cib, "status")[:] = child(baseline.cluster.cib, "status")
         _remove_attributes_of_bundles(cib, baseline.agents.setters)
     return baseline.agents.promotions
@@ -138,5 +153,5 @@ def _remove_attributes_of_bundles(cib: ET.Element, setters: dict[str, set[str]])
     """
     bundled = {primitive.get("id") for primitive in cib.iterfind(".//bundle/primitive")}
     unwanted = {attribute for attribute, primitives in setters.items() if primitives <= bundled}
-    for block in cib.iterfind("status/*/transient_attributes/*"):
-        block[:] = [pair for pair in block if pair.get("name") not in unwanted]
+    for attribute_set in cib.iterfind("status/*/transient_attributes/*"):
+        attribute_set[:] = [nvpair for nvpair in attribute_set if nvpair.get("name") not in unwanted]

@@ -79,49 +79,59 @@ class UpResult(Result):
 def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords]) -> UpResult:
     """Create or repair the lab. The arguments are the options of `labctl up`.
 
-    During an exercise or exam it only powers the machines on, and continues that. It repairs nothing,
-    because the missing or broken part may be the student's task.
+    During an exercise or exam it only powers the machines on, and continues the exercise or exam. It repairs
+    nothing, because the missing or broken part may be the student's task.
     """
     options = UpOptions.checked(**keywords)
     if not dry_run:
         recovery.recover(lab, lock_timeout=options.lock_timeout)
     exercise = active_exercise(lab)
-    if exam := in_exam(lab):
+    has_exam = in_exam(lab)
+    if has_exam:
         until = lab.resolved().until
         if options.until and Until(options.until) is not until:
-            refuse_during_exam(lab)
+            refuse_during_exam(lab)  # raises UsageError
     else:
         until = Until(options.until) if options.until else _default_until(lab, exercise)
-    in_course = bool(exercise or exam)
-    boot_only = in_course and (exam or not options.until)  # in an exercise, --until asks to build more
+    in_course = bool(exercise) or has_exam
+    # In an exercise, an explicit --until asks to build more than the machines.
+    boot_only = has_exam or (bool(exercise) and not options.until)
+    # After a mere boot, the cluster is still forming and would fail the checks.
+    runs_checks = not has_exam and (lab.running or not boot_only)
     request = UpRequest(
         lab.name,
         options,
         until=until,
         dry_run=dry_run,
-        check=not exam and (lab.running or not boot_only),  # a cluster that is still forming would fail
+        check=runs_checks,
         repair=not in_course,
         boot_only=boot_only,
     )
     _provide_programs(lab, request)
     progress = UpProgress(lab.context.say, lab.context.stage)
     try:
-        _clean_up_drill(lab, dry_run=dry_run)  # its resources would be checked as the lab's own
+        # The leftovers of an interrupted drill would distort the checks, so they are removed first. The
+        # second call reaches the nodes that were off.
+        _clean_up_drill(lab, dry_run=dry_run)
         outcome = bring_up(request, progress)
-        _clean_up_drill(lab, dry_run=dry_run)  # on the nodes that were off
+        _clean_up_drill(lab, dry_run=dry_run)
     except (LabError, Interrupted) as error:
-        if progress.fresh and isinstance(error, ActionFailed) and vms.uses_kvm(lab.paths):
+        is_new_lab = progress.fresh
+        if is_new_lab and isinstance(error, ActionFailed) and vms.uses_kvm(lab.paths):
             vms.suggest_emulation(error)
-        if progress.fresh and not options.keep_on_error and not dry_run:
+        if is_new_lab and not options.keep_on_error and not dry_run:
             down.take_down(lab.name, say=lab.context.say)
         raise
     if in_course and not dry_run:
         continue_course(lab)
-    return _result(outcome, progress, exercise, in_exam=exam)
+    return _result(outcome, progress, exercise, in_exam=has_exam)
 
 
 def continue_course(lab: LabHandle) -> None:
-    """Continue the open exercise or exam in a lab that has booted. If that fails, `check` tries again."""
+    """Continue the open exercise or exam if the lab has booted since that was last done.
+
+    A failure is only a warning, because `labctl check` tries again.
+    """
     if not lab.paths.boot.exists():
         return
     from labctl.api.common import resuming
@@ -166,17 +176,18 @@ def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
     For a new lab, the acceptance test first selects the family and storage driver.
     """
     prepared = prepare(request, progress)
-    if prepared.before is None and not prepared.asked.lab.is_plain:  # plain nodes need no family's test
-        from labctl.trials.acceptance.selection import complete, select  # slow to import
+    lab = prepared.asked.lab
+    is_new_lab = prepared.before is None
+    if not is_new_lab or lab.is_plain:  # plain nodes have no cluster software to test
+        return carry_out(prepared, progress)
+    from labctl.trials.acceptance.selection import complete, select  # slow to import
 
-        lab = prepared.asked.lab
-        if lab.has_vms and not request.dry_run:
-            vms.require_host(lab, prepared.hypervisor)  # a lab that does not fit must not cost a build
-        with_selection = prepared.asked.model_copy(update={"lab": select(lab, request, progress)})
-        outcome = carry_out(replace(prepared, asked=with_selection), progress)
-        complete(request, progress)
-        return outcome
-    return carry_out(prepared, progress)
+    if lab.has_vms and not request.dry_run:
+        vms.require_host(lab, prepared.hypervisor)  # fail before a long image build if the VMs do not fit
+    with_selection = prepared.asked.model_copy(update={"lab": select(lab, request, progress)})
+    outcome = carry_out(replace(prepared, asked=with_selection), progress)
+    complete(request, progress)  # runs the acceptance test in the new lab, if select() has left it for that
+    return outcome
 
 
 def active_exercise(lab: LabHandle) -> str:
@@ -192,19 +203,20 @@ def _default_until(lab: LabHandle, exercise: str) -> Until:
     """Return the stage up to which `up` builds without --until.
 
     That is everything, unless an exercise has begun at an earlier stage: the rest is then the student's task.
+    exercise: the id of the exercise in progress, or "".
     """
-    before = resolved.load(lab.paths) if exercise else None
-    if before is None or before.until == Until.ALL:
+    stored = resolved.load(lab.paths) if exercise else None
+    if stored is None or stored.until == Until.ALL:
         return Until.ALL
     lab.context.note(
         Text(
             "Exercise {exercise} is in progress; stopping at stage {until}. To build everything: {command}",
             exercise=exercise,
-            until=before.until,
+            until=stored.until,
             command=f"labctl up --until all{lab.flag}",
         )
     )
-    return before.until
+    return stored.until
 
 
 def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
@@ -232,18 +244,19 @@ def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
         vm_needs.require_supported()
     groups = packages.lab_groups(request.options.mode)
     if not request.dry_run and packages.missing(groups):
-        # A mistake in the options or the lab file must not cost an installation.
+        # This call only validates the options and the lab file, so that a mistake is found before installing.
         asked_for(request, resolved.load(lab.paths, lab.paths.root), hypervisor_of(lab.paths))
         packages.install_missing(groups)
-    packages.require(["up"])
+    packages.require(["up"])  # the group of packages that every lab needs
     if request.options.mode == "vm" and not request.dry_run:
         from labctl.host.libvirt_build import provide_binding
 
-        provide_binding()
+        provide_binding()  # libvirt's Python module
+    # Before the first image is built, test the state directory. The build would fail only at its end.
     if not request.dry_run and not ImageStore(image_store()).records("images"):
-        from labctl.host.doctor import unusable_state  # only the first `up` needs it
+        from labctl.host.doctor import unusable_state
 
-        if error := unusable_state(state_root()):  # a build would find out only at its end
+        if error := unusable_state(state_root()):
             raise error
 
 
@@ -267,7 +280,7 @@ def _result(outcome: UpOutcome, progress: UpProgress, exercise: str, *, in_exam:
             family=lab.family,
             images=list(dict.fromkeys(lab.image_name(node) for node in lab.nodes)),
             nodes=[node.name for node in lab.nodes],
-            clusters=list(outcome.clusters or (view.cluster.name for view in lab.clusters)),
+            clusters=list(outcome.clusters or (spec.cluster.name for spec in lab.clusters)),
             until=outcome.until.value,
             fencing=outcome.fencing,
             hacluster_password=lab.credentials.hacluster_password,

@@ -20,7 +20,10 @@ class Validation(CheckReport):
 
 @operation
 def validate(lab: LabHandle, *, junit: str | Path | None = None) -> Validation:
-    """Run all health checks. A failed check is part of the result, not an error. junit: a file for them."""
+    """Run all health checks. A failed check is part of the result, not an error.
+
+    junit: also write the results to this JUnit file.
+    """
     output_file.require_paths(junit)
     results = validate_lab(lab.paths, lab.require_running())
     if junit:

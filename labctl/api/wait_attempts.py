@@ -40,16 +40,15 @@ class WaitAttempt:
 
         The machines are asked in turn. Once one has quorum and a DC, the others of its cluster are skipped.
         """
-        covered: set[str] = set()
+        covered: set[str] = set()  # the machines of the clusters that have given a reliable answer
         for node in self.description.nodes:
-            if (
-                node.name not in covered
-                and (view := self.query.view_of(node.name))
-                and view.has_quorum_and_dc
-            ):
+            if node.name in covered:
+                continue
+            view = self.query.view_of(node.name)  # also stores the machine's answer in self.query.known
+            if view and view.has_quorum_and_dc:
                 roster = roster_of(rosters_from(self.description, self.query.known), node.name)
-                covered.update(roster.machines if roster else ())
-        # The loop has only made the query collect answers; the clusters follow from all of them.
+                if roster:
+                    covered.update(roster.machines)
         return rosters_from(self.description, self.query.known)
 
     def view(self, roster: Roster, *, seen_by: str = "") -> ClusterView:
@@ -61,7 +60,8 @@ class WaitAttempt:
         if view is None or not view.dc:
             raise NotYet(Text("Pacemaker is not running or has not elected a DC"))
         listed_online = {machine for name in view.online if (machine := roster.machine_of(name))}
-        if stale := sorted(listed_online - self.query.on):
+        powered_on = self.query.on
+        if stale := sorted(listed_online - powered_on):
             raise NotYet(Text("the cluster has not yet noticed that {nodes} stopped", nodes=", ".join(stale)))
         return view
 
@@ -78,6 +78,7 @@ def wait_for(
         raise TypeError(f"condition must be a function such as `lambda: …`, not {condition!r:.80}")
 
     def attempt(_: WaitAttempt) -> T:
+        """Return the condition's value if it is true, or else raise NotYet with the reason."""
         try:
             value = condition()
         except AssertionError as error:
@@ -86,18 +87,26 @@ def wait_for(
             raise NotYet(repr(value))
         return value
 
-    return repeat(lab, what or getattr(condition, "__name__", repr(condition)), attempt, timeout)[0]
+    description = what or getattr(condition, "__name__", repr(condition))
+    result, _seconds = repeat(lab, description, attempt, timeout)
+    return result
 
 
 def repeat(
     lab: LabHandle, what: str, attempt: Callable[[WaitAttempt], T], timeout: float | None
 ) -> tuple[T, float]:
-    """Repeat the attempt until it no longer raises NotYet. Returns its result, and the seconds it took."""
+    """Repeat the attempt until it no longer raises NotYet. Return its result, and the seconds it took.
+
+    what: completes "waiting for …" in the error TimedOut.
+    timeout: in seconds; None for the default, which grows with the lab's timeout factor.
+    """
     lab.require_running()
-    description, began = lab.description(), time.monotonic()
+    description = lab.description()
+    began = time.monotonic()
     with lab.engine() as engine, internal_failures.raising(lab.paths, tolerate_restarts=True):
 
         def judge(query: ClusterQuery) -> T:
+            """Make one attempt. Any LabError in it, except a UsageError, counts as NotYet."""
             lab.require_running()
             try:
                 return attempt(WaitAttempt(query, description))

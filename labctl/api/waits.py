@@ -72,8 +72,9 @@ def _rosters(lab: LabHandle) -> Sequence[Roster]:
 def _machine(lab: LabHandle, name: str) -> NodeSpec:
     """The machine with this name in the lab file or in its cluster. Raises UsageError."""
     description = lab.description()
+    # The names from the lab file are tried first, because asking the clusters takes time.
     machine = find_machine(description, (), name) or find_machine(description, _rosters(lab), name)
-    return machine or description.node(name)
+    return machine or description.node(name)  # node() raises the error for an unknown name
 
 
 @operation
@@ -93,50 +94,58 @@ def wait_for_resource(
     """
     _require_choice(state, get_args(ResourceState))
     lab.require_cluster()
-    wanted = on and _machine(lab, on).name
-    avoided = not_on and _machine(lab, not_on).name
-    if (state == "stopped" and (on or not_on)) or (wanted and wanted == avoided):
+    wanted_node = on and _machine(lab, on).name
+    avoided_node = not_on and _machine(lab, not_on).name
+    if (state == "stopped" and (on or not_on)) or (wanted_node and wanted_node == avoided_node):
         raise UsageError(
             Text("The wait conditions contradict each other and can never be met."), code="wait.contradiction"
         )
 
-    def attempt(now: WaitAttempt) -> list[str]:
-        roster, view = _cluster_with(now, resource)
+    def attempt(current: WaitAttempt) -> list[str]:
+        """Return the nodes on which the resource has the state. Raises NotYet if a condition is not met."""
+        roster, view = _cluster_with(current, resource)
         nodes = _nodes_in_state(roster, view, find(view, resource), state)
-        if (wanted and wanted not in nodes) or avoided in nodes:
+        if (wanted_node and wanted_node not in nodes) or avoided_node in nodes:
             raise NotYet(Text("{resource} runs on {nodes}", resource=resource, nodes=", ".join(nodes)))
         return nodes
 
     what = Text("resource {resource} to reach state {state}", resource=resource, state=state)
-    if wanted:
-        what = Text("{what} on {node}", what=what, node=wanted)
-    if avoided:
-        what = Text("{what} on a node other than {node}", what=what, node=avoided)
+    if wanted_node:
+        what = Text("{what} on {node}", what=what, node=wanted_node)
+    if avoided_node:
+        what = Text("{what} on a node other than {node}", what=what, node=avoided_node)
     nodes, seconds = repeat(lab, what, attempt, timeout)
     return ResourceWaited(lab=lab.name, seconds=seconds, resource=resource, state=state, nodes=nodes)
 
 
-def _cluster_with(now: WaitAttempt, resource: str) -> tuple[Roster, ClusterView]:
+def _cluster_with(attempt: WaitAttempt, resource: str) -> tuple[Roster, ClusterView]:
     """Return the cluster that has this resource, with its status. Raises NotYet if none has.
 
     If several have it, one that runs it is preferred.
     """
-    views, problem = [], None
-    for roster in now.clusters:
+    views = []
+    unready_cluster_error = None
+    for roster in attempt.clusters:
         try:
-            views.append((roster, now.view(roster)))
-        except NotYet as found:
-            problem = found
-    if having := [(roster, view) for roster, view in views if find(view, resource)]:
-        return max(having, key=lambda pair: any(instance.runs for instance in find(pair[1], resource)))
-    known = {
+            views.append((roster, attempt.view(roster)))
+        except NotYet as error:
+            unready_cluster_error = error
+    with_resource = [(roster, view) for roster, view in views if find(view, resource)]
+    for roster, view in with_resource:
+        if any(instance.runs for instance in find(view, resource)):
+            return roster, view
+    if with_resource:
+        return with_resource[0]
+    if unready_cluster_error:  # the resource may be in that cluster
+        raise unready_cluster_error
+    resource_names = {
         name for _, view in views for instance in view.resources for name in (instance.id, *instance.parents)
     }
-    raise problem or NotYet(
+    raise NotYet(
         Text(
             "there is no resource {resource}{nearest}",
             resource=resource,
-            nearest=did_you_mean(resource, known),
+            nearest=did_you_mean(resource, resource_names),
         )
     )
 
@@ -144,28 +153,29 @@ def _cluster_with(now: WaitAttempt, resource: str) -> tuple[Roster, ClusterView]
 def _nodes_in_state(
     roster: Roster, view: ClusterView, instances: list[Resource], wanted: ResourceState
 ) -> list[str]:
-    """Return the nodes on which a resource has the wanted state. Raises NotYet with its present state.
+    """Return the nodes on which a resource has the wanted state. Raises NotYet if it is in another.
 
     instances: the resource itself, or the members of a group, or the instances of a clone.
     """
 
-    def reached(instance: Resource) -> bool:
+    def runs_as_wanted(instance: Resource) -> bool:
+        """Whether an instance runs steadily and healthily, and is promoted if that is wanted."""
         is_changing = instance.pending not in ("", "Monitoring")
         if is_changing or instance.failed or view.lost.intersection(instance.nodes):
             return False
         return instance.is_promoted if wanted == "promoted" else instance.is_settled
 
-    in_state = [instance for instance in instances if reached(instance)]
+    matching = [instance for instance in instances if runs_as_wanted(instance)]
     if wanted == "stopped":
         done = not any(instance.active or instance.runs for instance in instances)
     elif wanted == "promoted":
-        done = bool(in_state)
+        done = bool(matching)
     else:
         # Every primitive must be started; of a clone, one instance is enough.
-        done = set(map(_primitive, in_state)) == set(map(_primitive, instances))
+        done = set(map(_primitive, matching)) == set(map(_primitive, instances))
     if not done:
         raise NotYet(", ".join(_describe_instance(roster, instance) for instance in instances))
-    return sorted({_name_of(roster, node) for instance in in_state for node in instance.nodes})
+    return sorted({_name_of(roster, node) for instance in matching for node in instance.nodes})
 
 
 def _describe_instance(roster: Roster, instance: Resource) -> str:
@@ -193,6 +203,7 @@ def wait_for_node(
 
 
 def _require_member(lab: LabHandle, node: NodeSpec) -> None:
+    """Raise UsageError unless the node belongs to a cluster, according to the lab file or in fact."""
     fix = f"labctl wait node {node.name} --state booted{lab.flag}"
     lab.require_cluster(fix=fix)
     if not (node.is_member or node.is_remote or roster_of(_rosters(lab), node.name)):
@@ -201,33 +212,36 @@ def _require_member(lab: LabHandle, node: NodeSpec) -> None:
         )
 
 
-def _require_node_state(now: WaitAttempt, node: NodeSpec, wanted: NodeState) -> None:
+def _require_node_state(attempt: WaitAttempt, node: NodeSpec, wanted: NodeState) -> None:
     """Raise NotYet unless the node has this state. A node that is up must also have started its pcsd."""
-    if wanted != "offline" and node.name not in now.query.on:
+    must_run = wanted != "offline"
+    if must_run and node.name not in attempt.query.on:
         raise NotYet(Text("{node} is not running.", node=node.name))
     if wanted == "booted":
-        if not state.ask(now.query.engine.node(node.name)).booted:
+        node_facts = state.ask(attempt.query.engine.node(node.name))
+        if not node_facts.booted:
             raise NotYet(Text("{node} is still booting", node=node.name))
     else:
-        found = _membership(now, node.name, confirmed=wanted != "offline")
-        if found != wanted:
-            raise NotYet(Text("{node} is {state}", node=node.name, state=found))
-    if wanted != "offline":
-        await_pcsd(now.query.engine.node(node.name), ASK_SECONDS)
+        actual = _membership(attempt, node.name, ask_itself=must_run)
+        if actual != wanted:
+            raise NotYet(Text("{node} is {state}", node=node.name, state=actual))
+    if must_run:
+        await_pcsd(attempt.query.engine.node(node.name), ASK_SECONDS)
 
 
-def _membership(now: WaitAttempt, machine: str, *, confirmed: bool) -> str:
+def _membership(attempt: WaitAttempt, machine: str, *, ask_itself: bool) -> str:
     """Return a machine's state in its cluster, such as "online"; "offline" if it is in none.
 
-    confirmed: ask the member itself, because the others may still list one that has just rebooted.
+    ask_itself: use the member's own status, because the others may still list it as online after a reboot.
     """
-    roster = roster_of(now.clusters, machine)
+    roster = roster_of(attempt.clusters, machine)
     if roster is None or (entry := roster.entry(machine)) is None:
-        # Only a running cluster knows its remote nodes, so let view() raise NotYet for any other.
-        for known_cluster in now.clusters:
-            now.view(known_cluster)
+        # The machine may be a remote node of a cluster that is not running yet. So "offline" is certain only
+        # if every cluster has a valid status; otherwise, view() raises NotYet.
+        for known_cluster in attempt.clusters:
+            attempt.view(known_cluster)
         return "offline"
-    view = now.view(roster, seen_by=machine if confirmed and entry.kind == "member" else "")
+    view = attempt.view(roster, seen_by=machine if ask_itself and entry.kind == "member" else "")
     member = next((member for member in view.nodes if member.name == entry.name), None)
     if member is None:
         return "offline"
@@ -250,7 +264,8 @@ def wait_for_quorum(lab: LabHandle, *, timeout: float | None = None) -> Waited:
             if not now.view(roster).quorate:
                 raise NotYet(Text("cluster {name} has no quorum", name=roster.name))
 
-    return Waited(lab=lab.name, seconds=repeat(lab, Text("quorum"), attempt, timeout)[1])
+    _, seconds = repeat(lab, Text("quorum"), attempt, timeout)
+    return Waited(lab=lab.name, seconds=seconds)
 
 
 @operation
@@ -264,7 +279,8 @@ def wait_for_idle(lab: LabHandle, *, timeout: float | None = None) -> Waited:
             if not (roster.reference and is_idle(now.query.engine.node(roster.reference))):
                 raise NotYet(Text("cluster {name} has pending actions", name=roster.name))
 
-    return Waited(lab=lab.name, seconds=repeat(lab, Text("the cluster to become idle"), attempt, timeout)[1])
+    _, seconds = repeat(lab, Text("the cluster to become idle"), attempt, timeout)
+    return Waited(lab=lab.name, seconds=seconds)
 
 
 def _require_choice(value: str, choices: tuple[str, ...]) -> None:

@@ -68,44 +68,48 @@ FAULTS = ("failed", "left", "quorum-lost", "to-fence", "fenced", "not-fenced")
 def why(lab: LabHandle, name: str) -> Explanation:
     """Explain the state of a resource, group, clone or node. Raises UsageError if there is none."""
     refuse_during_exam(lab)
-    known = lab.require_cluster(fix=f"labctl validate{lab.flag}")
+    resolved = lab.require_cluster(fix=f"labctl validate{lab.flag}")
     lab.require_running()
     with lab.engine() as engine:
-        examined = _examine(engine, known, name)
-        clusters = rosters(known.lab, examined.facts)
-        answers = (_of_resource(lab, engine, roster, examined, name) for roster in clusters)
-        result = next(filter(None, answers), None) or _of_node(lab, known, clusters, examined, name)
+        examined = _examine(engine, resolved, name)
+        clusters = rosters(resolved.lab, examined.facts)
+        # The name is that of a resource in the first cluster that has one, or else that of a node.
+        as_resource = (_of_resource(lab, engine, roster, examined, name) for roster in clusters)
+        result = next(filter(None, as_resource), None) or _of_node(lab, resolved, clusters, examined, name)
         if not any(event.kind in FAULTS for event in examined.events):
-            return result
-        hosts = (
-            member.name for roster in clusters for member in roster.members if member.machine == result.name
-        )
-        subject = next(hosts, name) if result.kind == "node" else name
-        return result.model_copy(
-            update={"incidents": _recent_incidents(engine, clusters, examined.facts, subject)}
-        )
+            return result  # without a fault, there are no incidents to look for
+        name_in_logs = name
+        if result.kind == "node":  # the logs use the cluster's name for it
+            members = (member for roster in clusters for member in roster.members)
+            name_in_logs = next((member.name for member in members if member.machine == result.name), name)
+        incidents = _recent_incidents(engine, clusters, examined.facts, name_in_logs)
+        return result.model_copy(update={"incidents": incidents})
 
 
 def _of_node(
-    lab: LabHandle, known: ResolvedLab, clusters: Sequence[Roster], examined: Examined, name: str
+    lab: LabHandle, resolved: ResolvedLab, clusters: Sequence[Roster], examined: Examined, name: str
 ) -> Explanation:
-    node = find_machine(known.lab, clusters, name)
+    """Explain the state of the node with this name. The caller has found no resource of that name.
+
+    Raises UsageError if there is no such node either, or ActionFailed if a cluster's status is unreadable.
+    """
+    node = find_machine(resolved.lab, clusters, name)
     if node is None:
-        if not all(roster.view for roster in clusters):
+        if any(roster.view is None for roster in clusters):  # the name may be a resource of such a cluster
             require_answers(examined.facts, fix=f"labctl validate{lab.flag}")
         resources = (resource for roster in clusters if roster.view for resource in roster.view.resources)
-        names = [
+        valid_names = [
             *(label for resource in resources for label in (*resource.parents, resource.id)),
-            *(machine.name for machine in known.lab.nodes),
+            *(machine.name for machine in resolved.lab.nodes),
         ]
         raise unknown(
             Text("resource or node"),
             name,
-            dict.fromkeys(names),
+            dict.fromkeys(valid_names),
             fix=f"labctl status{lab.flag}",
             code="why.not_found",
         )
-    answer = of_node(known.lab, examined.facts, node, examined.results, examined.events)
+    answer = of_node(resolved.lab, examined.facts, node, examined.results, examined.events)
     return Explanation(
         lab=lab.name,
         name=answer.name,
@@ -119,13 +123,18 @@ def _of_node(
 
 
 def require_answers(facts: Facts, *, fix: str) -> None:
-    """Raises ActionFailed if a running node gave no status in time: its resources may well exist."""
-    for node, answer in facts.items():
-        if isinstance(answer, ProbeFailure):
-            reason = answer.reason if answer.state in ("", State.ON) else ""
+    """Raise ActionFailed if a node that may be running has not reported the cluster's status in time.
+
+    Without that status, a resource cannot be said not to exist.
+    fix: the command that the error suggests.
+    """
+    for node, node_facts in facts.items():
+        if isinstance(node_facts, ProbeFailure):
+            may_be_running = node_facts.state in ("", State.ON)  # "" is an unknown power state
+            reason = node_facts.reason if may_be_running else ""
         else:
-            silence = answer.silent.get("crm_mon", "")
-            reason = f"crm_mon: {silence}" if TIMED_OUT in silence else ""
+            crm_mon_error = node_facts.silent.get("crm_mon", "")
+            reason = f"crm_mon: {crm_mon_error}" if TIMED_OUT in crm_mon_error else ""
         if reason:
             raise ActionFailed(
                 Text("Cannot read the cluster's status on {node}.", node=node),
@@ -135,54 +144,74 @@ def require_answers(facts: Facts, *, fix: str) -> None:
             )
 
 
-def _examine(engine: Engine, known: ResolvedLab, name: str) -> Examined:
-    """A node needs all checks. Only its cluster knows a node by a name that is not in the lab file."""
-    if find_machine(known.lab, (), name) is None:
-        examined = examine_resources(engine, known, since=HISTORY_SECONDS)
-        if find_machine(known.lab, rosters(known.lab, examined.facts), name) is None:
+def _examine(engine: Engine, resolved: ResolvedLab, name: str) -> Examined:
+    """Collect the facts for explaining `name`: all checks for a node, but only the resources otherwise."""
+    is_node_in_lab_file = find_machine(resolved.lab, clusters=(), name=name) is not None
+    if not is_node_in_lab_file:
+        examined = examine_resources(engine, resolved, since=HISTORY_SECONDS)
+        # A cluster may call a node by a name that the lab file does not have.
+        is_node_in_cluster = (
+            find_machine(resolved.lab, rosters(resolved.lab, examined.facts), name) is not None
+        )
+        if not is_node_in_cluster:
             return examined
-    return examine(engine, known, active_tests=False, since=HISTORY_SECONDS)
+    return examine(engine, resolved, active_tests=False, since=HISTORY_SECONDS)
 
 
 def _of_resource(
     lab: LabHandle, engine: Engine, roster: Roster, examined: Examined, name: str
 ) -> Explanation | None:
-    machine, view = roster.reference or "", roster.view
-    facts, found = examined.facts.get(machine), find(view, name) if view else []
-    # A remote node and the resource that connects to it have the same name.
-    is_remote = any(
+    """Explain the resource, group or clone with this name. Return None if this cluster has none.
+
+    A remote node's connection resource has the node's name. It gives None, too, so that the node is
+    explained.
+    """
+    reference = roster.reference or ""  # the machine that has reported roster.view
+    view = roster.view
+    facts = examined.facts.get(reference)
+    if view is None or not isinstance(facts, NodeFacts):
+        return None
+    instances = find(view, name)
+    is_remote_node = any(
         entry.name == name and entry.kind == "remote" and entry.machine for entry in roster.entries
     )
-    if is_remote or not (found and view and isinstance(facts, NodeFacts)):
+    if not instances or is_remote_node:
         return None
-    node, cib = engine.node(machine), xml_or_none(facts.whole_cib)
-    standby = intent.load(lab.paths).standby_nodes(roster)
-    cib = live_cib(node) if cib is None else cib
-    account = of_live(cib, view, facts.scores, name, node, standby=standby)
+    node = engine.node(reference)
+    intended_standby = intent.load(lab.paths).standby_nodes(roster)
+    cib = xml_or_none(facts.whole_cib)
+    if cib is None:
+        cib = live_cib(node)
+    account = of_live(cib, view, facts.scores, name, node, standby=intended_standby)
+
+    # Add why actions have failed, except for resources that cannot work in a container anyway.
     kernel_limits = limits(roster, facts)
-    # The log of a resource that cannot work in a container would only distract.
-    explained = account.involved.difference(*(limit.resources for limit in kernel_limits))
-    if operations := [operation for operation in failed_operations(view) if operation.resource in explained]:
+    relevant_ids = account.involved.difference(*(limit.resources for limit in kernel_limits))
+    operations = [operation for operation in failed_operations(view) if operation.resource in relevant_ids]
+    if operations:
         operations = Diagnostician(engine, roster, examined.facts).with_causes(operations)
         account = with_failure_causes(account, operations, partial(for_lab, lab.name))
     account = with_limits(account, kernel_limits)
-    misnamed = ineffective_constraints(cib, names_of(found[0]))
-    remarks = [AnswerLine(Text("However, {reason}.", reason=clause)) for clause in misnamed]
+
+    # Mention the resource's location constraints that name no node of the cluster.
+    ineffective = ineffective_constraints(cib, names_of(instances[0]))
+    remarks = [AnswerLine(Text("However, {reason}.", reason=clause)) for clause in ineffective]
     account = replace(account, lines=(*account.lines, *remarks))
-    fields = account_fields(account, lambda argv: for_lab(lab.name, in_node(machine, *argv)))
-    ids = {resource.id for resource in found}
-    if twice := [duplicate for duplicate in duplicates(roster, examined.facts) if duplicate.resource in ids]:
-        view_only = Text("The following is only the view of {node}.", node=machine)
-        warning = Reason(message=Joined(" ", [duplicates_warning(twice), view_only]), hint="")
+    fields = account_fields(account, lambda argv: for_lab(lab.name, in_node(reference, *argv)))
+
+    ids = [instance.id for instance in instances]
+    running_twice = [
+        duplicate for duplicate in duplicates(roster, examined.facts) if duplicate.resource in ids
+    ]
+    if running_twice:
+        view_only = Text("The following is only the view of {node}.", node=reference)
+        warning = Reason(message=Joined(" ", [duplicates_warning(running_twice), view_only]), hint="")
         fields["reasons"] = [warning, *fields["reasons"]]
     return Explanation(
         lab=lab.name,
         name=name,
         kind="resource",
-        events=[
-            ClusterEvent.of(event)
-            for event in concerning(examined.events, name, [resource.id for resource in found])
-        ],
+        events=[ClusterEvent.of(event) for event in concerning(examined.events, name, also=ids)],
         faults=active_faults(lab),
         **fields,
     )
@@ -194,48 +223,51 @@ def overview(lab: LabHandle) -> Overview:
     from labctl.diagnose.incidents.review import review
 
     refuse_during_exam(lab)
-    known = lab.require_cluster(fix=f"labctl logs{lab.flag}")
+    resolved = lab.require_cluster(fix=f"labctl logs{lab.flag}")
     lab.require_running()
-    results = []
+    reviews = []
     missing: list[MissingFile] = []
     with lab.engine() as engine:
-        facts = examine_resources(engine, known, since=1.0).facts
-        clusters = rosters(known.lab, facts)
+        # One second of the journals is enough here, because _cluster_files() reads them itself.
+        facts = examine_resources(engine, resolved, since=1.0).facts
+        clusters = rosters(resolved.lab, facts)
         for roster in clusters:
             files, unreadable = _cluster_files(engine, roster, facts)
-            results.append(review(files))
+            reviews.append(review(files))
             missing += unreadable
     warning = duplicates_warning(
         [duplicate for roster in clusters for duplicate in duplicates(roster, facts)]
     )
-    return Overview(
-        lab=lab.name,
-        reasons=[Reason(message=warning, hint="")] if warning else [],
-        incidents=ranked([incident for result in results for incident in result.incidents]),
-        other_faults=[fault for result in results for fault in result.faults],
-        not_judged=None
-        if any(result.logs.files for result in results)
-        else NotJudged(
+    not_judged = None
+    if not any(cluster_review.logs.files for cluster_review in reviews):
+        not_judged = NotJudged(
             code=NO_LOGS,
             message=Text("Not judged: no node's journal can be read now."),
             fix=f"labctl validate{lab.flag}",
-        ),
-        files=[file for result in results for file in lines_read(result.logs)],
-        logs=[log for result in results for log in node_logs(result.logs)],
+        )
+    return Overview(
+        lab=lab.name,
+        reasons=[Reason(message=warning, hint="")] if warning else [],
+        incidents=ranked([incident for cluster_review in reviews for incident in cluster_review.incidents]),
+        other_faults=[fault for cluster_review in reviews for fault in cluster_review.faults],
+        not_judged=not_judged,
+        files=[file for cluster_review in reviews for file in lines_read(cluster_review.logs)],
+        logs=[log for cluster_review in reviews for log in node_logs(cluster_review.logs)],
         missing=missing,
-        notes=[note for result in results for note in result.notes],
+        notes=[note for cluster_review in reviews for note in cluster_review.notes],
         stopped=[resource.id for roster in clusters if roster.view for resource in stopped(roster.view)],
     )
 
 
 def _recent_incidents(engine: Engine, clusters: Sequence[Roster], facts: Facts, name: str) -> list[Incident]:
-    """The last faults that concern a resource or node. The scheduler is not asked, to save time."""
+    """Return the last unintended incidents that concern the resource or node with this name."""
     from labctl.diagnose.incidents.review import review
 
     incidents: list[Incident] = []
     for roster in clusters:
         files, _ = _cluster_files(engine, roster, facts)
-        result = review(replace(files, load=None), name)
+        logs_only = replace(files, load=None)  # without `load`, the slow scheduler is not run
+        result = review(logs_only, name)
         incidents += [incident for incident in result.incidents if not incident.intended]
     return ranked(incidents[-MOST_RECENT:])
 
@@ -244,31 +276,39 @@ def _cluster_files(engine: Engine, roster: Roster, facts: Facts) -> tuple[Cluste
     """The journals and the CIB of a running cluster, and the journals that cannot be read."""
     from labctl.diagnose.incidents.live import live_files, read_journal
 
-    machines = {member.name: member.machine for member in roster.members if member.machine}
-    nodes = {
+    machine_by_name = {member.name: member.machine for member in roster.members if member.machine}
+    responding_nodes = {
         name: engine.node(machine)
-        for name, machine in machines.items()
+        for name, machine in machine_by_name.items()
         if isinstance(facts.get(machine), NodeFacts)
     }
 
     def journal(name: str) -> LogSource | None:
+        """Read a member's journal. Return None if the member does not respond or the reading fails."""
         try:
-            return read_journal(nodes[name], name, HISTORY_SECONDS) if name in nodes else None
+            return (
+                read_journal(responding_nodes[name], name, HISTORY_SECONDS)
+                if name in responding_nodes
+                else None
+            )
         except ActionFailed:
             return None
 
-    with ThreadPool(len(machines) or 1) as pool:
-        journals = dict(zip(machines, pool.map(journal, machines), strict=True))
+    with ThreadPool(len(machine_by_name) or 1) as pool:
+        journals = dict(zip(machine_by_name, pool.map(journal, machine_by_name), strict=True))
     missing = []
     for name, log in journals.items():
         if log is None:
-            message = Text("The journal of {node} cannot be read now.", node=machines[name])
+            message = Text("The journal of {node} cannot be read now.", node=machine_by_name[name])
             missing.append(MissingFile.of(NO_LOGS, message, name))
-    scheduler = engine.node(roster.reference) if roster.reference else next(iter(nodes.values()), None)
-    reference = facts.get(roster.reference or "")
-    cib = xml_or_none(reference.whole_cib) if isinstance(reference, NodeFacts) else None
-    if cib is None and scheduler:
+    # The scheduler is to run on the reference node, or else on any node that responds.
+    scheduler_node = (
+        engine.node(roster.reference) if roster.reference else next(iter(responding_nodes.values()), None)
+    )
+    reference_facts = facts.get(roster.reference or "")
+    cib = xml_or_none(reference_facts.whole_cib) if isinstance(reference_facts, NodeFacts) else None
+    if cib is None and scheduler_node:
         with contextlib.suppress(ActionFailed):  # the logs alone give an answer, too
-            cib = live_cib(scheduler)
-    files = live_files([log for log in journals.values() if log], nodes, scheduler, cib)
+            cib = live_cib(scheduler_node)
+    files = live_files([log for log in journals.values() if log], responding_nodes, scheduler_node, cib)
     return replace(files, history=fault_history.read(lab_paths(roster.lab.name))), missing

@@ -45,14 +45,12 @@ def why_report(
     Raises BadFile for the files, and UsageError if they have no such name.
     """
     if family != AUTO:
-        load_family(family)
-    sandboxes: dict[str, Sandbox] = {}
+        load_family(family)  # raises for an unknown family before any file is read
+    sandboxes: dict[str, Sandbox] = {}  # by the CIB's feature set
 
     def load(cib: ET.Element, path: str) -> SavedCluster:
-        from labctl.api.common.sandbox import (  # slow, and logs alone need none
-            pacemaker_sandbox,
-            saved_cluster,
-        )
+        """Run the scheduler on a CIB from the report, in a sandbox whose Pacemaker fits that CIB."""
+        from labctl.api.common.sandbox import pacemaker_sandbox, saved_cluster  # slow to import
 
         context.say(Text("running the scheduler on {file}", file=printable(Path(path).name)))
         feature_set = cib.get("crm_feature_set", "")
@@ -62,17 +60,15 @@ def why_report(
 
     with open_report(files) as report:
         zones = {node.name: node.time_zone for node in report.nodes if node.time_zone}
-        result = review(
-            ClusterFiles(
-                _logs(report),
-                lambda host, path: _scheduler_input(report, host, path),
-                load,
-                _cib(report),
-                _corosync(report),
-                zones,
-            ),
-            name,
+        cluster_files = ClusterFiles(
+            logs=_logs(report),
+            read_input=lambda host, path: _scheduler_input(report, host, path),
+            load=load,
+            cib=_cib(report),
+            corosync=_corosync(report),
+            zones=zones,
         )
+        result = review(cluster_files, name)
         unread = _unread_logs(result.logs.files)
         if name and name not in result.names:
             raise unknown(Text("file, resource or node"), name, result.names, code="why.not_found")
@@ -120,13 +116,18 @@ def _unread_logs(logs: Sequence[ParsedLog]) -> list[MissingFile]:
 
 
 def _not_judged(result: IncidentReview, gaps: Sequence[MissingFile]) -> NotJudged | None:
-    """Say why files without a known fault get no all-clear; None if they do get one, or have a fault."""
+    """Return why no fault was found although there may be one, e.g. because a log is damaged.
+
+    Return None if there is a verdict: either a fault was found, or the files reliably show none.
+    gaps: the files that the report lacks, or that could not be read in full.
+    """
     if not result.is_understood:
         return _not_understood(result.logs.files)
     has_incident = any(not incident.intended for incident in result.incidents)
-    if has_incident or any(fault.code not in UNKNOWN_ERRORS for fault in result.faults):
+    has_known_fault = any(fault.code not in UNKNOWN_ERRORS for fault in result.faults)
+    if has_incident or has_known_fault:
         return None
-    if result.left_out:
+    if result.left_out:  # log lines that were not understood
         first = result.left_out[0]
         message = Text(
             "Not judged: no fault was found, but line {line} of {file} was not understood: {text}",
@@ -137,7 +138,7 @@ def _not_judged(result: IncidentReview, gaps: Sequence[MissingFile]) -> NotJudge
     elif damaged := [gap.file for gap in gaps if gap.code in ("report.unreadable", "report.truncated")]:
         message = Text(
             "Not judged: no fault was found, but these files were not read in full: {names}.",
-            names=listed([Path(file).name for file in damaged], 3),
+            names=listed([Path(file).name for file in damaged], most=3),
         )
     else:
         return None
@@ -156,23 +157,32 @@ def _not_understood(logs: Sequence[ParsedLog]) -> NotJudged:
 
 
 def _logs(report: Report) -> list[LogSource]:
+    """Return the report's logs, each with the name of its host."""
     sources = log_sources(report)
-    # A file's name only serves to tell the unnamed hosts of several files apart.
+    # A log of an unknown host has its file name as the host, to tell several such logs apart. A single one
+    # needs no such substitute.
     if len(sources) == 1 and not report.node(sources[0].host):
         return [sources[0]._replace(host="")]
     return sources
 
 
 def _scheduler_input(report: Report, host: str, path: str) -> NamedInput | None:
-    """An input without a node is anyone's; its time shows whether it is the right one."""
-    owners = [report.node(host), *(node for node in report.nodes if not node.name)]
-    if file := next(filter(None, (node.scheduler_input(path) for node in owners if node)), None):
-        with contextlib.suppress(BadFile):
-            return file.name, file.read_cib().root
+    """Return the name and the CIB of the scheduler input at `path` on a host; None if it is not readable.
+
+    If the host has no such file, one whose host is unknown is used. The caller verifies it by its time.
+    """
+    nameless_nodes = [node for node in report.nodes if not node.name]
+    for node in [report.node(host), *nameless_nodes]:
+        if node and (file := node.scheduler_input(path)):
+            try:
+                return file.name, file.read_cib().root
+            except BadFile:
+                return None
     return None
 
 
 def _cib(report: Report) -> ET.Element | None:
+    """Return the first readable CIB of the report's nodes, or else the newest scheduler input, or None."""
     inputs = sorted(
         (file for node in report.nodes for file in node.scheduler_inputs.values()),
         key=lambda file: file.modified,
@@ -184,6 +194,7 @@ def _cib(report: Report) -> ET.Element | None:
 
 
 def _corosync(report: Report) -> CorosyncConf | None:
+    """Return the first readable corosync.conf of the report's nodes, or None."""
     for file in (node.corosync_conf for node in report.nodes if node.corosync_conf):
         with contextlib.suppress(BadFile):
             return parse_corosync_conf(file.read_text())

@@ -21,14 +21,14 @@ def why_saved(context: Context, file: Path | str, name: str, *, family: str = AU
     Raises BadFile for the file, and UsageError if it has no such name.
     """
     saved, family = open_saved(context, Path(file), family)
-    resource = saved.of_resource(name)
-    account = resource or saved.of_node(name)
+    resource_account = saved.of_resource(name)  # None if no resource has this name
+    account = resource_account or saved.of_node(name)
     if account is None:
         raise unknown(Text("resource or node"), name, saved.names(), code="why.not_found")
     return Explanation(
         lab="",
         name=name,
-        kind="resource" if resource else "node",
+        kind="resource" if resource_account else "node",
         events=[],
         faults=[],
         scheduled=Scheduled(runs=list(account.will_run), promoted=list(account.will_promote)),

@@ -29,7 +29,7 @@ def refuse_during_exam(lab: LabHandle) -> None:
 
 
 def refuse_after_submission(lab: LabHandle) -> None:
-    """Raise UsageError while a submitted exam waits to be graded. For operations that could change it."""
+    """Raise UsageError while a submitted exam waits to be graded, so that its lab is not changed."""
     if (exam := _open_exam(lab)) and exam.handed_in:
         raise UsageError(
             Text("The exam in lab {lab} is submitted, and waits to be graded.", lab=lab.name),
@@ -46,8 +46,9 @@ def require_own_work(lab: LabHandle, snapshot_created: str | None) -> None:
     refuse_after_submission(lab)
     if (exam := _open_exam(lab)) is None:
         return
-    opened = int(epoch(exam.continued or exam.sitting.started))  # a snapshot's time has whole seconds
-    if snapshot_created is None or epoch(snapshot_created) < opened:
+    opened_at = exam.continued or exam.sitting.started  # `continued` is set if it was reopened in a new lab
+    opened_seconds = int(epoch(opened_at))  # rounded down, because a snapshot's time has whole seconds
+    if snapshot_created is None or epoch(snapshot_created) < opened_seconds:
         raise UsageError(
             Text("During the exam, you can only restore a snapshot that you have created since its start."),
             details=Text("`{list}` shows their ages.", list=f"labctl snapshot list{lab.flag}"),

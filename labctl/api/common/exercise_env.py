@@ -39,15 +39,17 @@ class LocalLab:
         return {name: self._age(name) for name in snapshot.names(self._paths)}
 
     def _age(self, name: str) -> float:
+        """Return a snapshot's age in seconds."""
         try:
             return snapshot.load(self._paths, name).age
         except BadFile:
-            return 0.0  # it exists, but is damaged and cannot have been restored
+            return 0.0  # the snapshot is damaged, so its age is unknown
 
     def restored(self) -> tuple[str, float]:
         return swap.last(self._paths)
 
     def go_to(self, start: str, *, fencing: bool = True) -> None:
+        """Put the lab into an exercise's start state. fencing: also wait for the fence devices to start."""
         from labctl.lab.progress import UpProgress
         from labctl.lab.snapshots import starts
 
@@ -61,6 +63,7 @@ class LocalLab:
         capture.create(self._paths, name, note=note, say=self._say, lock_timeout=self._lock_timeout)
 
     def restore_snapshot(self, name: str, *, discard_first: bool = False) -> None:
+        """Restore a snapshot. discard_first: delete the current state first if the disk cannot hold both."""
         from labctl.lab.progress import UpProgress
         from labctl.lab.snapshots.restore import restore
 
@@ -74,12 +77,12 @@ class LocalLab:
 def environment_of(lab: LabHandle, *, lock_timeout: float = 0.0) -> ExerciseEnv:
     """The lab as exercises see it. It connects to the engine on first use. Raises UsageError, BadFile."""
     record = lab.resolved()
-    family = _family_variables(record.lab.family)
-    variables = of_lab(
-        record.lab, family, _machine_variables(record.lab, ClusterTimeouts(record.timeout_factor))
-    )
+    family_variables = _family_variables(record.lab.family)
+    machine_variables = _machine_variables(record.lab, ClusterTimeouts(record.timeout_factor))
+    variables = of_lab(record.lab, family_variables, machine_variables)
+    unit_names = family_variables["unit"]
     is_slow = record.timeout_factor > EMULATED
-    return ExerciseEnv(record.lab, LocalLab(lab, lock_timeout), variables, family["unit"], is_slow)
+    return ExerciseEnv(record.lab, LocalLab(lab, lock_timeout), variables, unit_names, is_slow)
 
 
 @contextmanager
@@ -95,7 +98,7 @@ def connected(lab: LabHandle, *, lock_timeout: float = 0.0) -> Iterator[Exercise
 def mirror_refusal(lab: LabHandle, exercise: Exercise) -> HostLacks | None:
     """Return the error to raise if the exercise needs a package mirror that the lab cannot reach.
 
-    The test changes no node.
+    Otherwise, return None. Testing the mirror changes no node.
     """
     if not exercise.needs_mirror:
         return None
@@ -116,9 +119,13 @@ def refresh_advice(env: ExerciseEnv) -> None:
 def variable_names() -> frozenset[str]:
     """Every variable that an exercise may use in the built-in lab, over all families and scenarios."""
     labs = _largest_labs()
-    machine = _machine_variables(labs[0], ClusterTimeouts())
-    by_family = [_family_variables(family) for family in families()]
-    return frozenset(name for lab in labs for family in by_family for name in of_lab(lab, family, machine))
+    machine_variables = _machine_variables(labs[0], ClusterTimeouts())
+    variables_per_family = [_family_variables(family) for family in families()]
+    names: set[str] = set()
+    for lab in labs:
+        for family_variables in variables_per_family:
+            names.update(of_lab(lab, family_variables, machine_variables).keys())
+    return frozenset(names)
 
 
 @cache
@@ -142,12 +149,12 @@ def printed_variables(family: str, scenario: str | None) -> dict[str, str]:
 
 
 def described_variables(lab: LabSpec) -> dict[str, str]:
-    """Return the variables' values for a lab that need not exist.
+    """Return the values of the exercises' variables for a lab that need not exist.
 
-    With family `auto`, the family's are missing.
+    If the lab's family is `auto`, the variables that depend on the family are missing.
     """
-    family = {} if lab.family == "auto" else _family_variables(lab.family)
-    return of_lab(lab, family, _machine_variables(lab, ClusterTimeouts()))
+    family_variables = {} if lab.family == "auto" else _family_variables(lab.family)
+    return of_lab(lab, family_variables, _machine_variables(lab, ClusterTimeouts()))
 
 
 def _machine_variables(lab: LabSpec, timeouts: ClusterTimeouts) -> dict[str, str]:

@@ -26,7 +26,7 @@ def is_disk_full(directory: Path) -> bool:
     try:
         info = os.statvfs(directory)
         if info.f_bavail * info.f_frsize < PROBE_BYTES:
-            import tempfile  # `exec` must start fast
+            import tempfile  # imported late, because `labctl exec` must start fast
 
             with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
                 os.posix_fallocate(file.fileno(), 0, PROBE_BYTES)
@@ -44,9 +44,11 @@ def disk_full_error(paths: LabPaths) -> HostLacks:
 
 
 def warn_if_full(paths: LabPaths, warn: ProgressCallback) -> None:
-    """Warn if the lab's disk is full. For commands that still work, but would show only the consequences."""
-    if is_disk_full(paths.root) and (error := explained(disk_full_error(paths), paths)):
-        warn(error.text)
+    """Warn if the lab's disk is full, for a command that still works but would show only the symptoms."""
+    if not is_disk_full(paths.root):
+        return
+    if error_with_advice := explained(disk_full_error(paths), paths):
+        warn(error_with_advice.text)
 
 
 def explained(error: LabError | OSError, paths: LabPaths) -> LabError | None:
@@ -58,6 +60,7 @@ def explained(error: LabError | OSError, paths: LabPaths) -> LabError | None:
     elif error.code.startswith(OF_HELPERS) and (
         reported_full_disk(error.details) or is_disk_full(paths.root)
     ):
+        # podman or another helper has failed, and its own message would hide the cause.
         disk_error = disk_full_error(paths)
     else:
         disk_error = None

@@ -41,18 +41,19 @@ def operation(function: Callable[Concatenate[Subject, P], T]) -> Callable[Concat
 
     The first argument is a Context, or has one as `.context`. Not for generators: their bodies run later.
     """
-    unchecked = unprivileged_operation(function)
+    with_active_context = unprivileged_operation(function)
 
     @functools.wraps(function)
     def run(subject: Subject, /, *args: P.args, **kwargs: P.kwargs) -> T:
+        """Require root, call the function with its context active, and explain errors of a full disk."""
         require_root()
         try:
-            return unchecked(subject, *args, **kwargs)
+            return with_active_context(subject, *args, **kwargs)
         except (LabError, OSError) as error:
             # Operations call each other, and only the outermost one looks for a full disk behind an error.
-            is_outermost = ACTIVE.get() is None
-            if is_outermost and (better := _for_full_disk(error, subject)):
-                raise better from None
+            is_outermost = ACTIVE.get() is None  # no calling operation has an active context
+            if is_outermost and (full_disk_error := _for_full_disk(error, subject)):
+                raise full_disk_error from None
             raise
 
     return run
@@ -75,11 +76,16 @@ def _for_full_disk(error: LabError | OSError, subject: object) -> LabError | Non
 def unprivileged_operation(
     function: Callable[Concatenate[Subject, P], T],
 ) -> Callable[Concatenate[Subject, P], T]:
-    """As operation(), but for any user. For work on files, without a lab."""
+    """Make a function run with its context active, without requiring root. This suits work on files.
+
+    The first argument is a Context, or has one as `.context`. A call raises Cancelled at once if that context
+    is cancelled already.
+    """
 
     @functools.wraps(function)
     def run(subject: Subject, /, *args: P.args, **kwargs: P.kwargs) -> T:
-        with (subject if isinstance(subject, Context) else subject.context).active():
+        context = subject if isinstance(subject, Context) else subject.context
+        with context.active():
             cancellation().check()
             return function(subject, *args, **kwargs)
 
@@ -157,7 +163,7 @@ class LabHandle:
         return self.paths
 
     def require_running(self) -> Bubble:
-        """Return the lab's bubble.
+        """Return the lab's bubble: the namespaces in which a running lab's processes are isolated.
 
         Raises UsageError if there is no such lab, and ActionFailed if it is off.
         """
@@ -166,7 +172,7 @@ class LabHandle:
 
         bubble = start.find(self.require_exists())
         if bubble is None:
-            crash = crashes.lasting(self.paths)
+            crash = crashes.lasting(self.paths)  # a crashed service of the lab may be why it is off
             raise ActionFailed(
                 Text("Lab {lab} is powered off.", lab=self.name),
                 details=crash.message if crash else Text("Its disks, snapshots and open exercise are kept."),
@@ -176,13 +182,16 @@ class LabHandle:
         return bubble
 
     def require_cluster(self, *, fix: str = "") -> ResolvedLab:
-        """As resolved(), but raises UsageError for a lab without a cluster. fix: what to do there instead."""
+        """Return the record that the last `up` stored, or raise UsageError if the lab has no cluster.
+
+        fix: the command that the error suggests instead.
+        """
         from labctl.labfile.other_lab import no_cluster
 
-        known = self.resolved()
-        if not known.lab.cluster.enabled:
+        record = self.resolved()
+        if not record.lab.cluster.enabled:
             raise no_cluster(self.name, fix=fix)
-        return known
+        return record
 
     def resolved(self) -> ResolvedLab:
         """The record that the last `up` stored. Raises UsageError, BadFile."""

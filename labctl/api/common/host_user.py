@@ -30,9 +30,9 @@ def home() -> Path:
 @contextlib.contextmanager
 def own_connections() -> Iterator[peers.PeerUidFilter]:
     """Yield a filter that accepts only loopback connections of this user, of root and, in WSL, of Windows."""
-    kind = peers.WindowsPeerFilter if wsl.shares_loopback() else peers.PeerUidFilter
-    with peers.CONNECTIONS.open("rb") as table:
-        yield kind(table.fileno(), frozenset({*callers.callers(), os.getuid()}))
+    filter_class = peers.WindowsPeerFilter if wsl.shares_loopback() else peers.PeerUidFilter
+    with peers.CONNECTIONS.open("rb") as connection_table:
+        yield filter_class(connection_table.fileno(), frozenset({*callers.callers(), os.getuid()}))
 
 
 def open_browser(url: str) -> bool:
@@ -52,17 +52,19 @@ def browser_command(url: str, environment: Mapping[str, str]) -> list[str]:
     It runs the first installed program of $BROWSER, or else the desktop's opener.
     """
     candidates = [command for command in environment.get("BROWSER", "").split(os.pathsep) if command.strip()]
-    # Not wslview: few distributions have it, and it first requests the URL itself, which uses up a ticket.
+    # In WSL, Windows opens the URL. wslview is not used: few distributions have it, and it first requests the
+    # URL itself, which would use up a one-time login ticket.
     if opener := wsl.windows_program("rundll32.exe"):
         candidates.append(shlex.join([str(opener), "url.dll,FileProtocolHandler"]))
     if environment.get("DISPLAY") or environment.get("WAYLAND_DISPLAY"):
         candidates += ["xdg-open", "gio open", "sensible-browser"]
     for candidate in candidates:
-        with contextlib.suppress(ValueError):
-            program, *words = shlex.split(candidate)
-            if found := shutil.which(program, path=environment.get("PATH")):
-                words = words if "%s" in candidate else [*words, "%s"]
-                return [found, *(word.replace("%s", url) for word in words)]
+        with contextlib.suppress(ValueError):  # the candidate is not a valid command line
+            program, *arguments = shlex.split(candidate)
+            if executable := shutil.which(program, path=environment.get("PATH")):
+                if "%s" not in candidate:  # in $BROWSER, %s stands for the URL
+                    arguments.append("%s")
+                return [executable, *(argument.replace("%s", url) for argument in arguments)]
     return []
 
 
@@ -70,15 +72,17 @@ def _environment_before_sudo(account: pwd.struct_passwd) -> dict[str, str]:
     """Return the environment of the user's desktop session, which a browser needs.
 
     sudo drops the session's variables, but its own process still has them (proc_pid_environ(5)). Without such
-    a process, the environment is put together from this one's.
+    a process, the result is made from a few variables of the current process and from the account.
     """
     import psutil
 
-    identity = {"HOME": account.pw_dir, "USER": account.pw_name, "LOGNAME": account.pw_name}
     with contextlib.suppress(psutil.Error):
         for process in psutil.Process().parents()[:MAX_ANCESTORS]:
-            if process.name() in ELEVATORS and (found := process.environ()).get("USER") == account.pw_name:
-                return found
-    kept = ("PATH", "LANG", "BROWSER", "DISPLAY", "XAUTHORITY", "WAYLAND_DISPLAY")
-    runtime = {"XDG_RUNTIME_DIR": f"/run/user/{account.pw_uid}"}
-    return {name: os.environ[name] for name in kept if name in os.environ} | identity | runtime
+            if process.name() in ELEVATORS:  # sudo, or a program like it
+                environment = process.environ()
+                if environment.get("USER") == account.pw_name:
+                    return environment
+    inherited_names = ("PATH", "LANG", "BROWSER", "DISPLAY", "XAUTHORITY", "WAYLAND_DISPLAY")
+    inherited = {name: os.environ[name] for name in inherited_names if name in os.environ}
+    identity = {"HOME": account.pw_dir, "USER": account.pw_name, "LOGNAME": account.pw_name}
+    return inherited | identity | {"XDG_RUNTIME_DIR": f"/run/user/{account.pw_uid}"}

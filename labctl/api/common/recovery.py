@@ -14,12 +14,14 @@ def recover(lab: LabHandle, *, lock_timeout: float = 0) -> None:
 
     Nothing happens if that command is still running, or if the lab stays locked for lock_timeout seconds.
     """
-    if not lab.paths.undo.exists():
+    if not lab.paths.undo.exists():  # this file exists only while a replacement is unfinished
         return
     from labctl.lab import lock
     from labctl.lab.snapshots import undo
 
-    if undo.is_running(lab.paths) or (lock.holder(lab.name) and not lock_timeout):
+    if undo.is_running(lab.paths):
+        return
+    if lock.holder(lab.name) and not lock_timeout:  # the lab is locked, and the caller does not want to wait
         return
     command = Text("labctl (recovery)")
     with (

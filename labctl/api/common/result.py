@@ -57,6 +57,7 @@ class Check(Result):
 
     @classmethod
     def of(cls, result: CheckResult) -> Self:
+        """Convert a check's internal result to its public form, in which an empty optional field is None."""
         root = result.cause
         return cls(
             caused_by=CheckCause(id=root.id, node=root.node, cluster=root.cluster or None) if root else None,
@@ -131,8 +132,11 @@ class ForwardedPort(Result):
     def of(cls, host_port: int, requested: int, address: str, port: int) -> Self:
         from labctl.labfile.values import ANY_PORTS
 
-        wanted = None if requested == ANY_PORTS[0] else requested
-        return cls(host_port=host_port, requested=wanted, address=address, port=port)
+        # A request for any free port is recorded as the first port of the range ANY_PORTS.
+        is_any_port = requested == ANY_PORTS[0]
+        return cls(
+            host_port=host_port, requested=None if is_any_port else requested, address=address, port=port
+        )
 
     @property
     def is_pcsd(self) -> bool:

@@ -26,13 +26,16 @@ LOCK_SECONDS = 900.0
 
 
 def before_power_off(lab: LabHandle) -> None:
-    """Record which tasks the student has solved, to tell them from those that the next boot may solve.
+    """Grade the active exercise before a power-off, if a reboot would undo some of its preparation.
 
+    The grade tells the tasks that the student has solved from those that the next boot solves by accident.
     A failure is only logged, so that the lab can still be powered off.
     """
     try:
         exercise = _active_exercise(lab)
-        if exercise and preparation.is_volatile(exercise) and not lab.paths.boot.exists():
+        # Until the last boot is handled, the nodes may lack the preparation, and a grade would mislead.
+        is_boot_pending = lab.paths.boot.exists()
+        if exercise and preparation.is_volatile(exercise) and not is_boot_pending:
             with connected(lab) as env:
                 preparation.record_grade(lab.paths, exercise, grade(env, exercise, proofs=False, wait=False))
     except (LabError, OSError) as error:
@@ -45,15 +48,18 @@ def after_boot(lab: LabHandle, exercise: Exercise | None = None) -> None:
     exercise: the active one, if the caller has read it.
     """
     paths = lab.paths
-    if not paths.boot.exists():
+    if not paths.boot.exists():  # this file records a boot that has not been handled yet
         return
     # The lock also waits for a command that is still booting the lab.
     with lock.held(lab.name, f"labctl up{lab.flag}", lock_timeout=LOCK_SECONDS, on_wait=lab.context.say):
         boot = power_cycle.pending_boot(paths, lab.description())
-        if boot is None:  # another process was faster
+        if boot is None:  # another process has handled the boot meanwhile
             return
         exam = open_exam.load(paths)
-        exercise = exam.paper.as_exercise() if exam else exercise or _active_exercise(lab)
+        if exam:
+            exercise = exam.paper.as_exercise()
+        elif exercise is None:
+            exercise = _active_exercise(lab)
         if exercise is not None:
             with connected(lab) as env:
                 _continue(lab, env, exercise, boot.unsaved)
@@ -78,7 +84,7 @@ def _continue(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Col
     unsaved: the nodes whose volatile state was not saved before they lost power.
     """
     with attempt.resuming(env, exercise, lab.context.say):
-        # An exam is graded after a reboot, so nothing volatile counts there.
+        # An exam is graded after a reboot anyway, so it does not depend on state that a boot undoes.
         if not lab.paths.exam.exists():
             _restore_preparation(lab, env, exercise, unsaved)
     if unsaved:
@@ -99,9 +105,12 @@ def _restore_preparation(
     """Repeat the steps of the exercise's preparation that the boot has undone.
 
     If that fails, or if the boot has solved a task for the student, the attempt is marked as lost.
+    unsaved: the nodes whose volatile state was not saved before they lost power.
     """
-    is_replaced = preparation.is_replaced(lab.paths, exercise)
-    if not is_replaced and not preparation.is_volatile(exercise):
+    are_nodes_replaced = preparation.is_replaced(
+        lab.paths, exercise
+    )  # e.g. by the restore of an older snapshot
+    if not are_nodes_replaced and not preparation.is_volatile(exercise):
         return
     state = preparation.load(lab.paths)
 
@@ -111,20 +120,20 @@ def _restore_preparation(
         lab.context.cancel.check()
         return not preparation.solved_checks(exercise, results, state.solved).issubset(state.solved)
 
-    # Find the nodes on which to repeat the preparation, and whether some of its steps cannot be repeated.
-    if is_replaced:
+    # Only the steps that are declared volatile are repeated, and only on the nodes that have lost them.
+    if are_nodes_replaced:
         undone_nodes: Collection[str] = exercise.nodes
         has_unrepeated_steps = not all(step.volatile for step in exercise.prepare)
     else:
-        # An orderly power-off does not save everything, but the grade before it shows what the boot changed.
         undone_nodes = unsaved
+        # Even if all nodes were saved, a task that the boot has solved shows that some state was lost.
         if not undone_nodes and solved_by_boot():
             undone_nodes = exercise.nodes
+        # Suspected steps look volatile, but are not declared so.
         has_unrepeated_steps = bool(preparation.suspected_steps(exercise))
     if undone_nodes and not state.lost:
-        is_repeated = _repeat(
-            lab, env, exercise, preparation.steps_to_repeat(exercise, undone_nodes, state.solved)
-        )
+        steps = preparation.steps_to_repeat(exercise, undone_nodes, state.solved)
+        is_repeated = _repeat(lab, env, exercise, steps)
         is_lost = not is_repeated or (has_unrepeated_steps and solved_by_boot())
         preparation.save(lab.paths, state.model_copy(update={"lost": is_lost}))
     if loss := preparation.loss(lab.paths, exercise):

@@ -40,18 +40,22 @@ _OLDEST = ".".join(map(str, OLDEST_ON_HOST))
 def read_saved(
     context: Context, file: Path, corosync_conf: Path | str | None = None, *, needs_nodes: bool = True
 ) -> cibfile.CibFile:
-    """Read a saved cluster as cibfile.read() does, but also accept the text formats of pcs and crmsh.
+    """Read a saved cluster: a CIB or an archive with one, or the text format of pcs or crmsh.
 
     corosync_conf: a file that replaces the corosync.conf found in `file`.
     needs_nodes: refuse a text of pcs that names fewer than two nodes.
     Raises BadFile, UsageError, HostLacks and NotPermitted.
     """
     unpack.require_stdin_once(file, corosync_conf)
-    conf = "" if corosync_conf is None else cibfile.read_text(Path(corosync_conf)) or "\n"
+    conf = ""
+    if corosync_conf is not None:
+        # An empty file becomes a newline, so that it still counts as given.
+        conf = cibfile.read_text(Path(corosync_conf)) or "\n"
 
     def convert(syntax: cibfile.InputSyntax, text: str, name: str) -> cibfile.CibFile:
+        """Convert a text of pcs or crmsh to a CIB, if necessary by running that tool in a sandbox."""
         script = PcsScript(text, name, conf) if syntax == "pcs" else CrmSession(text, name, conf)
-        if isinstance(script, PcsScript) and (cib := script.without_pcs()):
+        if isinstance(script, PcsScript) and (cib := script.without_pcs()):  # a mere listing needs no tool
             return cib
         sandbox = _pcs_sandbox(context) if syntax == "pcs" else _crmsh_sandbox(context)
         with blaming_the_image(sandbox):
@@ -69,27 +73,25 @@ def pacemaker_sandbox(context: Context, family: str = AUTO, feature_set: str = "
 
     With the family `auto`, it is the oldest stored image that supports `feature_set`, the CIB's
     crm_feature_set. If none does, it is the newest Pacemaker, which may be the host's. A user other than root
-    always gets the host's.
+    always gets the host's Pacemaker.
     Raises UsageError for an unknown family, NotPermitted, HostLacks and ActionFailed.
     """
     store = ImageStore(image_store())
-    names = families() if family == AUTO else [load_family(family).name]
+    family_names = families() if family == AUTO else [load_family(family).name]
     if os.geteuid() != 0 and (host := host_sandbox()):
         return host
     _require_root_without(
         Text("Pacemaker's tools {version} or later (pacemaker-cli or pacemaker-cli-utils)", version=_OLDEST)
     )
-    stored = [sandbox for name in names if (sandbox := stored_sandbox(name, store))]
-    stored.sort(key=lambda sandbox: sandbox.feature_set)
-    if sufficient := [sandbox for sandbox in stored if sandbox.feature_set >= version(feature_set)]:
+    candidates = [sandbox for name in family_names if (sandbox := stored_sandbox(name, store))]
+    candidates.sort(key=lambda sandbox: sandbox.feature_set)
+    if sufficient := [sandbox for sandbox in candidates if sandbox.feature_set >= version(feature_set)]:
         return sufficient[0]
     if family == AUTO and (host := host_sandbox()):
-        stored.append(host)
-    return (
-        max(stored, key=lambda sandbox: sandbox.feature_set)
-        if stored
-        else _sandbox_of_new_image(context, family, store)
-    )
+        candidates.append(host)
+    if candidates:
+        return max(candidates, key=lambda sandbox: sandbox.feature_set)
+    return _sandbox_of_new_image(context, family, store)
 
 
 def lab_sandbox(context: Context, family: str, image_id: str) -> Sandbox:
@@ -129,7 +131,12 @@ def blaming_the_image(sandbox: Sandbox) -> Iterator[None]:
 def saved_cluster(
     cib: ET.Element, name: str, sandbox: Sandbox, family: str = AUTO, notes: Sequence[str] = ()
 ) -> SavedCluster:
-    """Run the scheduler on a CIB. family: the one that the user has asked for. Raises BadFile, HostLacks."""
+    """Run the scheduler on a CIB, and return the cluster with its decisions. Raises BadFile, HostLacks.
+
+    name: the CIB's name in messages.
+    family: the one that the user has asked for. A note says so if the host's Pacemaker is used instead.
+    notes: remarks about the input, which come before the cluster's own notes.
+    """
     from labctl.diagnose.why.saved import SavedCluster  # slow to import
 
     with blaming_the_image(sandbox):
@@ -141,9 +148,9 @@ def saved_cluster(
 
 
 def _require_root_without(programs: str) -> None:
-    """Raise NotPermitted unless this is root.
+    """Raise NotPermitted unless this process runs as root.
 
-    The error names the host's programs that would avoid the need.
+    programs: those that the host lacks. The error says that root would not be needed with them.
     """
     try:
         require_root()
@@ -161,7 +168,7 @@ def _pcs_sandbox(context: Context) -> Sandbox:
     sandbox = pacemaker_sandbox(context)
     if sandbox.family != HOST or conversion.is_available(sandbox, "pcs"):
         return sandbox
-    _require_root_without("pcs")
+    _require_root_without("pcs")  # the host has no pcs, so a node image is needed
     return _sandbox_of_new_image(context, AUTO, ImageStore(image_store()))
 
 
@@ -176,23 +183,26 @@ def _crmsh_sandbox(context: Context) -> Sandbox:
         return host
     _require_root_without(Text("crmsh, and Pacemaker's tools in version {version} or later", version=_OLDEST))
     store = ImageStore(image_store())
-    names = families_with("crmsh")
-    stored = filter(None, (stored_sandbox(name, store) for name in reversed(names)))
-    plain = next(stored, None) or _sandbox_of_new_image(context, names[0], store)
-    if conversion.is_available(plain, "crm"):
-        return plain
+    family_names = families_with("crmsh")
+    # Use the image of the last of these families that has one stored, or else get that of the first.
+    stored = filter(None, (stored_sandbox(name, store) for name in reversed(family_names)))
+    base_sandbox = next(stored, None) or _sandbox_of_new_image(context, family_names[0], store)
+    if conversion.is_available(base_sandbox, "crm"):
+        return base_sandbox
     require_podman()
-    base = stored_image(
-        (image_record(node_tag(plain.family), store) or {}).get("id", ""), plain.family, store=store
-    )
+    family = base_sandbox.family
+    base_record = image_record(node_tag(family), store) or {}
+    base_image = stored_image(base_record.get("id", ""), family, store=store)
+    if base_image is None:
+        raise _no_image(family)
     try:
-        image = base and custom_image(CustomImageSpec(packages=("crmsh",)), base, store, context.say)
+        image_id = custom_image(CustomImageSpec(packages=("crmsh",)), base_image, store, context.say)
     except ActionFailed as error:
         error.fix = Text("Make sure that a Debian mirror is reachable, or install crmsh on this host.")
         raise
-    if image and (sandbox := stored_sandbox(plain.family, store, image)):
+    if image_id and (sandbox := stored_sandbox(family, store, image_id)):
         return sandbox
-    raise _no_image(plain.family)
+    raise _no_image(family)
 
 
 def _sandbox_of_new_image(context: Context, family: str, store: ImageStore) -> Sandbox:

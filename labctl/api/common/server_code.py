@@ -33,7 +33,7 @@ COPY_NAME = re.compile(r"[0-9a-f]{12}(\.partial|\.unused)?")
 
 @operation
 def restart_from_copy(context: Context, arguments: Sequence[str]) -> None:
-    """Replace this process by `labctl ARGUMENTS` of a copy.
+    """Replace this process by `labctl ARGUMENTS`, run from a copy of labctl's code that no update changes.
 
     It returns if this process runs from a copy already, or with a warning if none can be made, e.g. on a
     full disk. Raises NotPermitted.
@@ -49,7 +49,9 @@ def restart_from_copy(context: Context, arguments: Sequence[str]) -> None:
         context.warn(_without_copy(copies, str(reason).splitlines()[-1]))
         return
     inherited = os.environ.get("PYTHONPATH", "")
-    if inherited.startswith(str(copy)):  # the restart had no effect, e.g. the path has a colon
+    # This process is the result of a restart already, yet does not run from the copy, e.g. because the path
+    # has a colon. Another restart would loop for ever.
+    if inherited.startswith(str(copy)):
         context.warn(_without_copy(copies, f"PYTHONPATH={inherited}"))
         return
     search_path = os.pathsep.join(filter(None, (str(copy), inherited)))
@@ -74,6 +76,7 @@ def _reserve(copies: Path) -> Path:
     """
     copies.mkdir(mode=0o700, parents=True, exist_ok=True)
     with files.locked(copies, Text("exclusive access to {path}", path=copies), timeout=2 * code.COPY_SECONDS):
+        # These are the files in which a copy records its commit and its origin, by name.
         stamps = {revision.STAMP: revision.commit(), origin.STAMP: origin.public_url()}
         copy = copies / _fingerprint(repr(stamps))
         for other in list(copies.iterdir()):
@@ -92,10 +95,11 @@ def _fingerprint(stamps: str) -> str:
     """Return the name for a copy. It differs for another installation, and after any change of its files.
 
     It also differs after a reboot, because a crash may have left a copy with empty files.
+    stamps: labctl's commit and origin, as text.
     """
     digest = hashlib.sha256(f"{boot_id()} {stamps}".encode())
-    for top in (code.PACKAGE, *map(packaged.data_file, packaged.NAMES)):
-        for path in sorted((top, *top.rglob("*"))):
+    for source in (code.PACKAGE, *map(packaged.data_file, packaged.NAMES)):
+        for path in sorted((source, *source.rglob("*"))):
             if "__pycache__" not in path.parts and path.is_file():
                 status = path.stat()
                 digest.update(os.fsencode(f"{path} {status.st_size} {status.st_mtime_ns}\n"))
@@ -123,18 +127,22 @@ def _create(copy: Path, stamps: dict[str, str | None]) -> None:
 def _libraries_beside() -> list[Path]:
     """Return the libraries that are installed next to labctl's package, as after `pip install --target`.
 
-    A lab's services look for them there, so a copy needs them, too.
+    A lab's services look for them next to the package, so a copy of the package needs them, too.
     """
     directory = code.PACKAGE.parent
-    if code.PACKAGE.is_relative_to(sys.prefix) or (directory / "pyproject.toml").exists():
+    is_in_python_environment = code.PACKAGE.is_relative_to(sys.prefix)
+    is_source_checkout = (directory / "pyproject.toml").exists()
+    if is_in_python_environment or is_source_checkout:
         return []
     return [path for path in directory.iterdir() if path != code.PACKAGE]
 
 
 def _remove_if_unused(copy: Path) -> None:
+    """Delete a copy of labctl, unless a running server holds a lock on it."""
     with (
         contextlib.suppress(TimedOut),
         files.locked(copy, Text("exclusive access to {path}", path=copy), timeout=0),
     ):
-        # Renamed first, so that half of it is never taken for a complete copy.
-        shutil.rmtree(copy if copy.suffix else copy.rename(copy.with_suffix(".unused")))
+        # A complete copy has no suffix. It gets one first, so that a half-deleted copy is never used.
+        leftover = copy if copy.suffix else copy.rename(copy.with_suffix(".unused"))
+        shutil.rmtree(leftover)

@@ -73,6 +73,10 @@ class DrillFault(Result):
 
     @classmethod
     def of(cls, measured: Round, warnings: Sequence[TwinWarning] = ()) -> Self:
+        """Convert the measurements of one fault to their public form, with rounded times.
+
+        warnings: if the lab is a twin of a production cluster, the ways in which the two differ.
+        """
         return cls(
             number=measured.step.number,
             test=measured.step.test,
@@ -82,7 +86,7 @@ class DrillFault(Result):
             fencing=_rounded(measured.fencing),
             promoted=_rounded(measured.promoted),
             promotions=_with_rounded_seconds(measured.promotions),
-            gap=round(measured.gap, 1),  # as every other view of this outage shows it
+            gap=round(measured.gap, 1),  # one decimal, as in labctl's other reports of an outage
             recovered=_rounded(measured.recovered),
             whole=_rounded(measured.healthy_after),
             lost=list(measured.lost),
@@ -98,19 +102,31 @@ class DrillFault(Result):
 
 
 def _warnings_by_figure(measured: Round, warnings: Sequence[TwinWarning]) -> dict[DrillFigure, list[str]]:
-    """For each figure that a fault has produced, return the codes of the twin's warnings that affect it."""
-    times = {"noticed": measured.noticed, "fencing": measured.fencing, "promoted": measured.promoted}
-    times |= {"gap": measured.gap, "whole": measured.healthy_after}
-    codes: dict[DrillFigure, list[str]] = {}
+    """Return the codes of the warnings that affect each figure (measured time) of a fault.
+
+    warnings: the ways in which the lab differs from the production cluster that it imitates.
+    """
+    times = {
+        "noticed": measured.noticed,
+        "fencing": measured.fencing,
+        "promoted": measured.promoted,
+        "gap": measured.gap,
+        "whole": measured.healthy_after,
+    }
+    codes_by_figure: dict[DrillFigure, list[str]] = {}
     for warning in warnings:
-        # A warning about fencing matters only if a node was fenced, and one about kdump only after a crash.
+        # A warning is mainly about the first figure that it affects.
         is_about_unused_fencing = warning.affects[:1] == ["fencing"] and measured.fencing is None
-        if is_about_unused_fencing or (warning.code == KDUMP and measured.step.test != "crash"):
+        is_about_unused_kdump = warning.code == KDUMP and measured.step.test != "crash"
+        if is_about_unused_fencing or is_about_unused_kdump:
             continue
         for figure in warning.affects:
-            if times[figure] is not None and warning.code not in codes.setdefault(figure, []):
-                codes[figure].append(warning.code)
-    return codes
+            if times[figure] is None:
+                continue
+            figure_codes = codes_by_figure.setdefault(figure, [])
+            if warning.code not in figure_codes:
+                figure_codes.append(warning.code)
+    return codes_by_figure
 
 
 @dataclass(frozen=True)
@@ -141,10 +157,11 @@ class DrillResult(CheckReport):
     ) -> Self:
         """Summarize a finished drill.
 
-        Of a twin's warnings, only those that affect a measured figure are kept.
+        warnings: the ways in which the lab differs from a production cluster that it imitates. Only those
+        that affect a measured figure are kept.
         """
         faults = [DrillFault.of(measured, warnings) for measured in outcome.rounds]
-        used = {code for fault in faults for codes in fault.warnings.values() for code in codes}
+        relevant_codes = {code for fault in faults for codes in fault.warnings.values() for code in codes}
         figures = DrillFigures(
             notice=_statistic(fault.noticed for fault in faults),
             fence=_statistic(fault.fencing for fault in faults),
@@ -163,7 +180,7 @@ class DrillResult(CheckReport):
             acknowledged=outcome.answered,
             lost=len(outcome.lost),
             faults=faults,
-            warnings=[warning for warning in warnings if warning.code in used],
+            warnings=[warning for warning in warnings if warning.code in relevant_codes],
         )
 
 

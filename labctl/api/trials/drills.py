@@ -67,11 +67,13 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
     if junit := options.get("junit"):
         output_file.require_paths(Path(junit))
     seed = options.get("seed")
-    if seed is None and "seed" in SEQUENCE_OPTIONS[name]:
+    if seed is None and "seed" in SEQUENCE_OPTIONS[name]:  # this drill makes random choices
         seed = secrets.randbelow(1_000_000)
     lab.require_cluster()
-    bubble, context = lab.require_running(), lab.context
-    command, lock_timeout = f"labctl drill {name}{lab.flag}", options.get("lock_timeout", 0)
+    bubble = lab.require_running()
+    context = lab.context
+    command = f"labctl drill {name}{lab.flag}"
+    lock_timeout = options.get("lock_timeout", 0)
     with (
         lock.held(lab.name, command, lock_timeout=lock_timeout, on_wait=context.note),
         lab.engine() as engine,
@@ -80,10 +82,11 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
             context.note(Text("random seed: {seed}", seed=seed))
         resolved = lab.resolved()
         preflight.claim(Members(engine, resolved.lab), lab.paths, resolved, context.say)
-        members = Members(engine, resolved.lab)  # as they are after the cleanup of an interrupted drill
-        # A twin imitates a production cluster. Its warnings say which figures may differ from that cluster's.
-        twin = read_configuration(service.configuration(members)) if resolved.lab.cib_text else None
-        warnings = limits(twin) if twin else []
+        # The members are looked up again, because claim() may have cleaned up after an interrupted drill.
+        members = Members(engine, resolved.lab)
+        # A lab with its own CIB imitates a production cluster. The warnings say which figures may differ.
+        twin_cib = read_configuration(service.configuration(members)) if resolved.lab.cib_text else None
+        warnings = limits(twin_cib) if twin_cib else []
         drill = DrillRun(
             members, lab.paths, bubble, context.say, resource or "", probe,
             on_round=lambda measured, summary: context.emit(
@@ -99,13 +102,15 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
 def _steps(name: str, actions: ClusterActions, seed: int, options: DrillOptions) -> Iterable[plan.DrillStep]:
     """Return the faults that a drill injects, in order. They end early when its time limit has passed."""
     minutes = options.get("minutes")
-    steps: Iterable[plan.DrillStep] = [plan.DrillStep(1, name, at_service=True)]
-    if name == "cts":
+    steps: Iterable[plan.DrillStep]
+    if name == "cts":  # the tests of Pacemaker's Cluster Test Suite, by default each once
         endless = plan.cts(actions.nodes, seed, options.get("first", 1))
         steps = islice(endless, options.get("faults", len(plan.CTS)))
     elif name == "random":
         steps = plan.random_steps(actions.nodes, seed, actions.possible())
         minutes = minutes or RANDOM_MINUTES
+    else:  # the other drills inject one fault, on the node that runs the service
+        steps = [plan.DrillStep(1, name, at_service=True)]
     deadline = Deadline.fixed(minutes * 60 if minutes else math.inf)
     return takewhile(lambda _: not deadline.expired, steps)
 

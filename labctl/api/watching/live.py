@@ -36,21 +36,22 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
         while True:
             observation = observer.observe()
             flags = {
-                "connecting": first_answers.are_due(observation),
-                "concealed": lab.paths.concealed.exists(),
+                "connecting": first_answers.are_awaited(observation),
+                "concealed": lab.paths.concealed.exists(),  # an exercise hides the state from the student
             }
             changed = (observation, flags) != (last_observation, last_flags)
-            # An unfinished failover also ends by the passing of time.
+            # A failover can also end by a timeout, so the timeline is recomputed even without a change.
             is_failing_over = timeline and not all(failover.done for failover in timeline.failovers)
             if changed or is_failing_over:
                 last_timeline = timeline
                 timeline = _timeline(observation)
-                if flags["connecting"]:  # split brain would look like a failover
+                if flags["connecting"]:  # until all nodes have answered, a split brain looks like a failover
                     timeline = timeline.model_copy(update={"failovers": []})
                 if changed or timeline != last_timeline:
                     state = live_state(lab.name, observation).model_copy(update=flags)
                     on_update(results.Update(state=state, timeline=timeline))
-                last_observation, last_flags = observation, flags
+                last_observation = observation
+                last_flags = flags
                 cancel.sleep(MIN_PAUSE_SECONDS)
             cancel.check()
             observer.changed.wait(TICK_SECONDS)
@@ -65,12 +66,16 @@ class _FirstAnswers:
     def __init__(self) -> None:
         self._deadline: Deadline | None = None
 
-    def are_due(self, seen: WatchedLab) -> bool:
-        """Whether a running node has not answered yet, and the time for that is not over."""
+    def are_awaited(self, seen: WatchedLab) -> bool:
+        """Whether a running node has yet to give its first answer. Once False, the result stays False.
+
+        The wait begins with the first call, and ends at a deadline even if a node never answers.
+        """
         if self._deadline is None:
             self._deadline = Deadline(FIRST_ANSWER_SECONDS, seen.known.timeout_factor if seen.known else 1.0)
-        if all(name in seen.reports for name, machine in seen.machines.items() if machine.state is State.ON):
-            self._deadline = Deadline.fixed(0)
+        running = [name for name, machine in seen.machines.items() if machine.state is State.ON]
+        if all(name in seen.reports for name in running):
+            self._deadline = Deadline.fixed(0)  # expires at once, which ends the wait for good
         return not self._deadline.expired
 
 
@@ -80,18 +85,28 @@ def unobservable(name: str, problem: str) -> results.Update:
     return results.Update(state=live_state(name, seen), timeline=_timeline(seen))
 
 
-def _timeline(seen: WatchedLab) -> results.Timeline:
+def _timeline(observation: WatchedLab) -> results.Timeline:
     """Return the lab's latest events, and the failovers that are recognized in them."""
     # What happens on a machine outside all clusters is no failover.
-    in_clusters = {name for roster, _ in seen.clusters if roster.found for name in roster.machines}
-    outside_clusters = seen.machines.keys() - in_clusters
-    events = [event for event in (*seen.history.events, *seen.events) if event.node not in outside_clusters]
-    events.sort(key=lambda event: event.at)
-    timeout_factor = seen.known.timeout_factor if seen.known else 1.0
-    found = failovers(seen.recoveries, events, time.time(), seen.resources, timeout_factor=timeout_factor)
-    # Without a cluster, no log would ever report that the failure was noticed.
-    if seen.known and not seen.known.lab.cluster.enabled:
-        found = []
+    in_clusters = {name for roster, _ in observation.clusters if roster.found for name in roster.machines}
+    outside_clusters = observation.machines.keys() - in_clusters
+    cluster_events = [
+        event
+        for event in (*observation.history.events, *observation.events)
+        if event.node not in outside_clusters
+    ]
+    cluster_events.sort(key=lambda event: event.at)
+    timeout_factor = observation.known.timeout_factor if observation.known else 1.0
+    recognized = failovers(
+        observation.recoveries,
+        cluster_events,
+        time.time(),
+        observation.resources,
+        timeout_factor=timeout_factor,
+    )
+    # In a lab without a cluster, nothing takes over after a failure, so there are no failovers to show.
+    if observation.known and not observation.known.lab.cluster.enabled:
+        recognized = []
     return results.Timeline(
         events=[
             results.TimelineEvent(
@@ -101,7 +116,7 @@ def _timeline(seen: WatchedLab) -> results.Timeline:
                 node=event.node or None,
                 message=describe(event),
             )
-            for event in seen.events[-MAX_EVENTS:]
+            for event in observation.events[-MAX_EVENTS:]
         ],
-        failovers=found[-MAX_FAILOVERS:],
+        failovers=recognized[-MAX_FAILOVERS:],
     )

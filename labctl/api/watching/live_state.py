@@ -25,6 +25,7 @@ from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.status import Resource
 
 MAX_FENCE_ACTIONS = 20
+MIB = 1024 * 1024
 
 
 def live_state(name: str, seen: WatchedLab) -> results.LiveState:
@@ -35,7 +36,7 @@ def live_state(name: str, seen: WatchedLab) -> results.LiveState:
     return results.LiveState(
         lab=name,
         phase="running" if seen.running else "stopped" if seen.exists else "absent",
-        busy=seen.holder and results.LockHolder(command=seen.holder.what, since=seen.holder.since),
+        busy=results.LockHolder(command=seen.holder.what, since=seen.holder.since) if seen.holder else None,
         health=_health(seen),
         family=lab.family if lab else "",
         problem=seen.problem,
@@ -52,11 +53,12 @@ def live_state(name: str, seen: WatchedLab) -> results.LiveState:
 
 
 def _health(seen: WatchedLab) -> LabState:
-    if seen.known is None:
+    """Return the lab's overall state, from its nodes' power, their reports and its clusters."""
+    if seen.known is None:  # `up` has not stored a record of the lab
         return "absent"
     lab = seen.known.lab
-    states = {_power(node, seen) for node in lab.nodes}
-    return lab_state(lab, states, seen.reports, [roster for roster, _ in seen.clusters])
+    power_states = {_power(node, seen) for node in lab.nodes}
+    return lab_state(lab, power_states, seen.reports, [roster for roster, _ in seen.clusters])
 
 
 def _cluster_name(roster: Roster, seen: WatchedLab) -> str:
@@ -70,8 +72,10 @@ def _power(node: NodeSpec, seen: WatchedLab) -> State:
 
 
 def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
+    """Return a machine's current state: its power, its place in a cluster, and which daemons respond."""
     roster = next((cluster for cluster, _ in seen.clusters if cluster.entry(node.name)), None)
-    entry, report = roster and roster.entry(node.name), seen.reports.get(node.name)
+    entry = roster.entry(node.name) if roster else None
+    report = seen.reports.get(node.name)  # None if the machine does not respond
     return results.LiveNode(
         name=node.name,
         hostname=node.hostname,
@@ -83,8 +87,8 @@ def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
         cluster=_cluster_name(roster, seen) if roster else None,
         member_name=entry.name if entry else None,
         member_kind=entry.kind if entry else None,
-        corosync=bool(report and report.membership.corosync),
-        pacemaker=bool(report and report.membership.view),
+        corosync=report is not None and report.corosync is not None,
+        pacemaker=report is not None and report.cluster is not None,  # it has reported a cluster status
     )
 
 
@@ -92,6 +96,7 @@ def _networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
     """List the lab's networks, each with the state of every node's interface in it."""
 
     def state(node: NodeSpec, interface: str) -> Literal["up", "down", "unknown"]:
+        """Return an interface's state. It is unknown if the node has power, but has sent no report."""
         if report := seen.reports.get(node.name):
             nic = report.nics.get(interface)
             return "up" if nic and nic.carrier and nic.addresses else "down"
@@ -113,41 +118,52 @@ def _networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
 
 
 def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name: str) -> results.LiveCluster:
+    """Return a cluster's current state, with the lab's node names in place of Pacemaker's.
+
+    sides: the cluster's partitions, of which there are several in a split brain.
+    name: the name under which the cluster is shown.
+    """
     causes = seen.failure_causes.get(roster.name, {})
     return results.LiveCluster(
         name=name,
-        configured=roster.found,
+        configured=roster.found,  # a machine has its corosync.conf
         nodes=list(roster.machines),
         links=_links(roster, seen.reports),
         sides=[_side(roster, side, seen.reports[side.reference], causes) for side in sides],
         duplicates=[
-            found.model_copy(update={"nodes": [roster.machine_of(node) or node for node in found.nodes]})
-            for found in duplicates(roster, seen.reports)
+            duplicate.model_copy(
+                update={"nodes": [roster.machine_of(node) or node for node in duplicate.nodes]}
+            )
+            for duplicate in duplicates(roster, seen.reports)
         ],
     )
 
 
 def _links(roster: Roster, reports: Mapping[str, NodeFacts]) -> list[results.Link]:
     """Return corosync's links. Each lists the pairs of a machine and a peer that it cannot reach there."""
-    machines = {entry.id: entry.machine or entry.name for entry in roster.members}
-    networks: dict[int, str | None] = {}
-    down: dict[int, list[tuple[str, str]]] = {}
-    for name in roster.machines:
-        membership = reports[name].membership if name in reports else None
+    machine_by_id = {entry.id: entry.machine or entry.name for entry in roster.members}
+    network_by_link: dict[int, str | None] = {}
+    down_pairs_by_link: dict[int, list[tuple[str, str]]] = {}
+    for machine in roster.machines:
+        membership = reports[machine].membership if machine in reports else None
         if membership is None or membership.corosync is None:
             continue
         for link in membership.corosync.links:
-            address = membership.hosts.get(link.address.lower(), link.address)
-            networks[link.number] = networks.get(link.number) or _network_of(roster.lab, address)
-            lost = [peer for peer, state in link.peers.items() if state == "disconnected"]
-            down.setdefault(link.number, []).extend((name, machines.get(peer, str(peer))) for peer in lost)
+            address = membership.hosts.get(link.address.lower(), link.address)  # resolves a host name
+            network_by_link[link.number] = network_by_link.get(link.number) or _network_of(
+                roster.lab, address
+            )
+            lost_ids = [peer_id for peer_id, state in link.peers.items() if state == "disconnected"]
+            pairs = [(machine, machine_by_id.get(peer_id, str(peer_id))) for peer_id in lost_ids]
+            down_pairs_by_link.setdefault(link.number, []).extend(pairs)
     return [
-        results.Link(number=number, network=networks[number], down=down[number])
-        for number in sorted(networks)
+        results.Link(number=number, network=network_by_link[number], down=down_pairs_by_link[number])
+        for number in sorted(network_by_link)
     ]
 
 
 def _network_of(lab: LabSpec, address: str) -> str | None:
+    """Return the name of the lab's network that has this IP address; None for any other address or text."""
     try:
         return next((network.name for network in lab.networks if ip_address(address) in network.subnet), None)
     except ValueError:
@@ -164,21 +180,29 @@ def _side(roster: Roster, side: Partition, report: NodeFacts, causes: FailureCau
         return roster.machine_of(name) or name
 
     def resource(instance: Resource) -> results.LiveResource:
+        """Convert a resource instance. Each of its parents is either a group or a clone."""
         return results.LiveResource(
-            **{key: getattr(instance, key) for key in ("id", "agent", "role", "pending")},
-            **{key: getattr(instance, key) for key in ("managed", "failed", "disabled", "blocked")},
+            id=instance.id,
+            agent=instance.agent,
+            role=instance.role,
+            pending=instance.pending,
+            managed=instance.managed,
+            failed=instance.failed,
+            disabled=instance.disabled,
+            blocked=instance.blocked,
             nodes=[machine(name) for name in instance.nodes],
             group=next((name for name in instance.parents if name in side.view.groups), None),
             clone=next((name for name in instance.parents if name not in side.view.groups), None),
             fence_device=instance.fences,
         )
 
-    view, corosync = side.view, report.membership.corosync
+    view = side.view
+    corosync = report.membership.corosync
     # Pending actions are sorted last, so that the limit drops only old, completed ones.
     fencings = sorted(view.fencings, key=lambda event: (event.status == "pending", event.at))
     return results.Side(
         observers=list(side.machines),
-        # Without a DC, crm_mon reports no quorum, whatever corosync says.
+        # corosync's answer is preferred, because crm_mon reports no quorum as long as there is no DC.
         quorate=corosync.quorate if corosync and corosync.quorate is not None else view.quorate,
         votes=_votes(corosync) if corosync else None,
         dc=machine(view.dc) or None,
@@ -218,14 +242,14 @@ def _storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
     disks = []
     for disk in lab.storage.disks:
         path = stable_path(lab, disk.name)
-        found = {
+        mount_points_by_node = {
             name: report.disk_mounts[path]
             for name, report in seen.reports.items()
             if path in report.disk_mounts
         }
-        nodes = [node.name for node in lab.nodes if node.name in found]
-        mounts = {name: found[name] for name in nodes if found[name]}
-        disks.append(results.LiveDisk(name=disk.name, size=disk.size << 20, nodes=nodes, mounts=mounts))
+        nodes = [node.name for node in lab.nodes if node.name in mount_points_by_node]
+        mounts = {name: mount_points_by_node[name] for name in nodes if mount_points_by_node[name]}
+        disks.append(results.LiveDisk(name=disk.name, size=disk.size * MIB, nodes=nodes, mounts=mounts))
     return results.LiveStorage(
         driver=lab.storage.driver,
         target=seen.target.value if seen.running else "off",
@@ -239,7 +263,8 @@ def _fault(active: ActiveFault) -> results.LiveFault:
 
     It gets its end time instead of a countdown, which would change all the time.
     """
-    until = active.fault.seconds and active.since + active.fault.seconds
+    duration = active.fault.seconds  # None if the fault stays until it is healed
+    until = active.since + duration if duration is not None else None
     kind = KINDS.get(active.fault.kind)
     changes = {"seconds_left": None, "until": until, "breaks": kind.breaks if kind else None}
     return results.LiveFault.of(active).model_copy(update=changes)

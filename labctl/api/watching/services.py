@@ -71,34 +71,36 @@ class ServiceAnswer(Result):
 def addresses(lab: LabHandle) -> ServiceAddresses:
     """The likely URL of each IP address that a cluster manages."""
     lab.require_running()
-    known = lab.resolved()
+    resolved = lab.resolved()
     with lab.engine() as engine:
-        facts = examine_resources(engine, known, since=0).facts
+        facts = examine_resources(engine, resolved, since=0).facts
     services = []
-    for roster in rosters(known.lab, facts):
-        answer = facts.get(roster.reference or "")
-        if isinstance(answer, NodeFacts) and (configuration := read_configuration(answer.whole_cib)):
-            services += addresses_in(configuration, known.lab)
+    for roster in rosters(resolved.lab, facts):
+        reference_facts = facts.get(roster.reference or "")
+        if isinstance(reference_facts, NodeFacts) and (
+            configuration := read_configuration(reference_facts.whole_cib)
+        ):
+            services += addresses_in(configuration, resolved.lab)
     return ServiceAddresses(services=services)
 
 
 def addresses_in(configuration: CibConfiguration, lab: LabSpec) -> list[ServiceAddress]:
     """Guess a URL for each IP address resource in the lab's networks.
 
-    The port is Tomcat's if Tomcat runs without a web server in front of it. An address outside a group, or
-    alone in one, may belong to any server of the cluster, e.g. through a colocation.
+    The port is Tomcat's if Tomcat runs without a web server in front of it, and otherwise HTTP's default.
     """
     services = []
     for primitive in configuration.primitives():
         address = configuration.parameters(primitive).get("ip", "")
         if configuration.agent(primitive).type in ADDRESSES and address_in_lab(address, lab):
-            top = configuration.lineage(primitive)[-1]
-            members = list(top.iter("primitive"))
-            candidates = members if len(members) > 1 else configuration.primitives()
-            agents = " ".join(configuration.agent(primitive).type for primitive in candidates)
-            has_proxy = any(name in agents for name in ("apache", "httpd", "nginx", "haproxy"))
-            port = f":{TOMCAT_PORT}" if "tomcat" in agents and not has_proxy else ""
-            services.append(ServiceAddress(url=f"http://{address}{port}/", resource=top.get("id", "")))
+            outermost = configuration.lineage(primitive)[-1]  # its group or clone, or the primitive itself
+            members = list(outermost.iter("primitive"))
+            # The server is among the other members of the group. Without any, it may be any resource.
+            possible_servers = members if len(members) > 1 else configuration.primitives()
+            agent_types = " ".join(configuration.agent(server).type for server in possible_servers)
+            has_web_server = any(name in agent_types for name in ("apache", "httpd", "nginx", "haproxy"))
+            port = f":{TOMCAT_PORT}" if "tomcat" in agent_types and not has_web_server else ""
+            services.append(ServiceAddress(url=f"http://{address}{port}/", resource=outermost.get("id", "")))
     return services
 
 
@@ -142,39 +144,43 @@ class ServiceClient:
     """Requests pages from the lab's own network namespace. Threads can share it."""
 
     def __init__(self, lab: LabHandle) -> None:
-        self.context, self._lab = lab.context, lab
-        self._running: tuple[Bubble, ResolvedLab, Deadline] | None = None
+        self.context = lab.context
+        self._lab = lab
+        self._cache: tuple[Bubble, ResolvedLab, Deadline] | None = None  # of _running_lab()
 
     @operation
     def request(self, url: str, form: str | None = None, cookie: str = "") -> ServiceAnswer:
         """GET the URL, or POST a URL-encoded form to it. Raises UsageError, ActionFailed."""
-        bubble, known = self._running_lab()
-        destination = _destination(url, known.lab)
+        bubble, resolved = self._running_lab()
+        destination = _destination(url, resolved.lab)
         with forward.lab_socket(bubble) as connection:
             try:
-                connection.settimeout(scaled(CONNECT_SECONDS, known))
+                connection.settimeout(scaled(CONNECT_SECONDS, resolved))
                 connection.connect((destination.address, destination.port))
             except OSError as error:
                 return ServiceAnswer(
                     failure="refused" if error.errno == errno.ECONNREFUSED else "unreachable"
                 )
-            node = _node_with(forward.neighbour(bubble, destination.address), known.lab)
-            answer = _exchange(connection, destination, form, cookie, Deadline(ANSWER_SECONDS, known))
+            # A cluster's IP address moves between nodes. The MAC address shows which node has answered.
+            mac_address = forward.neighbour(bubble, destination.address)
+            node = _node_with(mac_address, resolved.lab)
+            answer = _exchange(connection, destination, form, cookie, Deadline(ANSWER_SECONDS, resolved))
         return answer.model_copy(update={"node": node})
 
     def _running_lab(self) -> tuple[Bubble, ResolvedLab]:
-        """Return the lab's bubble and its record, which are cached for FIND_SECONDS.
+        """Return the running lab's bubble (its namespaces) and its record, cached for FIND_SECONDS.
 
         Finding the bubble reads all of the host's processes, which is too slow for every request.
         """
-        if cached := self._running:
-            bubble, known, valid = cached
-            if not valid.expired and not processes.has_exited(bubble.init):
-                return bubble, known
-        self._running = None
-        bubble, known = self._lab.require_running(), self._lab.resolved()
-        self._running = bubble, known, Deadline.fixed(FIND_SECONDS)
-        return bubble, known
+        if cached := self._cache:
+            bubble, resolved, expiry = cached
+            if not expiry.expired and not processes.has_exited(bubble.init):
+                return bubble, resolved
+        self._cache = None  # it stays empty if the lab has stopped, and the next line raises
+        bubble = self._lab.require_running()
+        resolved = self._lab.resolved()
+        self._cache = (bubble, resolved, Deadline.fixed(FIND_SECONDS))
+        return bubble, resolved
 
 
 def _node_with(hardware_address: str | None, lab: LabSpec) -> str | None:
@@ -196,11 +202,12 @@ def _exchange(
         with contextlib.suppress(OSError):
             connection.shutdown(socket.SHUT_RDWR)
 
-    # A socket's timeout applies to each read, so it would not end a response that trickles.
+    # A timer enforces the deadline. A socket's timeout applies to each read, so a response could trickle on.
     connection.settimeout(None)
     timer = threading.Timer(deadline.remaining, interrupt)
     client = http.client.HTTPConnection(destination.address, destination.port)
-    client.auto_open, client.sock = 0, connection.dup()  # it must never connect from the host's network
+    client.sock = connection.dup()
+    client.auto_open = 0  # a connection that the client opened itself would be in the host's network
     timer.start()
     try:
         with cancellation().on_cancel(interrupt), contextlib.closing(client):
@@ -221,7 +228,7 @@ def _answer(response: http.client.HTTPResponse) -> ServiceAnswer:
     """Read a response. Raises IncompleteRead if the connection ends before the announced length."""
     body = response.read(MAX_BODY_BYTES + 1)
     fits = len(body) <= MAX_BODY_BYTES
-    if fits and response.length:
+    if fits and response.length:  # `length` is the number of announced bytes that have not arrived
         raise http.client.IncompleteRead(body, response.length)
     return ServiceAnswer(
         status=response.status,

@@ -11,7 +11,7 @@ import yaml
 from labctl.base.errors import ActionFailed
 from labctl.course.checks.observe import gather_facts
 from labctl.course.environment import ExerciseEnv
-from labctl.diagnose.checks.cluster import trouble
+from labctl.diagnose.checks.cluster import abnormal_states_of
 from labctl.diagnose.checks.roster import roster_of, rosters
 from labctl.labfile.sections import Frozen
 from labctl.nodes.facts import Facts, NodeFacts
@@ -95,7 +95,7 @@ def draw_target(env: ExerciseEnv, facts: Facts, nodes: Sequence[str], seed: str)
         name
         for roster in clusters
         for node in (roster.view.nodes if roster.view else ())
-        if not trouble(node) and (name := roster.machine_of(node.name))
+        if not abnormal_states_of(node) and (name := roster.machine_of(node.name))
     ]
     machine = draw(members or nodes)
     roster, answer, host = roster_of(clusters, machine), facts[machine], env.lab.node(machine).hostname

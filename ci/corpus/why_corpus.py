@@ -160,7 +160,7 @@ def is_reached(goal: Goal, roles: Roles) -> bool:
 def judged(saved: SavedCluster, reference: Reference, name: str, account: ResourceAccount) -> Iterator[str]:
     """The rows in which an answer counts."""
     cluster = saved.inquiry.cluster
-    (revised, truth), members = reference.roles(saved.cib), cluster.members(name)
+    (revised, truth), members = reference.roles(saved.cib), cluster.primitives_in(name)
     runs, promoted = nodes_of(truth, members), nodes_of(truth, members, promoted=True)
     texts = [line.text for line in account.lines]
     could = any("could run on this node" in place.message for place in account.places)
@@ -183,9 +183,11 @@ def judged(saved: SavedCluster, reference: Reference, name: str, account: Resour
             for text in texts
             if "promote" in text and " on " in text
         )
-        if node not in account.will_promote or not any(cluster.short(node) in words for words in sentences):
+        if node not in account.will_promote or not any(
+            cluster.short_name(node) in words for words in sentences
+        ):
             yield "promoted instances not named"
-    if not runs and cluster.top(name) in {*cluster.elements, *cluster.guests}:
+    if not runs and cluster.outermost(name) in {*cluster.elements, *cluster.guest_providers}:
         yield "stopped resources"
         if any(finding.effect == "stopped" and finding.causes for finding in account.findings):
             yield "stopped resources with a cause"

@@ -49,9 +49,8 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
     refuse_after_submission(lab)
     # A standard stream that is closed is None.
     has_terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))
-    command, kill_command = marked(
-        argv or ["bash", "-l"]
-    )  # the second command kills the processes of the first
+    # the second command kills the processes of the first
+    command, kill_command = marked(argv or ["bash", "-l"])
     # A container can usually be found without loading the lab's description, which is faster.
     if container := record.container_named(lab.paths, node):
         return _in_container(lab, container, command, kill_command, terminal=has_terminal)

@@ -59,7 +59,7 @@ if TYPE_CHECKING:
 
 __all__ = ["Explanation", "overview", "why"]
 
-MOST_RECENT = 3
+MAX_RECENT = 3
 NO_LOGS = "report.no_logs"  # as for a node of a report
 FAULTS = ("failed", "left", "quorum-lost", "to-fence", "fenced", "not-fenced")
 
@@ -269,7 +269,7 @@ def _recent_incidents(engine: Engine, clusters: Sequence[Roster], facts: Facts, 
         logs_only = replace(files, load=None)  # without `load`, the slow scheduler is not run
         result = review(logs_only, name)
         incidents += [incident for incident in result.incidents if not incident.intended]
-    return ranked(incidents[-MOST_RECENT:])
+    return ranked(incidents[-MAX_RECENT:])
 
 
 def _cluster_files(engine: Engine, roster: Roster, facts: Facts) -> tuple[ClusterFiles, list[MissingFile]]:

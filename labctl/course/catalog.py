@@ -30,7 +30,7 @@ M = TypeVar("M", bound=BaseModel)
 MAX_BYTES: Final = 256 * 1024
 LIKE_YAML: Final = re.compile(r"\.ya?ml(\.txt)?$", re.IGNORECASE)
 EXAMPLE_FILE: Final = re.compile(r"[^._][^.]*\.example\.ya?ml", re.IGNORECASE)
-OWN: Final = Path(__file__).resolve().parent / "exercises"
+BUILT_IN_DIRECTORY: Final = Path(__file__).resolve().parent / "exercises"
 PATH: Final = "path"  # the beginners' path, accepted wherever a day is
 LESSONS: Final = "concepts"  # sorts before the days
 TITLES: Final = {
@@ -150,7 +150,10 @@ def load(
         exercises, errors = _read_files(files(folder), folder, variables)
         added += [exercise.from_directory(folder.resolve()) for exercise in exercises]
         broken += errors
-    built_in_files = {path.relative_to(OWN).with_suffix("").as_posix(): path for path in files(OWN)}
+    built_in_files = {
+        path.relative_to(BUILT_IN_DIRECTORY).with_suffix("").as_posix(): path
+        for path in files(BUILT_IN_DIRECTORY)
+    }
     if only and set(only) <= {*built_in_files, *(exercise.id for exercise in added)}:
         built_in_files = {name: path for name, path in built_in_files.items() if name in only}
     built_in = _built_in(tuple(built_in_files.values()), None if variables is None else frozenset(variables))
@@ -167,7 +170,7 @@ def load(
 @functools.lru_cache  # a web server needs them for every list and suggestion
 def _built_in(paths: tuple[Path, ...], variables: frozenset[str] | None) -> tuple[Exercise, ...]:
     """Read these files of built-in exercises. Raises BadFile if one is invalid."""
-    exercises, errors = _read_files(paths, OWN, variables)
+    exercises, errors = _read_files(paths, BUILT_IN_DIRECTORY, variables)
     if errors:
         raise bad_course(errors)
     return tuple(exercises)

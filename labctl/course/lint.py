@@ -79,7 +79,7 @@ def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> 
     """
     sources, mistakes = _exercise_files(paths)
     loaded, exercise_mistakes = catalog.read_all(sources, variables, day_dirs=True)
-    is_built_in_course = catalog.OWN in map(Path.resolve, paths)
+    is_built_in_course = catalog.BUILT_IN_DIRECTORY in map(Path.resolve, paths)
     if is_built_in_course and not exercise_mistakes:  # it must teach everything that its exam can ask
         mistakes += reading.untaught([exercise for exercise, _ in loaded])
     trees = {exercise.id: tree for exercise, tree in loaded}
@@ -172,7 +172,7 @@ def _missing_examples(
     loaded: Sequence[tuple[Exercise, Item]], sources: Mapping[Path, Path]
 ) -> Iterator[Mistake]:
     """Yield a mistake for each exercise whose `worked_example` names no existing file."""
-    folders = {catalog.OWN, *sources.values()}
+    folders = {catalog.BUILT_IN_DIRECTORY, *sources.values()}
     days = {exercise.day for exercise, _ in loaded}
     # If only one day's directory is linted, the examples may be elsewhere in the course above it.
     folders |= {catalog.whole_course(folder, day) for folder in folders for day in days}

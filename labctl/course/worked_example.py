@@ -119,7 +119,7 @@ def load(name: str, course_dir: Path | None = None) -> ExampleFile:
 
 @cache  # the book needs each for several exercises and families
 def _built_in(name: str) -> ExampleFile | None:
-    return _find(name, catalog.OWN)
+    return _find(name, catalog.BUILT_IN_DIRECTORY)
 
 
 def _find(name: str, folder: Path) -> ExampleFile | None:

@@ -46,7 +46,7 @@ from labctl.pacemaker.scheduler.simulation import live_cib
 from labctl.pacemaker.status import ActionFailure, ClusterView
 
 ANSWER_FILE = StoredFile(dict, is_cache=True)
-MOST_FAILURES = 3  # that are examined
+MAX_FAILURES = 3  # that are examined
 
 
 class Diagnostician:
@@ -75,7 +75,7 @@ class Diagnostician:
     def failure_causes(self) -> FailureCauses:
         """Return the causes of the failed actions that need a repair, by the key of each action.
 
-        Fence devices are checked from their settings. Of the other resources' failures, at most MOST_FAILURES
+        Fence devices are checked from their settings. Of the other resources' failures, at most MAX_FAILURES
         are examined, because that runs commands in the nodes.
         """
         view = self._reference_facts.cluster
@@ -90,7 +90,7 @@ class Diagnostician:
                 continue
             if operation.of_fence_device:
                 causes[operation] = self._cause_in_fence_settings(operation.resource, instances[0].agent)
-            elif len(service_operations) < MOST_FAILURES:
+            elif len(service_operations) < MAX_FAILURES:
                 service_operations.append(operation)
         if service_operations:
             service_causes = in_parallel(

@@ -21,7 +21,7 @@ from labctl.pacemaker.logs.severity import is_warning, weight
 from labctl.pacemaker.status import ActionFailure
 
 SECONDS = 10.0
-LATE_SECONDS = 2  # the status has whole seconds, and Pacemaker logs an agent's output after its end
+LOG_DELAY_SECONDS = 2  # the status has whole seconds, and Pacemaker logs an agent's output after its end
 START_SECONDS = 90  # DefaultTimeoutStartSec in systemd-system.conf(5)
 MAX_LINES, MAX_QUOTED = 1000, 300
 JOURNAL = ("journalctl", "--no-pager", "--quiet", "--output=short-unix", f"--lines={MAX_LINES}")
@@ -81,7 +81,7 @@ def _journal_during(node: CommandRunner, failure: ActionFailure, unit: str) -> l
     since = math.floor(failure.at - failure.interval)
     if unit:  # Pacemaker dates a systemd action by its last poll, so go back to when it may have begun
         since -= math.ceil(failure.seconds) + START_SECONDS
-    until = math.ceil(failure.at + failure.seconds) + LATE_SECONDS
+    until = math.ceil(failure.at + failure.seconds) + LOG_DELAY_SECONDS
     selection = ("-u", unit) if unit else ()
     argv = [*JOURNAL, *selection, f"--since=@{since}", f"--until=@{until}"]
     output = node.run(argv, timeout=SECONDS).stdout

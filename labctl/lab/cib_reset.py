@@ -157,9 +157,8 @@ def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
     has_its_disks = set(member.answers).issuperset(earlier.answers)
     if not (_has_joined(member) and has_its_disks):
         return False
-    if (
-        member.cluster is None or earlier.cluster is None
-    ):  # without Pacemaker, there are no members to compare
+    # without Pacemaker, there are no members to compare
+    if member.cluster is None or earlier.cluster is None:
         return True
     # Remote nodes are not required here, because they return only when their resource is restored.
     online_now, members_online_earlier = member.cluster.healthy, earlier.cluster.healthy_members

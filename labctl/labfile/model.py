@@ -33,7 +33,7 @@ from labctl.labfile.profile import RUNTIMES, Runtime, Service, services_after
 from labctl.labfile.sections import OF_BMC, Frozen, LabSections, Mode, Role, Time
 from labctl.labfile.values import Address, HostName, InterfaceName, Iqn, NodeName, Port, Subnet
 
-MOST_NODES_WITH_DEFAULTS = 6
+MAX_NODES_WITH_DEFAULTS = 6
 MAX_PORT = 65535
 
 
@@ -311,7 +311,7 @@ class LabSpec(LabSections):
     @property
     def is_large(self) -> bool:
         """Whether the lab has so many nodes that CPU contention makes the cluster's defaults unsuitable."""
-        return len(self.nodes) > MOST_NODES_WITH_DEFAULTS
+        return len(self.nodes) > MAX_NODES_WITH_DEFAULTS
 
     @property
     def has_vms(self) -> bool:

@@ -38,7 +38,7 @@ TOGETHER = 15.0  # seconds within which several nodes log the same event
 # transition, and a fencing is announced once for each client that asked for it.
 REPEATS = {"to-fence": TOGETHER, "fenced": 1.0}
 # The kinds that are about a node; the others are about a resource.
-OF_NODES = frozenset({"joined", "left", "quorum-lost", "to-fence", "fenced", "not-fenced"})
+NODE_EVENT_KINDS = frozenset({"joined", "left", "quorum-lost", "to-fence", "fenced", "not-fenced"})
 LogEventKind = Literal[
     "joined", "left", "quorum-lost", "to-fence", "fenced", "not-fenced",
     "started", "stopped", "promoted", "demoted", "failed",
@@ -92,7 +92,7 @@ def merged(reports: Iterable[tuple[LogEvent, str]]) -> Iterator[tuple[LogEvent, 
     """
     recent: dict[tuple[str, str], list[dict[str, float]]] = {}  # for each event, when each node logged it
     for event, reporter in sorted(reports, key=lambda report: report[0].at):
-        if event.kind not in OF_NODES or event.kind == "quorum-lost":  # only one node logs it
+        if event.kind not in NODE_EVENT_KINDS or event.kind == "quorum-lost":  # only one node logs it
             yield event, reporter
             continue
         if event.kind == "fenced":  # any later decision is a new one

@@ -80,7 +80,7 @@ class Protections:
         """Resources that avoid each other and have the same agent, or avoid a primary, are replicas."""
         if link.score >= 0:
             return None
-        if link.promoted or self._kinds(link.dependents) & self._kinds(link.primaries):
+        if link.needs_promoted_primary or self._kinds(link.dependents) & self._kinds(link.primaries):
             text = Text("the separation protects against losing both at once, so provide another node")
             return Protection("separation", text)
         return None

@@ -9,7 +9,7 @@ from pathlib import Path
 import yaml
 
 from labctl.base.times import timestamp
-from labctl.course.checks.fact_checks import ExerciseFacts, result
+from labctl.course.checks.fact_checks import ExerciseFacts, check_result
 from labctl.course.exam import draw, open_exam, reading, scoring
 from labctl.course.records.exam_record import Sitting
 from labctl.labfile.load import load_lab
@@ -98,7 +98,7 @@ def graded(paper, sitting, failing, fill=lambda text: text):
     """The result and the review if these checks fail. failing: the finding by check id."""
     facts = ExerciseFacts(load_lab("default"), paper.nodes, {}, {})
     results = [
-        result(facts, check, None, [failing[check.id]] if check.id in failing else [])
+        check_result(facts, check, None, [failing[check.id]] if check.id in failing else [])
         for check in paper.as_exercise().checks
     ]
     lost = list(scoring.losses(paper, results))

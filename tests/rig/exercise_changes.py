@@ -48,7 +48,7 @@ def released_course(commit: str) -> CourseVersion | None:
             source = check_out(commit, Path(directory)).source
         except UsageError:
             return None
-        return CourseVersion(source / catalog.OWN.relative_to(ROOT.resolve()))
+        return CourseVersion(source / catalog.BUILT_IN_DIRECTORY.relative_to(ROOT.resolve()))
 
 
 def changed_keys(before: Exercise | None, now: Exercise) -> set[str]:

@@ -165,7 +165,7 @@ def _released() -> CourseVersion | None:
 def _changed() -> dict[str, str]:
     """The digest of each exercise whose files have changed since the previous release, or may have."""
     before = released.digests if (released := _released()) else {}
-    return dict(CourseVersion(catalog.OWN).digests.items() - before.items())
+    return dict(CourseVersion(catalog.BUILT_IN_DIRECTORY).digests.items() - before.items())
 
 
 def check_types(exercise: Exercise) -> set[type]:

@@ -53,7 +53,7 @@ def _announce_wait(item: pytest.Item, what: str) -> None:
     """Of a worker's output, xdist passes only the standard error on to the terminal."""
     capture = item.config.pluginmanager.getplugin("capturemanager")
     with capture.global_and_fixture_disabled():
-        print(f"\n{item.path.name} is waiting for {what}.", file=sys.stderr, flush=True)
+        print(f"\n{item.path.name} is waiting for {what}.", file=sys.stderr, flush=True)  # noqa: T201
 
 
 @pytest.hookimpl(wrapper=True)

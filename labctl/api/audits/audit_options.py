@@ -23,7 +23,7 @@ from labctl.diagnose.audit.simulation.failures import (
 )
 from labctl.pacemaker.cibfile import unpack
 
-MOST_SCENARIOS = 5000
+MAX_SCENARIOS = 5000
 File = Path | str
 
 
@@ -91,12 +91,12 @@ def planned_scenarios(run: AuditRun, options: AuditOptions, *, is_old: bool) -> 
     singles = [failure for failure in single_failures(baseline) if _is_selected(baseline, failure, options)]
     with_pairs = options.get("depth") == 2
     count = len(singles) + (_count_pairs(singles) if with_pairs else 0)
-    if count > MOST_SCENARIOS:
+    if count > MAX_SCENARIOS:
         raise UsageError(
             Text(
                 "The audit would need {count} simulations; the limit is {limit}.",
                 count=count,
-                limit=MOST_SCENARIOS,
+                limit=MAX_SCENARIOS,
             ),
             fix=Text("Select failures with --kind or --resource, e.g. --kind node --kind fence-device."),
             code="audit.too_many_scenarios",
@@ -117,7 +117,7 @@ def _is_selected(baseline: Baseline, failure: InjectedFailure, options: AuditOpt
     resources = options.get("resources")
     if not resources or not failure.is_operation:
         return True
-    return any(name in resources for name in baseline.cluster.names(failure.target))
+    return any(name in resources for name in baseline.cluster.names_with_parents(failure.target))
 
 
 def _count_pairs(singles: Sequence[InjectedFailure]) -> int:

@@ -12,7 +12,7 @@ from labctl.base import html_page, output_file
 from labctl.base.context import Context
 from labctl.base.text import Joined, Text, listed
 
-MOST_VERDICTS = 6
+MAX_VERDICTS = 6
 STYLE = """
 body { max-width: 66em; padding: 1em }
 p { margin: .25em 0 }
@@ -87,11 +87,11 @@ class _AuditPage:
     def _verdicts(self) -> str:
         """Render the table of the services' verdicts."""
         rows = [
-            self._tag("th", listed(names, 12))
+            self._tag("th", listed(names, most=12))
             + self._tag("td", service.message, style=service.verdict)
             + self._tag("td", service.failover)
             + self._tag("td", report.outage(service.outage))
-            for names, service in report.verdict_rows(self._result, MOST_VERDICTS)
+            for names, service in report.verdict_rows(self._result, MAX_VERDICTS)
         ]
         return self._table([Text("services"), Text("verdict"), Text("failover"), Text("outage")], rows)
 

@@ -186,7 +186,7 @@ def _further_failures(finding: AuditFinding, most: int) -> str:
         if failure.subjects == first.subjects:
             clauses.append(failure.description)
         else:  # it harms other services than the first failure, so name them
-            clauses.append(Joined("", [failure.description, " (", listed(failure.subjects, 3), ")"]))
+            clauses.append(Joined("", [failure.description, " (", listed(failure.subjects, most=3), ")"]))
     return Text("Also if {failures}.", failures=_first_clauses(clauses, most)) if clauses else ""
 
 

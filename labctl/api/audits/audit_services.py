@@ -95,7 +95,9 @@ class ServiceVerdicts:
         self._tried_all_failures = _has_tried_all_failures(run)
         # The crash of a resource without a monitor is not among the failures that the audit tries.
         self._unmonitored = {
-            baseline.cluster.top(weakness.subject) for weakness in weaknesses if weakness.id == NO_MONITOR
+            baseline.cluster.outermost(weakness.subject)
+            for weakness in weaknesses
+            if weakness.id == NO_MONITOR
         }
 
     def summaries(self) -> list[ServiceSummary]:
@@ -226,9 +228,9 @@ def _outcome_in_words(baseline: Baseline, verdict: ServiceVerdict) -> str:
             "uncertain": Text("uncertain"),
         }
         return words[verdict.outcome]
-    nodes = listed([baseline.cluster.short(node) for node in verdict.nodes])
+    nodes = listed([baseline.cluster.short_name(node) for node in verdict.nodes])
     if verdict.alternatives:
-        alternatives = listed([baseline.cluster.short(node) for node in verdict.alternatives])
+        alternatives = listed([baseline.cluster.short_name(node) for node in verdict.alternatives])
         nodes = Text("{first} or {second}", first=nodes, second=alternatives)
     if not verdict.conditions:
         return Text("recovers on {nodes}", nodes=nodes)

@@ -190,9 +190,8 @@ class AuditSummary:
         baseline = self._run.baseline
         # This is set if the input is a fragment, whose nodes or fence devices had to be assumed.
         incomplete = self._source.assumed.not_judged()
-        if (
-            self._left_out
-        ):  # lines that were skipped come first, because they may be why the input is incomplete
+        # Lines that were skipped come first, because they may be why the input is incomplete.
+        if self._left_out:
             sentences = [Text("Parts of the input were left out."), *self._left_out]
             if incomplete:
                 sentences.append(incomplete.message)

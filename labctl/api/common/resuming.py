@@ -107,9 +107,8 @@ def _restore_preparation(
     If that fails, or if the boot has solved a task for the student, the attempt is marked as lost.
     unsaved: the nodes whose volatile state was not saved before they lost power.
     """
-    are_nodes_replaced = preparation.is_replaced(
-        lab.paths, exercise
-    )  # e.g. by the restore of an older snapshot
+    # The restore of an older snapshot, for example, replaces the nodes.
+    are_nodes_replaced = preparation.is_replaced(lab.paths, exercise)
     if not are_nodes_replaced and not preparation.is_volatile(exercise):
         return
     state = preparation.load(lab.paths)

@@ -229,7 +229,7 @@ def solution_step(
     nodes = exercise.targets(step.on)
     # `step.running` names a resource, and limits the step to the nodes on which that resource is active.
     return results.SolutionStep(
-        why=filled(step.why.text, variables),
+        why=fill_after_translation(step.why.text, variables),
         nodes=list(nodes),
         all_nodes=len(nodes) > 1 and nodes == exercise.nodes and not step.running,
         running=step.running,
@@ -244,7 +244,7 @@ def printed_steps(
     return [solution_step(exercise, step, variables) for step in steps if step.printed]
 
 
-def filled(words: str, variables: Mapping[str, str]) -> Text:
+def fill_after_translation(words: str, variables: Mapping[str, str]) -> Text:
     """Return a text whose variables are inserted after its translation."""
     return MappedText(words, lambda translated: fill(translated, variables, shell=False))
 

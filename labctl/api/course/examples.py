@@ -58,7 +58,7 @@ def of_exercise(exercise: Exercise, variables: Mapping[str, str]) -> results.Exa
     return results.Example(
         name=exercise.worked_example,
         title=example.title.text,
-        intro=convert.filled(example.intro.text, variables),
+        intro=convert.fill_after_translation(example.intro.text, variables),
         recorded_on=recorded_on,
         steps=demonstrated(example.steps, outputs[: len(example.steps)]),
         failure=demonstrated(example.failure, outputs[len(example.steps) :]),
@@ -74,7 +74,7 @@ def _with_output(
     # it agrees with the output of the earlier steps.
     if step.running and output:
         fields["nodes"] = list(output)
-    look = convert.filled(step.look.text, variables) if step.look else None
+    look = convert.fill_after_translation(step.look.text, variables) if step.look else None
     return results.DemonstratedStep(**fields, output=_joined(output), look=look, fails=step.fails)
 
 

@@ -50,7 +50,9 @@ def lint(paths: Iterable[Path | str] = (), *, context: Context | None = None) ->
     from labctl.course.lint import lint as check
 
     with (context or current()).active():
-        targets = [*map(Path, paths)] or [catalog.OWN]  # OWN is the directory of the built-in course
+        targets = [*map(Path, paths)] or [
+            catalog.BUILT_IN_DIRECTORY
+        ]  # OWN is the directory of the built-in course
         report = check(targets, variables=variable_names())
     return results.LintReport(
         exercises=[exercise.id for exercise in report.exercises],

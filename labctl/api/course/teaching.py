@@ -178,7 +178,7 @@ def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> Exer
     exercise = sizes.smallest(exercise) if unmet(exercise, lab) else sizes.fitted(exercise, lab)
     variables = _with_cases(exercise, described_variables(lab))
     points: dict[str, str] = {
-        check.id: convert.filled(check.point.text, variables) for check in exercise.checks
+        check.id: convert.fill_after_translation(check.point.text, variables) for check in exercise.checks
     }
     return ExerciseOutline(title=exercise.title.text, points=points)
 
@@ -214,7 +214,7 @@ def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool, w
     variables = {**_with_cases(exercise, variables), "cluster.size": str(len(exercise.nodes))}
 
     def text(words: str) -> Text:
-        return convert.filled(words, variables)
+        return convert.fill_after_translation(words, variables)
 
     def steps(source: Iterable[ExplainedStep]) -> list[results.SolutionStep]:
         return convert.printed_steps(exercise, source, variables)

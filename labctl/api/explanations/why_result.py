@@ -137,7 +137,7 @@ def _cause(
         id=suspect.id,
         through=list(through),
         message=suspect.text,
-        hint=hint(suspect.argv) if suspect.argv else "",
+        hint=hint(suspect.removal_command) if suspect.removal_command else "",
     )
 
 
@@ -200,14 +200,14 @@ def lines_read(logs: MergedLogs) -> list[LinesRead]:
 
 def node_logs(logs: MergedLogs) -> list[NodeLog]:
     """Report for each node the period that its logs cover, and the skew of its clock."""
-    from labctl.diagnose.incidents.formatter import stamp  # slow to import
+    from labctl.diagnose.incidents.formatter import iso_time  # slow to import
 
     zones = {record.host: record.zone for record in logs.records}
     return [
         NodeLog(
             node=node,
-            start=stamp(start, zones[node]),
-            end=stamp(end, zones[node]),
+            start=iso_time(start, zones[node]),
+            end=iso_time(end, zones[node]),
             skew=round(logs.skews.get(node, 0.0), 1),
         )
         for node, (start, end) in sorted(logs.spans.items())

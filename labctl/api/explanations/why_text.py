@@ -149,7 +149,7 @@ class OverviewText:
             yield from (overview.not_judged.message, overview.not_judged.fix)
         if skipped := _skipped_files(overview):
             names = [self._short_names.get(file, file) for file in skipped]
-            yield Text("These files were not read: {names}.", names=listed(names, 3))
+            yield Text("These files were not read: {names}.", names=listed(names, most=3))
 
     def _no_incident(self, overview: Overview) -> str:
         """Say that no incident was found, with the period that the logs cover if they have times."""

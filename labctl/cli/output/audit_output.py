@@ -8,8 +8,8 @@ from labctl.base.text import Joined, Text, listed, printable
 from labctl.cli.output import console
 
 # Without --verbose.
-MOST_VERDICTS, MOST_SCENARIOS, MOST_FINDINGS, MOST_NAMES, MOST_FAILURES, MOST_COMMANDS = 3, 20, 20, 12, 3, 6
-MOST_ASSUMPTIONS = 2
+MAX_VERDICTS, MAX_SCENARIOS, MAX_FINDINGS, MAX_NAMES, MAX_FAILURES, MAX_COMMANDS = 3, 20, 20, 12, 3, 6
+MAX_ASSUMPTIONS = 2
 GOOD, BAD, DOUBTFUL = ("✔ ", "green"), ("✘ ", "red"), ("! ", "yellow")
 MARKS = {"survives": GOOD, "stopped": BAD, "at-risk": BAD, "down": BAD}
 STYLES = {"error": "bold red", "warning": "yellow", "info": ""}
@@ -53,7 +53,7 @@ class AuditPrinter:
         """Print the findings that decide the result, the verdicts, and then the other findings."""
         console.heading(_shown(report.headline(result)))
         findings = report.leading(result)
-        listed_findings, shown = findings[: self._most(MOST_FINDINGS)], set[str]()
+        listed_findings, shown = findings[: self._most(MAX_FINDINGS)], set[str]()
         decisive = report.decisive(listed_findings)
         for finding in decisive:
             self._finding(result, finding, shown)
@@ -68,25 +68,25 @@ class AuditPrinter:
             console.line("")
             for finding in others:
                 self._finding(result, finding, shown)
-        self._omitted(len(findings), MOST_FINDINGS)
+        self._omitted(len(findings), MAX_FINDINGS)
         if self._with_scenarios and result.scenarios:
             self._scenarios(result)
         console.line("")
         self._assumptions(result)
 
     def _verdicts(self, result: Audit) -> None:
-        for names, service in report.verdict_rows(result, self._most(MOST_VERDICTS)):
+        for names, service in report.verdict_rows(result, self._most(MAX_VERDICTS)):
             mark, style = MARKS.get(service.verdict, DOUBTFUL)
             if result.ok and (mark, style) == BAD:  # it is intended or waived
                 mark, style = DOUBTFUL
-            words = Joined(": ", [listed(names, self._most(MOST_NAMES)), service.message])
+            words = Joined(": ", [listed(names, self._most(MAX_NAMES)), service.message])
             console.labelled(mark, _shown(words), style=style)
             outage = Text("Outage: {time}.", time=report.outage(service.outage)) if service.outage else ""
             if details := Joined(" ", filter(None, (service.failover, outage))):
                 console.labelled("  ", _shown(details))
 
     def _assumptions(self, result: Audit) -> None:
-        shown = result.assumptions[: self._most(MOST_ASSUMPTIONS)]
+        shown = result.assumptions[: self._most(MAX_ASSUMPTIONS)]
         for assumption in shown:
             console.prose(_shown(assumption))
         closing = [report.caveat(result)]
@@ -105,13 +105,13 @@ class AuditPrinter:
     def _scenarios(self, result: Audit) -> None:
         console.line("")
         rows = list(report.scenario_rows(result).items())
-        for description, predictions in rows[: self._most(MOST_SCENARIOS)]:
+        for description, predictions in rows[: self._most(MAX_SCENARIOS)]:
             console.heading(_shown(description))
             for names, service in predictions:
                 outcome = Joined("; ", filter(None, (service.message, report.outage(service.outage))))
-                console.labelled("  ", _shown(Joined(": ", [listed(names, self._most(MOST_NAMES)), outcome])))
-        self._omitted(len(rows), MOST_SCENARIOS)
-        if harmless := report.harmless(result, self._most(MOST_NAMES)):
+                console.labelled("  ", _shown(Joined(": ", [listed(names, self._most(MAX_NAMES)), outcome])))
+        self._omitted(len(rows), MAX_SCENARIOS)
+        if harmless := report.harmless(result, self._most(MAX_NAMES)):
             console.prose(_shown(harmless))
 
     def _finding(self, result: Audit, finding: AuditFinding, shown: set[str]) -> None:
@@ -122,7 +122,7 @@ class AuditPrinter:
         if finding.is_open:
             self._fix(finding)
         for line in filter(
-            None, (report.other_failures(result, finding, self._most(MOST_FAILURES)), finding.waived)
+            None, (report.other_failures(result, finding, self._most(MAX_FAILURES)), finding.waived)
         ):
             console.labelled("  ", _shown(line))
         if finding.is_open and finding.reproduce and (self._verbose or finding.severity == "error"):
@@ -134,9 +134,9 @@ class AuditPrinter:
 
     def _fix(self, finding: AuditFinding) -> None:
         console.labelled("  → ", _shown(report.advice(finding)), style="cyan")
-        for command in finding.commands[: self._most(MOST_COMMANDS)]:
+        for command in finding.commands[: self._most(MAX_COMMANDS)]:
             console.script("    ", printable(command), style="cyan")
-        self._omitted(len(finding.commands), MOST_COMMANDS)
+        self._omitted(len(finding.commands), MAX_COMMANDS)
 
 
 def _shown(text: str) -> str:

@@ -22,9 +22,9 @@ from labctl.cli.output import console
 if TYPE_CHECKING:
     from labctl.api.explanations.why_result import Overview
 
-MOST_WORST, MOST_NEWEST = 10, 10  # the incidents that the terminal shows in full
-MOST_LINES, MOST_CLOSING_LINES = 12, 30  # of a section in the terminal
-MOST_UNRELATED = 5  # of the other warnings, if the answer does not rest on them
+MAX_WORST, MAX_NEWEST = 10, 10  # the incidents that the terminal shows in full
+MAX_LINES, MAX_CLOSING_LINES = 12, 30  # of a section in the terminal
+MAX_UNRELATED = 5  # of the other warnings, if the answer does not rest on them
 
 
 def print_overview(overview: Overview) -> None:
@@ -42,7 +42,7 @@ def print_overview(overview: Overview) -> None:
     has_answer = bool(overview.incidents) or overview.cluster_at_work
     for section in text.closing_sections(overview):
         is_unrelated = section.label is OTHER_WARNINGS and has_answer
-        _print_section(section, "", MOST_UNRELATED if is_unrelated else MOST_CLOSING_LINES)
+        _print_section(section, "", MAX_UNRELATED if is_unrelated else MAX_CLOSING_LINES)
 
 
 def _headline(text: OverviewText, overview: Overview, number: int) -> str:
@@ -81,7 +81,7 @@ def _print_details(text: OverviewText, overview: Overview) -> None:
         printed = [next_step(incident)] if is_single and faults_of(overview) else []
         for section in text.sections(incident):
             if list(section.lines) != printed:
-                _print_section(section, "  ", MOST_LINES)
+                _print_section(section, "  ", MAX_LINES)
     if overview.incidents:
         console.line("")
 
@@ -91,7 +91,7 @@ def _needs_details(overview: Overview, number: int) -> bool:
     incident, count = overview.incidents[number - 1], len(overview.incidents)
     if incident.intended and has_ended(incident):
         return count == 1 or (bool(overview.lab) and number == count)
-    return incident.rank <= MOST_WORST or number > count - MOST_NEWEST
+    return incident.rank <= MAX_WORST or number > count - MAX_NEWEST
 
 
 def _print_section(section: TextSection, indent: str, most: int) -> None:

@@ -63,7 +63,7 @@ def of_attempt(env: ExerciseEnv, observed: ExerciseFacts, *, reads_logs: bool) -
         return {}
     began = dt.datetime.fromisoformat(started).timestamp()
     losses = {name: last_recorded(paths, name, Writes.LOST) for name in env.node_names}
-    for name, facts in observed.answered.items():
+    for name, facts in observed.facts_by_responding_node.items():
         has_rebooted = time.time() - facts.uptime > began
         if reads_logs and has_rebooted and env.lab.node(name).runtime.own_kernel:
             losses[name] = max(losses.get(name, 0.0), last_reset(paths, env.node(name)))

@@ -162,7 +162,7 @@ class CauseFinder:
         """Return the bans that the student's commands have left. An exam reveals none."""
         if self._is_exam or not roster.reference:
             return []
-        policy = self._observed.answered[roster.reference].configuration or ClusterPolicy()
+        policy = self._observed.facts_by_responding_node[roster.reference].configuration or ClusterPolicy()
         new_rules = tuple(rule for rule in policy.locations if rule.id not in self._prepared_names)
         return [rule for rule in left_over(replace(policy, locations=new_rules)) if rule.kind == "ban"]
 

@@ -187,7 +187,9 @@ def read_work(
     env: ExerciseEnv, observed: ExerciseFacts, vocabulary: Vocabulary, logs_since: float | None
 ) -> StudentWork:
     """Ask the nodes for their changes, and for their logs since a time on the host's clock, if given."""
-    answered = {name: facts for name, facts in observed.answered.items() if name in observed.nodes}
+    answered = {
+        name: facts for name, facts in observed.facts_by_responding_node.items() if name in observed.nodes
+    }
     # One member of the cluster also returns the CIB as it was at the start.
     member = next((name for name, facts in answered.items() if facts.configuration_xml), "")
 

@@ -7,13 +7,18 @@ from collections.abc import Collection, Iterator
 from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.course.checks.evaluator import from_lab_facts, no_cluster
-from labctl.course.checks.fact_checks import FENCING_DISABLED, QUORUM_IGNORED, ExerciseFacts, silent
+from labctl.course.checks.fact_checks import (
+    FENCING_DISABLED,
+    QUORUM_IGNORED,
+    ExerciseFacts,
+    no_answer_finding,
+)
 from labctl.course.files.check_types import (
     ClusterCheck,
     FencingCheck,
     QuorumCheck,
 )
-from labctl.diagnose.checks.cluster import best, trouble, views
+from labctl.diagnose.checks.cluster import abnormal_states_of, most_reliable_view, views
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.status import ClusterView
 
@@ -29,11 +34,11 @@ def membership(observed: ExerciseFacts, check: ClusterCheck) -> list[str]:
 def _membership_problems(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
     """Yield each difference from a healthy cluster, as seen by the member with the best view of it."""
     for name in check.members:
-        if no_answer := silent(observed, name):
+        if no_answer := no_answer_finding(observed, name):
             yield no_answer
     all_views = views(observed.lab, observed.facts)
     member_views = {name: view for name, view in all_views.items() if name in check.members}
-    best_view = best(observed.lab, member_views)
+    best_view = most_reliable_view(observed.lab, member_views)
     if best_view is None:
         yield no_cluster(check.members)
         return
@@ -63,7 +68,7 @@ def _node_problems(observed: ExerciseFacts, check: ClusterCheck, view: ClusterVi
             )
         elif node is None:
             yield Text("{name} is not in the cluster", name=hostname)
-        elif abnormal_state := trouble(node):
+        elif abnormal_state := abnormal_states_of(node):
             if not node.online and _is_pacemaker_stopped(observed, hostname):
                 yield Text(
                     "the cluster is not started on {name} (`systemctl status pacemaker` there shows more)",
@@ -109,7 +114,11 @@ def fencing(observed: ExerciseFacts, check: FencingCheck) -> Iterator[str]:
 def _is_pacemaker_stopped(observed: ExerciseFacts, hostname: str) -> bool:
     """Whether the node responds and reports that Pacemaker is stopped."""
     name = next((node.name for node in observed.lab.nodes if node.hostname == hostname), "")
-    daemon = observed.answered[name].unit("pacemaker") if name in observed.answered else None
+    daemon = (
+        observed.facts_by_responding_node[name].unit("pacemaker")
+        if name in observed.facts_by_responding_node
+        else None
+    )
     return daemon is not None and daemon.active == "inactive"
 
 
@@ -125,4 +134,8 @@ def _name_problems(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str
 
 def _corosyncs(observed: ExerciseFacts, nodes: Collection[str]) -> list[Corosync]:
     """Return the state of corosync on those of the nodes that run it."""
-    return [facts.corosync for name, facts in observed.answered.items() if name in nodes and facts.corosync]
+    return [
+        facts.corosync
+        for name, facts in observed.facts_by_responding_node.items()
+        if name in nodes and facts.corosync
+    ]

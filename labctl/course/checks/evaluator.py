@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Generic, TypeVar
 
 from labctl.base.text import Text
-from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result, silent
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, check_result, no_answer_finding
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.base_check import BaseCheck
 from labctl.diagnose.checks.cluster import views
@@ -48,8 +48,8 @@ def from_node_facts(
             if isinstance(facts, NodeFacts):
                 problems = list(find_problems(observed, check, observed.lab.node(name), facts))
             else:
-                problems = [silent(observed, name)]  # says that the node does not answer, and why
-            by_node.append(result(observed, check, name, problems))
+                problems = [no_answer_finding(observed, name)]  # says that the node does not answer, and why
+            by_node.append(check_result(observed, check, name, problems))
         return by_node
 
     return Evaluator(find_problems, results)
@@ -59,7 +59,7 @@ def from_lab_facts(find_problems: Callable[[ExerciseFacts, AnyCheck], Iterable[s
     """Make an evaluator with a single result from a function that finds problems in all nodes' facts."""
 
     def results(_env: ExerciseEnv, observed: ExerciseFacts, check: AnyCheck) -> list[PointResult]:
-        return [result(observed, check, None, list(find_problems(observed, check)))]
+        return [check_result(observed, check, None, list(find_problems(observed, check)))]
 
     return Evaluator(find_problems, results)
 

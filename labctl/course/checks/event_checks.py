@@ -12,7 +12,13 @@ from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course.checks import journal
 from labctl.course.checks.evaluator import by_query, cluster_nodes
-from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result, silent, unanswered
+from labctl.course.checks.fact_checks import (
+    ExerciseFacts,
+    PointResult,
+    check_result,
+    no_answer_finding,
+    unanswered,
+)
 from labctl.course.checks.journal import ExerciseEvent
 from labctl.course.checks.resource_names import primitives_of
 from labctl.course.environment import ExerciseEnv
@@ -26,7 +32,7 @@ Resolver = Callable[[str], frozenset[str]]  # from an exercise's name of a resou
 @by_query
 def events(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> list[PointResult]:
     """Compare the events in the nodes' journals with the check's patterns."""
-    return [result(observed, check, None, _problems(env, observed, check))]
+    return [check_result(observed, check, None, _problems(env, observed, check))]
 
 
 def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> list[str]:
@@ -36,7 +42,7 @@ def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> 
 
     def read_journal(name: str) -> str:
         """Add a node's lines to `journals`. Returns why they cannot be read, or "" on success."""
-        if reason := silent(observed, name):
+        if reason := no_answer_finding(observed, name):
             return reason
         try:
             journals[name] = observed.journals.get(
@@ -63,7 +69,7 @@ def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
 
     The node's corosync.conf takes precedence. The lab's description adds nodes that were removed from it.
     """
-    facts = observed.answered.get(node)
+    facts = observed.facts_by_responding_node.get(node)
     nodelist = facts.corosync.nodelist if facts and facts.corosync else {}
     from_corosync = {node_id: hostname for node_id, (hostname, _) in nodelist.items()}
     from_lab = {spec.node_id or spec.index: spec.hostname for spec in observed.lab.nodes}

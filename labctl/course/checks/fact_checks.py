@@ -51,7 +51,7 @@ class ExerciseFacts:
     journals: SharedResults[list[str]] = field(default_factory=SharedResults)
 
     @property
-    def answered(self) -> dict[str, NodeFacts]:
+    def facts_by_responding_node(self) -> dict[str, NodeFacts]:
         """The facts of the nodes that answered the probe."""
         return {name: facts for name, facts in self.facts.items() if isinstance(facts, NodeFacts)}
 
@@ -81,7 +81,7 @@ class PointResult(CheckResult):
     is_symptom: bool = False
 
 
-def result(
+def check_result(
     observed: ExerciseFacts,
     check: BaseCheck,
     node: str | None,
@@ -135,7 +135,7 @@ def unanswered(node: str, error: LabError) -> str:
     return Text("{node} does not answer: {reason}", node=node, reason=error.message)
 
 
-def silent(observed: ExerciseFacts, node: str) -> str:
+def no_answer_finding(observed: ExerciseFacts, node: str) -> str:
     """Return the finding for a node that has not answered the probe, or "" if it has."""
     facts = observed.facts.get(node)
     if isinstance(facts, NodeFacts):

@@ -14,7 +14,7 @@ from labctl.base.text import Text
 from labctl.course import attempt_notes
 from labctl.course.attempt_notes import Guarantee
 from labctl.course.checks.evaluator import by_query, no_cluster
-from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, check_result
 from labctl.course.checks.guarantees import Assessment, fencing, files, nodes, resources
 from labctl.course.checks.quiescence import await_stable
 from labctl.course.environment import ExerciseEnv
@@ -70,7 +70,7 @@ def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
 @by_query
 def side_effects(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> list[PointResult]:
     """Report the guarantees that held at the exercise's start, and no longer do."""
-    return [result(observed, check, None, _problems(env, observed, check), is_symptom=True)]
+    return [check_result(observed, check, None, _problems(env, observed, check), is_symptom=True)]
 
 
 def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> list[str]:

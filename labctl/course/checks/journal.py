@@ -21,7 +21,7 @@ from labctl.course.files.exercise import Exercise
 from labctl.pacemaker.commands import FILTERED, JOURNAL
 from labctl.pacemaker.log_events import (
     EVENT_MARKERS,
-    OF_NODES,
+    NODE_EVENT_KINDS,
     PLACEMENT_MARKERS,
     LogEvent,
     merged,
@@ -166,7 +166,7 @@ def _record(event: LogEvent, reporter: str) -> ExerciseEvent:
     if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
         return ExerciseEvent(replace(event, about=reporter), reporter)
     # An event of a node, such as a fencing, has that node in `about`. Otherwise, `about` is not a node.
-    hostname = event.about if event.kind in OF_NODES else event.node
+    hostname = event.about if event.kind in NODE_EVENT_KINDS else event.node
     return ExerciseEvent(event, short(hostname))
 
 

@@ -13,7 +13,13 @@ from labctl.base.errors import LabError, TimedOut
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course.checks.evaluator import by_query, cluster_nodes, no_cluster
-from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result, silent, unanswered
+from labctl.course.checks.fact_checks import (
+    ExerciseFacts,
+    PointResult,
+    check_result,
+    no_answer_finding,
+    unanswered,
+)
 from labctl.course.checks.port_check import try_port
 from labctl.course.checks.problem import PROBLEM, reported
 from labctl.course.environment import ExerciseEnv
@@ -74,29 +80,29 @@ def password(env: ExerciseEnv, observed: ExerciseFacts, check: PasswordCheck) ->
 @by_query
 def login(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck) -> list[PointResult]:
     """Log in from the source to each node."""
-    if no_answer := silent(observed, check.source):
-        return [result(observed, check, check.source, [no_answer])]
+    if no_answer := no_answer_finding(observed, check.source):
+        return [check_result(observed, check, check.source, [no_answer])]
     return _for_each_node(observed, check, partial(_login_problems, env, observed, check))
 
 
 @by_query
 def port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck) -> list[PointResult]:
     """Connect from the source to the port of each node."""
-    if no_answer := silent(observed, check.source):
-        return [result(observed, check, check.source, [no_answer])]
+    if no_answer := no_answer_finding(observed, check.source):
+        return [check_result(observed, check, check.source, [no_answer])]
     return _for_each_node(observed, check, partial(_port_problems, env, observed, check))
 
 
 @by_query
 def cib(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[PointResult]:
     """Search the CIB with the XPath."""
-    return [result(observed, check, None, _cib_problems(env, observed, check))]
+    return [check_result(observed, check, None, _cib_problems(env, observed, check))]
 
 
 @by_query
 def restored(env: ExerciseEnv, observed: ExerciseFacts, check: RestoredCheck) -> list[PointResult]:
     """Look up the snapshot and the lab's last restore."""
-    return [result(observed, check, None, _restore_problems(env, observed, check))]
+    return [check_result(observed, check, None, _restore_problems(env, observed, check))]
 
 
 def _for_each_node(
@@ -105,8 +111,8 @@ def _for_each_node(
     """Judge the check's nodes in parallel. A node that has not answered the probe fails without a query."""
 
     def result_of(node: str) -> PointResult:
-        no_answer = silent(observed, node)
-        return result(observed, check, node, [no_answer] if no_answer else find_problems(node))
+        no_answer = no_answer_finding(observed, node)
+        return check_result(observed, check, node, [no_answer] if no_answer else find_problems(node))
 
     return in_parallel(result_of, observed.targets(check))
 
@@ -114,10 +120,10 @@ def _for_each_node(
 def _passed_anywhere(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:
     """Merge the nodes' results into one, which fails only if the check has failed on every node."""
     if not all(outcome.failed for outcome in results):
-        return result(observed, check, None, [])
+        return check_result(observed, check, None, [])
     findings = dict.fromkeys(problem for outcome in results for problem in outcome.found)
     is_symptom = any(outcome.is_symptom for outcome in results)
-    return result(observed, check, None, list(findings), is_symptom=is_symptom)
+    return check_result(observed, check, None, list(findings), is_symptom=is_symptom)
 
 
 def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, node: str) -> PointResult:
@@ -128,9 +134,9 @@ def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandChe
     """
 
     def failed(problem: str, *, is_symptom: bool = False) -> PointResult:
-        return result(observed, check, node, [problem], is_symptom=is_symptom)
+        return check_result(observed, check, node, [problem], is_symptom=is_symptom)
 
-    if no_answer := silent(observed, node):
+    if no_answer := no_answer_finding(observed, node):
         return failed(no_answer)
     # A long command is not shown to the learner, and neither is the output that it should have.
     is_shown = "\n" not in check.run and len(check.run) <= MAX_SHOWN_COMMAND
@@ -166,7 +172,7 @@ def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandChe
         return failed(
             _describe_failure(check, command_name, expected_output, answer.stdout, None), is_symptom=True
         )
-    return result(observed, check, node, [])
+    return check_result(observed, check, node, [])
 
 
 def _expected_output(check: CommandCheck) -> str:
@@ -347,7 +353,11 @@ def _cib_problems(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) ->
     if is_count_right:
         return []
     wrong_values = [] if matches else _actual_values(search, xpath)
-    similar_entries = [] if matches or wrong_values else _nearest_entries(observed.answered[node.name], xpath)
+    similar_entries = (
+        []
+        if matches or wrong_values
+        else _nearest_entries(observed.facts_by_responding_node[node.name], xpath)
+    )
     if (custom_message := check.found) is not None:
         return [custom_message.text, *wrong_values, *similar_entries]
     if not matches:
@@ -401,4 +411,4 @@ def _restore_problems(env: ExerciseEnv, observed: ExerciseFacts, check: Restored
         return [
             Text("the lab has not been restored from snapshot {name} since it was taken", name=check.snapshot)
         ]
-    return [no_answer for name in observed.targets(check) if (no_answer := silent(observed, name))]
+    return [no_answer for name in observed.targets(check) if (no_answer := no_answer_finding(observed, name))]

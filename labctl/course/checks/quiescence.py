@@ -104,7 +104,7 @@ def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> s
 
 def _stays_out(observed: ExerciseFacts, name: str) -> bool:
     """Whether the node is up, but Pacemaker has stopped and systemd is not about to start it."""
-    fact = observed.answered.get(name)
+    fact = observed.facts_by_responding_node.get(name)
     if fact is None or "pacemaker.service" in fact.jobs:
         return False
     daemon = fact.unit("pacemaker")
@@ -123,7 +123,7 @@ def away(before: ExerciseFacts, observed: ExerciseFacts) -> list[str]:
 
 
 def _answers(observed: ExerciseFacts, name: str) -> bool:
-    return name in observed.answered
+    return name in observed.facts_by_responding_node
 
 
 def _online(observed: ExerciseFacts, name: str) -> bool:
@@ -140,7 +140,7 @@ def too_slow(observed: ExerciseFacts) -> list[str]:
     # `late` has the nodes with a check's timeout. `silent` has the reason for each failed tool of the probe.
     return [
         name
-        for name, fact in observed.answered.items()
+        for name, fact in observed.facts_by_responding_node.items()
         if name in observed.late or any(TIMED_OUT in reason for reason in fact.silent.values())
     ]
 
@@ -148,14 +148,18 @@ def too_slow(observed: ExerciseFacts) -> list[str]:
 def still_booting(observed: ExerciseFacts) -> list[str]:
     """Return the nodes that were powered on recently, and whose systemd has jobs or does not answer yet."""
     max_boot_seconds = scaled(NODE_STARTS, observed)
-    recent = {name: fact for name, fact in observed.answered.items() if fact.uptime < max_boot_seconds}
+    recent = {
+        name: fact
+        for name, fact in observed.facts_by_responding_node.items()
+        if fact.uptime < max_boot_seconds
+    }
     return [name for name, fact in recent.items() if fact.jobs or not fact.booted]
 
 
 def coming_back(observed: ExerciseFacts) -> list[str]:
     """Return the unresponsive nodes that fencing has rebooted recently, and that should return soon."""
     # The fencing history has the nodes' time, which may be ahead of the host's.
-    clock_offset = max((fact.clock[0] for fact in observed.answered.values()), default=0.0)
+    clock_offset = max((fact.clock[0] for fact in observed.facts_by_responding_node.values()), default=0.0)
     now_on_nodes = time.time() + clock_offset
     max_return_seconds = scaled(RETURN_SECONDS, observed)
     history = [event for view in views(observed.lab, observed.facts).values() for event in view.fencings]
@@ -167,7 +171,7 @@ def coming_back(observed: ExerciseFacts) -> list[str]:
             return False
         return abs(now_on_nodes - event.at) < max_return_seconds
 
-    unresponsive = [node for node in observed.lab.nodes if node.name not in observed.answered]
+    unresponsive = [node for node in observed.lab.nodes if node.name not in observed.facts_by_responding_node]
     return [node.name for node in unresponsive if was_just_rebooted(node.hostname)]
 
 
@@ -182,7 +186,11 @@ def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[
     if booting := still_booting(observed):
         return Text("{node} is still booting", node=", ".join(booting))
     cluster_views = views(observed.lab, observed.facts)
-    is_joining = any(_joining(observed, fact) for name, fact in observed.answered.items() if name not in out)
+    is_joining = any(
+        _joining(observed, fact)
+        for name, fact in observed.facts_by_responding_node.items()
+        if name not in out
+    )
     if is_joining or any(_is_in_transition(observed, view) for view in cluster_views.values()):
         return Text("the cluster is still busy")
     return Text("chronyd has just started") if _is_synchronising(observed, wrong) else ""
@@ -190,7 +198,7 @@ def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[
 
 def _is_in_transition(observed: ExerciseFacts, view: ClusterView) -> bool:
     """Whether a cluster's DC is carrying out actions, or a node of it is still pending."""
-    for name, fact in observed.answered.items():
+    for name, fact in observed.facts_by_responding_node.items():
         if observed.lab.node(name).hostname == view.dc and is_busy_state(fact.controller, of_dc=True):
             return True
     return any(node.pending for node in view.nodes)
@@ -200,7 +208,7 @@ def _is_synchronising(observed: ExerciseFacts, failed_checks: Sequence[Check]) -
     """Whether a chronyd has just started, and has yet to select the server that a failed check expects."""
     servers = [check.time_server for check in failed_checks if check.time_server]
     addresses = {str(observed.lab.node(name).address(observed.lab.cluster.links[0])) for name in servers}
-    for fact in observed.answered.values():
+    for fact in observed.facts_by_responding_node.values():
         daemon = fact.unit("chronyd", "chrony")
         # The server must be among chronyd's sources, or waiting cannot help. "*" marks the selected source.
         is_server_pending = any(

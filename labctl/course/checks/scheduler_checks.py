@@ -16,7 +16,7 @@ from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
 from labctl.course.checks.evaluator import by_query, cluster_nodes, no_cluster
-from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, check_result
 from labctl.course.checks.resource_names import PRIMITIVES, resource_of
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import SchedulerCheck
@@ -37,7 +37,7 @@ def scheduler(env: ExerciseEnv, observed: ExerciseFacts, check: SchedulerCheck) 
         findings = problems(observed, check, env.node(members[0]))
     else:
         findings = [no_cluster(observed.targets(check))]
-    return [result(observed, check, None, findings, is_symptom=True)]
+    return [check_result(observed, check, None, findings, is_symptom=True)]
 
 
 def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -> list[str]:

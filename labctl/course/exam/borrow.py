@@ -32,7 +32,11 @@ class ExerciseTrees:
     """
 
     def __init__(self, folders: Sequence[Path]) -> None:
-        self._files = [(path, folder) for folder in (*folders, catalog.OWN) for path in catalog.files(folder)]
+        self._files = [
+            (path, folder)
+            for folder in (*folders, catalog.BUILT_IN_DIRECTORY)
+            for path in catalog.files(folder)
+        ]
         self._trees: dict[str, Item | None] = {}
         self.mistakes: list[Mistake] = []
 

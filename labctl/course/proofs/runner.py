@@ -20,7 +20,7 @@ from labctl.course.causes.resources import CauseFinder
 from labctl.course.causes.shown import with_message
 from labctl.course.checks import journal
 from labctl.course.checks.evaluate import evaluate
-from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, result
+from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, check_result
 from labctl.course.checks.observe import gather_facts
 from labctl.course.checks.problem import reason
 from labctl.course.checks.quiescence import recovered, waiting
@@ -151,7 +151,7 @@ class Prover:
         """Return the result of a proof that has no verdict because of this error."""
         error.fix = for_lab(self._before.lab.name, error.fix)  # adds --lab to the command
         cause = NotJudged.of(error)
-        outcome = result(self._before, check, None, [cause.message])
+        outcome = check_result(self._before, check, None, [cause.message])
         return replace(outcome, message=cause.message, hint=cause.fix, not_judged=cause)
 
     def _continues_service(self, check: Proof) -> bool:
@@ -178,7 +178,7 @@ class Prover:
         members = [name for name in views(before.lab, before.facts) if name in before.nodes]
         if not members:
             text = Text("no cluster is running on {names}", names=", ".join(before.nodes))
-            return result(before, check, None, [text])
+            return check_result(before, check, None, [text])
         if self._service is None:
             self._service = ServiceProof(
                 self._env, service, client, members, fails_finally=self._fails_finally, say=self._say
@@ -189,7 +189,7 @@ class Prover:
             return self._not_judged(check, error)
         except LabError as error:
             problems = [Text("the test could not be completed: {reason}", reason=error.message)]
-        return result(before, check, None, list(dict.fromkeys(problems)))
+        return check_result(before, check, None, list(dict.fromkeys(problems)))
 
     def _recheck(self, proof: Proof, down: Sequence[str]) -> list[str]:
         """Repeat the proof's checks on the nodes that are not down, and return their problems."""
@@ -252,7 +252,8 @@ def _prove(
     """
     to_repeat = [candidate for candidate in exercise.checks if candidate.id in proof.checks]
     nodes = proof.on or ()
-    no_facts = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)  # result() needs only the lab and nodes
+    # check_result() needs only the lab and nodes
+    no_facts = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
 
     def repeat_checks() -> list[str]:
         return _distinct_failures(evaluate_again(to_repeat))
@@ -262,7 +263,7 @@ def _prove(
             problems = list(move_through_nodes(env, nodes[0], proof.moves, repeat_checks, say))
         else:
             if failure := _disturb_all(env, proof, nodes, say):  # the reboot or the command itself has failed
-                symptom = result(no_facts, proof, None, [failure], is_symptom=True)
+                symptom = check_result(no_facts, proof, None, [failure], is_symptom=True)
                 return CauseFinder.now(env).explain(symptom)
             say(Text("test: repeating the checks"))
             prefix = _describe_disturbance(proof)
@@ -273,7 +274,7 @@ def _prove(
             for node in nodes:
                 with contextlib.suppress(LabError):
                     env.node(node).run(["bash", "-c", proof.undo], timeout=proof.timeout)
-    return result(no_facts, proof, None, list(dict.fromkeys(problems)))
+    return check_result(no_facts, proof, None, list(dict.fromkeys(problems)))
 
 
 def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: ProgressCallback) -> str:

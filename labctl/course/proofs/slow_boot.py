@@ -75,7 +75,7 @@ def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Progre
     usual_seconds = scaled(NODE_STARTS, env.engine)
     if gave_up_at - since <= usual_seconds:
         return ""  # the whole proof took no longer than a normal boot
-    facts = gather_facts(env, before.answered)
+    facts = gather_facts(env, before.facts_by_responding_node)
     is_lab_changing = bool(unsettled(replace(before, facts=facts), wrong=()))
 
     def has_rebooted(node_facts: NodeFacts) -> bool:
@@ -92,7 +92,14 @@ def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Progre
         if not (isinstance(after_wait, NodeFacts) and has_rebooted(after_wait)):
             return ""
         try:
-            boot = _watched(env, name, before.answered[name], at_failure, after_wait, gave_up_at=gave_up_at)
+            boot = _watched(
+                env,
+                name,
+                before.facts_by_responding_node[name],
+                at_failure,
+                after_wait,
+                gave_up_at=gave_up_at,
+            )
         except LabError:
             return ""
         text = Text(

@@ -24,7 +24,7 @@ from labctl.course.checks.observe import gather_facts
 from labctl.course.checks.quiescence import wait_while
 from labctl.course.environment import ExerciseEnv
 from labctl.diagnose.checks.cluster import views
-from labctl.diagnose.checks.fencing import fencer_of, setup
+from labctl.diagnose.checks.fencing import fencer_of, reported_fence_setup
 from labctl.diagnose.checks.roster import rosters
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster.cib import fence_device, fence_options
@@ -62,7 +62,7 @@ class LabFenceDevices:
         targets = {}
         has_other_device_with_agent = False
         for roster in rosters(lab, observed.facts):  # one for each cluster
-            reported_setup = setup(roster, observed.facts)
+            reported_setup = reported_fence_setup(roster, observed.facts)
             if reported_setup is None:
                 continue
             reporting_machine, fence_setup = reported_setup

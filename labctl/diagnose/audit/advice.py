@@ -9,7 +9,7 @@ from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.failures import Failures
 from labctl.diagnose.audit.simulation.reasons import UNKNOWN_CAUSE
 from labctl.diagnose.why.suspect import Suspect
-from labctl.pacemaker.cib.constraints import BY_COMMAND
+from labctl.pacemaker.cib.constraints import MOVE_AND_BAN_PREFIXES
 
 SUPPLY_STATUS = Text("Audit a CIB from the running cluster, or describe its agents with --agents.")
 # By the codes of causes, separated by spaces. The first that applies is given.
@@ -63,7 +63,7 @@ def clauses(causes: Sequence[Suspect]) -> str:
 def for_causes(causes: Sequence[Suspect]) -> str:
     """Return the advice for the most important of these causes."""
     # Any constraint that a `move` or `ban` command has left gets the advice for a ban.
-    codes = {"ban" if cause.id.startswith(BY_COMMAND) else cause.code for cause in causes}
+    codes = {"ban" if cause.id.startswith(MOVE_AND_BAN_PREFIXES) else cause.code for cause in causes}
     # ADVICE is ordered by importance, and each of its keys lists codes that are separated by spaces.
     for advised_codes, text in ADVICE.items():
         if codes.intersection(advised_codes.split()):

@@ -12,8 +12,8 @@ from labctl.diagnose.audit.simulation.fencer import Fencer
 def assumptions(baseline: Baseline) -> Iterator[str]:
     """Yield a sentence for each assumption, beginning with those that are particular to this input."""
     running = {service.id for service in baseline.services}
-    if idle := [name for name in baseline.tops if name not in running]:
-        yield Text("These resources do not run, and are not examined: {names}.", names=listed(idle, 20))
+    if idle := [name for name in baseline.top_level_resources if name not in running]:
+        yield Text("These resources do not run, and are not examined: {names}.", names=listed(idle, most=20))
     yield from baseline.input_notes
     yield from _about_agents(baseline)
     if baseline.had_pending_actions:

@@ -29,13 +29,13 @@ def changes(old: AuditRun, new: AuditRun, *, is_complete: bool) -> Iterator[tupl
         if weakness.key not in stopped:  # otherwise it was yielded above
             yield "worse", weakness
     examined_keys = {scenario.key for scenario in new.verdicts.values()}
-    not_running = set(new.baseline.tops) - {service.id for service in new.baseline.services}
+    not_running = set(new.baseline.top_level_resources) - {service.id for service in new.baseline.services}
     for weakness in exceeding(before, after):
         was_not_repeated = weakness.scenario is not None and weakness.failure not in examined_keys
         if was_not_repeated and not is_complete:  # the new audit may just not have reached that scenario
             continue
         # A service that no longer runs has lost its weaknesses, but that is no improvement.
-        if new.baseline.cluster.top(weakness.subject) in not_running and weakness.id != STOPPED:
+        if new.baseline.cluster.outermost(weakness.subject) in not_running and weakness.id != STOPPED:
             continue
         yield "better", weakness
 
@@ -73,14 +73,14 @@ def newly_stopped(old: AuditRun, new: AuditRun) -> Iterator[Weakness]:
     first_lost_part_by_service: dict[str, str] = {}
     for part in _lost_parts(old.baseline, new.baseline):
         still_exists = part in new_cluster.parents
-        service = new_cluster.top(part) if still_exists else old_cluster.top(part)
+        service = new_cluster.outermost(part) if still_exists else old_cluster.outermost(part)
         first_lost_part_by_service.setdefault(service, part)
     # The rule for stopped resources gives the cause, but only for services that still exist and are enabled.
     breach_by_service = {breach.subject: breach for breach in stopped_breaches(new)}
     for service, part in first_lost_part_by_service.items():
         breach = breach_by_service.get(service)
         if breach is None:
-            runs_in_part = bool(new_cluster.where(service))
+            runs_in_part = bool(new_cluster.scheduled_nodes(service))
             text = Text("The change stops {subjects}.", subjects=part if runs_in_part else service)
             breach = RuleBreach(service, text, Text("If that is intended, add a waiver."))
         yield Weakness(STOPPED, "error", service, breach)
@@ -92,8 +92,8 @@ def _lost_parts(before: Baseline, after: Baseline) -> Iterator[str]:
         for part in service.parts:
             # An implicit resource of a bundle may get another name. It is not lost while the bundle runs.
             is_implicit = part not in before.cluster.elements
-            if is_implicit and after.cluster.where(service.id):
+            if is_implicit and after.cluster.scheduled_nodes(service.id):
                 continue
-            was_promoted = bool(before.side.nodes(part, promoted=True))
-            if not after.side.nodes(part, promoted=was_promoted):
+            was_promoted = bool(before.simulation.nodes(part, promoted=True))
+            if not after.simulation.nodes(part, promoted=was_promoted):
                 yield part

@@ -42,7 +42,7 @@ def _follows_a_replica(baseline: Baseline, service: AuditedService) -> bool:
         link = step.link
         other_role = None if link.element is None else link.element.get("with-rsc-role")
         follows_unpromoted = link.score > 0 and other_role in UNPROMOTED
-        avoids_promoted = link.score < 0 and link.promoted
+        avoids_promoted = link.score < 0 and link.needs_promoted_primary
         if follows_unpromoted or avoids_promoted:
             return True
     return False
@@ -62,9 +62,9 @@ def _is_confined(baseline: Baseline, service: AuditedService) -> bool:
     reach = Reach(baseline.cluster, service.parts)
     reach.extend(mandatory_colocations)
     colocated_primitives = list(reach.steps)
-    allowed_nodes = baseline.cluster.nodes.keys() - baseline.cluster.guests.keys()
+    allowed_nodes = baseline.cluster.nodes.keys() - baseline.cluster.guest_providers.keys()
     for obstacle in baseline.suspects.of(colocated_primitives):
-        if obstacle.code in LOCATION_CAUSES and obstacle.bars:
+        if obstacle.code in LOCATION_CAUSES and obstacle.keeps_off_nodes:
             allowed_nodes -= _permanently_barred_nodes(baseline, obstacle)
     return len(allowed_nodes) == 1
 
@@ -90,7 +90,7 @@ def _reports_its_state(baseline: Baseline, service: AuditedService) -> bool:
     # The attribute is set by a part of the service, or by a resource that depends on its last part.
     possible_reporters = set(service.parts)
     for step in baseline.links.dependents(service.parts[-1]):
-        possible_reporters.update(cluster.members(step.target))
+        possible_reporters.update(cluster.primitives_in(step.target))
     return any(
         baseline.agents.behavior(name).attributes and not baseline.is_in_clone(name)
         for name in possible_reporters

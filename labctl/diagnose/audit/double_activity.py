@@ -24,7 +24,7 @@ def risk_verdict(
     if not sides_before_fencing:  # the scenario has no split
         return None
     baseline = played.baseline
-    allowed_count = max(1, service.most_promoted)  # one instance, or promoted-max
+    allowed_count = max(1, service.promoted_max)  # one instance, or promoted-max
     for part in _exclusive_parts(baseline, service):
         first_nodes, second_nodes = (
             _active_nodes(baseline, side, partition, part, promoted=service.is_promoted)
@@ -32,7 +32,7 @@ def risk_verdict(
         )
         nodes = first_nodes | second_nodes
         # Each side can run its own copy of a guest node, so a guest on both sides counts twice.
-        doubled_guests = first_nodes & second_nodes & baseline.cluster.guests.keys()
+        doubled_guests = first_nodes & second_nodes & baseline.cluster.guest_providers.keys()
         instance_count = len(nodes) + len(doubled_guests)
         if first_nodes and second_nodes and instance_count > allowed_count:
             cause = _missing_protection(baseline, part)
@@ -56,14 +56,14 @@ def _active_nodes(
     baseline: Baseline, side: ClusterSide, partition: Partition, part: str, *, promoted: bool
 ) -> set[str]:
     """Return the nodes of one side on which a resource is active, before or after that side has reacted."""
-    nodes_before = baseline.side.nodes(part, promoted=promoted)
+    nodes_before = baseline.simulation.nodes(part, promoted=promoted)
     on_this_side = {node for node in nodes_before if _host(baseline, node) in partition}
     return on_this_side | set(side.nodes(part, promoted=promoted))
 
 
 def _host(baseline: Baseline, node: str) -> str:
     """Return the cluster node that a remote or guest node is connected to; any other node itself."""
-    if baseline.is_remote_node(node) and (hosts := baseline.side.nodes(node)):
+    if baseline.is_remote_node(node) and (hosts := baseline.simulation.nodes(node)):
         return hosts[0]
     return node
 

@@ -143,7 +143,7 @@ class CauseGroup:
         """
         for failure in self.example:
             is_device = failure.target in self.baseline.fencer.devices
-            if is_device and self.baseline.cluster.top(failure.target) == self.first.subject:
+            if is_device and self.baseline.cluster.outermost(failure.target) == self.first.subject:
                 return failure.target
         return ""
 

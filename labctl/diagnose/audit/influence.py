@@ -50,7 +50,7 @@ class AgentInfluence:
         for name in self._scaled_out:
             if name not in self.needs[service]:
                 continue
-            nodes_have_changed = set(side.nodes(name)) != set(baseline.side.nodes(name))
+            nodes_have_changed = set(side.nodes(name)) != set(baseline.simulation.nodes(name))
             if nodes_have_changed or _has_changed_role(side, name):
                 text = Text(
                     "{name} has more than {count} nodes (scale-out), and the audit does not know their roles",
@@ -147,8 +147,8 @@ class AgentInfluence:
         resource.
         """
         baseline = self._baseline
-        former_primaries = baseline.side.nodes(name, promoted=True)
-        banned = baseline.banned_nodes([service, *baseline.cluster.names(name)])
+        former_primaries = baseline.simulation.nodes(name, promoted=True)
+        banned = baseline.banned_nodes([service, *baseline.cluster.names_with_parents(name)])
         for node in side.nodes(name):
             has_score = score(side.cib.attribute(node, f"master-{name}")) > 0
             if has_score and node not in former_primaries and node not in banned:
@@ -163,7 +163,7 @@ class AgentInfluence:
         for instance, node in side.finished.get("promote", {}):
             name = primitive_of(instance)
             promotion = self._baseline.agents.promotions.get(name)
-            is_new = node not in self._baseline.side.nodes(name, promoted=True)
+            is_new = node not in self._baseline.simulation.nodes(name, promoted=True)
             if promotion and promotion.condition and is_new and name in self.needs[service]:
                 yield name, node
 
@@ -187,7 +187,7 @@ def _undescribed(
     """Return the attributes that decide where these primitives run, and that an unknown agent may set."""
     attributes: set[str] = set()
     for primitive in primitives:
-        for name in baseline.cluster.names(primitive):
+        for name in baseline.cluster.names_with_parents(primitive):
             attributes.update(attributes_by_resource.get(name, ()))
     return sorted(attribute for attribute in attributes if baseline.unknown_agent_may_set(attribute))
 
@@ -200,9 +200,9 @@ def _is_scaled_out(baseline: Baseline, name: str) -> bool:
         return False
     # Nodes that are offline or in standby count, too, unless the primitive is banned from them.
     unavailable_nodes = {node.name for node in cluster.nodes.values() if node.standby or not node.online}
-    idle_clone_nodes = unavailable_nodes - baseline.banned_nodes(cluster.names(name))
-    node_count = len(idle_clone_nodes.union(baseline.side.nodes(name)))
-    clone_max = cluster.number(cluster.top(name), "clone-max", default=node_count)
+    idle_clone_nodes = unavailable_nodes - baseline.banned_nodes(cluster.names_with_parents(name))
+    node_count = len(idle_clone_nodes.union(baseline.simulation.nodes(name)))
+    clone_max = cluster.numeric_meta(cluster.outermost(name), "clone-max", default=node_count)
     return min(node_count, clone_max) > described_limit
 
 

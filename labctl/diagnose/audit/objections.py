@@ -79,7 +79,7 @@ def _added_harm(old: AuditRun, new: AuditRun, new_weaknesses: Sequence[Weakness]
         if weakness.severity == "error":
             return weakness
         # A service that runs with a warning is better off than one that did not run.
-        was_stopped = new.baseline.cluster.top(weakness.subject) in stopped_before
+        was_stopped = new.baseline.cluster.outermost(weakness.subject) in stopped_before
         if weakness.severity == "warning" and not was_stopped:
             return weakness
     return None

@@ -15,7 +15,7 @@ from labctl.diagnose.why.answer import merged
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.links import DependencyGraph, DependencyStep, Reach, describe_link
-from labctl.diagnose.why.resource import HELD
+from labctl.diagnose.why.resource import UNMANAGED_CODES
 from labctl.diagnose.why.search import ConfirmedCause, Goal
 from labctl.diagnose.why.suspect import Rank, Suspect
 from labctl.pacemaker.cib.clones import primitive_of
@@ -58,7 +58,7 @@ class DownCauses:
         else:  # each part runs somewhere, but none is promoted, or no node has all of them
             first_part = service.parts[0]
             goal = Goal((first_part,), promoted=service.is_promoted)
-        is_placed_by_scheduler = goal.is_reached(inquiry.cluster.after)
+        is_placed_by_scheduler = goal.is_reached(inquiry.cluster.scheduled_placement)
         if is_placed_by_scheduler:
             return self._explain_blocked(inquiry, side, service)
         return self._explain_unplaced(inquiry, side, goal, missing_parts)
@@ -201,7 +201,7 @@ def _why_no_node_is_left(ending: ScenarioEnding) -> Suspect:
 
 def _reasons_to_leave_alone(inquiry: Inquiry, service: AuditedService) -> list[Suspect]:
     """Return the settings and states that keep the scheduler from recovering a service."""
-    codes = (*HELD, "failed", "quorum", "no-fencing")
+    codes = (*UNMANAGED_CODES, "failed", "quorum", "no-fencing")
     suspects = [*inquiry.suspects.general, *inquiry.suspects.of(service.parts)]
     return merged([suspect for suspect in suspects if suspect.code in codes])
 
@@ -245,7 +245,7 @@ def _with_stopped_primaries(
 
     def steps_to_stopped(name: str) -> list[DependencyStep]:
         needed = [step for step in links.primaries(name) if step.link.is_needed]
-        return [step for step in needed if not cluster.runs(cluster.top(step.primary))]
+        return [step for step in needed if not cluster.runs(cluster.outermost(step.primary))]
 
     reach = Reach(cluster, primitives)
     reach.extend(steps_to_stopped)
@@ -254,7 +254,7 @@ def _with_stopped_primaries(
 
 def _nodes_of_primary(cluster: ExplainedCluster, step: DependencyStep) -> set[str]:
     """Return the nodes on which the primary of a colocation has the role that the colocation names."""
-    return set(cluster.where(step.primary, promoted=step.link.promoted))
+    return set(cluster.scheduled_nodes(step.primary, promoted=step.link.needs_promoted_primary))
 
 
 def _describe_colocation(
@@ -269,7 +269,7 @@ def _describe_colocation(
     nodes = _nodes_of_primary(cluster, step)
     values = {
         "link": describe_link(step.link, step.dependent, step.primary),
-        "where": listed(sorted(map(cluster.short, nodes))),
+        "where": listed(sorted(map(cluster.short_name, nodes))),
     }
     for other in colocations:
         other_nodes = _nodes_of_primary(cluster, other)
@@ -285,6 +285,6 @@ def _describe_colocation(
                 edits=(),
                 resources=(step.primary, other.primary),
                 id=step.link.id,
-                promotion=other.link.promoted,
+                is_about_promotion=other.link.needs_promoted_primary,
             )
     return Suspect("with", Text("{link}, which stays on {where}", **values), edits=(), id=step.link.id)

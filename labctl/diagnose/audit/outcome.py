@@ -211,7 +211,7 @@ class ScenarioJudge:
         baseline = self._baseline
         powerless_members = self._played.powered_off & baseline.members
         for part in service.parts:
-            nodes = baseline.side.nodes(part, promoted=service.is_promoted)
+            nodes = baseline.simulation.nodes(part, promoted=service.is_promoted)
             if not powerless_members.issuperset(nodes):
                 return False
         return True

@@ -111,7 +111,7 @@ class FixProver:
         affected_primitives = footprint(baseline, finding.changes)
         if EVERYTHING in affected_primitives:
             return tuple(services)
-        affected_services = {baseline.cluster.top(name) for name in affected_primitives}
+        affected_services = {baseline.cluster.outermost(name) for name in affected_primitives}
         return tuple(service for service in services if service in affected_services)
 
     def _withdraw_conflicting(self) -> None:
@@ -200,7 +200,7 @@ def _interrupted_services(old: Baseline, new: Baseline) -> tuple[str, ...]:
         return ()
     # A baseline has carried out the scheduler's pending actions. Stops that only the new one has needed
     # result from the change.
-    pending_stops = old.side.finished.get("stop", {}).keys()
-    added_stops = new.side.finished.get("stop", {}).keys() - pending_stops
-    stopped_services = {new.cluster.top(primitive_of(instance)) for instance, _ in added_stops}
+    pending_stops = old.simulation.finished.get("stop", {}).keys()
+    added_stops = new.simulation.finished.get("stop", {}).keys() - pending_stops
+    stopped_services = {new.cluster.outermost(primitive_of(instance)) for instance, _ in added_stops}
     return tuple(service.id for service in old.services if service.id in stopped_services)

@@ -17,7 +17,7 @@ from labctl.pacemaker.cib.changes import (
     SetMeta,
     SetProperty,
 )
-from labctl.pacemaker.cib.constraints import BY_COMMAND
+from labctl.pacemaker.cib.constraints import MOVE_AND_BAN_PREFIXES
 from labctl.pacemaker.fencer import seconds
 
 DELAY_SECONDS = 15
@@ -39,7 +39,7 @@ def of_cause(baseline: Baseline, cause: Suspect) -> list[CibChange]:
 
 def _change_resource(baseline: Baseline, cause: Suspect, name: str) -> list[CibChange]:
     """Return the change to one resource that may remove a cause, if there is such a change."""
-    if cause.id.startswith(BY_COMMAND):  # a constraint that `move` or `ban` has left
+    if cause.id.startswith(MOVE_AND_BAN_PREFIXES):  # a constraint that `move` or `ban` has left
         return [ClearMoves(name)]
     if cause.code == "failed":
         return [CleanUp(name, is_device=name in baseline.fencer.devices)]
@@ -78,7 +78,7 @@ def has_fence_race(baseline: Baseline) -> bool:
     greatest_lead = max(
         against_first.latest - against_second.earliest, against_second.latest - against_first.earliest
     )
-    has_priorities = any(cluster.number(name, "priority", default=0) for name in cluster.parents)
+    has_priorities = any(cluster.numeric_meta(name, "priority", default=0) for name in cluster.parents)
     if has_priorities:  # priority-fencing-delay has no effect without them
         greatest_lead = max(greatest_lead, seconds(cluster.properties.get("priority-fencing-delay")))
     return greatest_lead < LEAD_SECONDS

@@ -171,7 +171,7 @@ class FaultLab:
         if any(baseline.links.dependents(device)):
             yield self._on_a_member(baseline, "labctl-stub", "fail", name, "monitor")
             # A device's monitor often runs rarely or not at all, so report the failure directly as well.
-            for node in baseline.side.nodes(device):
+            for node in baseline.simulation.nodes(device):
                 yield self._report_failure(baseline, name, node)
 
     def _remove_bmcs(self, baseline: Baseline, device: str) -> Iterator[str]:

@@ -47,7 +47,7 @@ def _is_injected(cause: Suspect, failures: Failures) -> bool:
         names_failing_resource = any(failure.target in cause.resources for failure in failures)
         only_devices_fail = not failing_nodes  # the failure of a device is not tied to a node
         return names_failing_resource and (is_on_failing_node or only_devices_fail)
-    may_be_consequence = cause.code == "offline" or cause.follows
+    may_be_consequence = cause.code == "offline" or cause.may_be_consequence
     return is_on_failing_node and may_be_consequence
 
 

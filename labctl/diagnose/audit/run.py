@@ -22,8 +22,8 @@ from labctl.diagnose.audit.stopped import StoppedService, stopped_services
 from labctl.diagnose.audit.verdicts import HARM, HARMFUL, SURVIVED, ScenarioVerdict, ServiceVerdict
 
 BATCH_BYTES = 3_000_000
-MOST_IN_BATCH = 24
-MOST_THREADS = 4
+MAX_IN_BATCH = 24
+MAX_THREADS = 4
 
 
 class AuditRun:
@@ -83,7 +83,7 @@ class AuditRun:
     def batch_size(self) -> int:
         """The most scenarios for one command."""
         fitting_cibs = BATCH_BYTES // len(self.baseline.cib.text())
-        return max(1, min(fitting_cibs, MOST_IN_BATCH))
+        return max(1, min(fitting_cibs, MAX_IN_BATCH))
 
     def examine(self, scenarios: Sequence[Failures], say: ProgressCallback) -> None:
         """Simulate the scenarios, and store a verdict for each. Raises LabError.
@@ -129,7 +129,7 @@ class AuditRun:
         scenarios_per_worker = math.ceil(len(scenarios) / workers)
         size = max(1, min(self.batch_size, scenarios_per_worker))
         batches = [scenarios[start : start + size] for start in range(0, len(scenarios), size)]
-        with ThreadPool(min(workers, MOST_THREADS)) as pool:
+        with ThreadPool(min(workers, MAX_THREADS)) as pool:
             done = 0
             try:
                 futures = [pool.submit(self._examine_batch, batch) for batch in batches]

@@ -39,4 +39,4 @@ def lost_lock_holders(played: PlayedScenario, ending: ScenarioEnding, service: s
     if service not in baseline.lock_users or not ending.sides:
         return set()
     lost_nodes = baseline.members - ending.recovering_side.members
-    return set(lost_nodes.intersection(baseline.side.placement.any_nodes(baseline.lock_users[service])))
+    return set(lost_nodes.intersection(baseline.simulation.placement.any_nodes(baseline.lock_users[service])))

@@ -167,13 +167,13 @@ def _is_self_contained(baseline: Baseline, name: str) -> bool:
     if name in baseline.fencer.devices or baseline.cluster.is_connection(name):
         return False
     # With optional or several colocations, its outcome may depend on the nodes that the others get.
-    return _follows_at_most_one(baseline, baseline.cluster.top(name))
+    return _follows_at_most_one(baseline, baseline.cluster.outermost(name))
 
 
 def _follows_at_most_one(baseline: Baseline, top: str) -> bool:
     """Tell whether all colocations of a top-level resource are mandatory, and with the same resource."""
     followed = set()
-    for member in baseline.cluster.members(top):
+    for member in baseline.cluster.primitives_in(top):
         for step in baseline.links.primaries(member):
             is_colocation = step.link.kind == "with"
             if not is_colocation:
@@ -188,7 +188,7 @@ def _is_local(baseline: Baseline, failure: InjectedFailure) -> bool:
     """Tell whether a failure is that of an operation, and only affects the resource and its dependents."""
     if not failure.is_operation:
         return False
-    if failure.kind == "start" and baseline.side.start_tries(failure.target) >= INFINITY:
+    if failure.kind == "start" and baseline.simulation.start_tries(failure.target) >= INFINITY:
         return False  # it is never banned from the node, so the load of other resources decides if it moves
     response = failure.on_fail(baseline, failure.kind)
     if response == "fence":  # without fencing, Pacemaker only stops or blocks the resource

@@ -62,7 +62,9 @@ def _interruptions(
         failure = scenario.failures[0]
         for verdict in scenario.services:
             service = verdict.service
-            is_own_failure = failure.is_operation and new.baseline.cluster.top(failure.target) == service
+            is_own_failure = (
+                failure.is_operation and new.baseline.cluster.outermost(failure.target) == service
+            )
             if verdict.outcome == "unaffected" or is_own_failure:
                 continue
             if fixed_defects.of_service(service):

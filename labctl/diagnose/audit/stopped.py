@@ -10,7 +10,7 @@ from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
 from labctl.diagnose.audit.simulation.reasons import UNKNOWN_CAUSE, reason, unknown_attribute_doubt
 from labctl.diagnose.why.answer import merged
 from labctl.diagnose.why.inquiry import Inquiry
-from labctl.diagnose.why.resource import HELD
+from labctl.diagnose.why.resource import UNMANAGED_CODES
 from labctl.diagnose.why.search import Goal
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.constraints import LocationScores
@@ -39,7 +39,7 @@ def stopped_services(baseline: Baseline, runner: CommandRunner) -> list[StoppedS
     """Find the enabled services that do not run before any failure, with their causes. Raises LabError."""
     running = {service.id: service for service in baseline.services}
     goals: dict[str, Goal] = {}  # for each top-level resource, the start or promotion that it lacks
-    for top in baseline.tops:
+    for top in baseline.top_level_resources:
         if missing := _unreached_goal(baseline, top, running.get(top)):
             goals[top] = missing
     if not goals:
@@ -62,12 +62,12 @@ def _unreached_goal(baseline: Baseline, top: str, running: AuditedService | None
     """
     cluster = baseline.cluster
     # Ignore the implicit resources of a bundle, such as its containers, unless it has no primitive.
-    configured = [name for name in cluster.members(top) if name in cluster.elements]
-    for name in configured or cluster.members(top):
+    configured = [name for name in cluster.primitives_in(top) if name in cluster.elements]
+    for name in configured or cluster.primitives_in(top):
         is_enabled = cluster.meta(name, "target-role").lower() != "stopped"
-        if is_enabled and not baseline.side.nodes(name):
+        if is_enabled and not baseline.simulation.nodes(name):
             return Goal((name,))
-    is_promotable = bool(cluster.most_promoted(top))
+    is_promotable = bool(cluster.promoted_max(top))
     if running and is_promotable and not running.is_promoted:
         return Goal(running.parts[:1], promoted=True)
     return None
@@ -99,8 +99,8 @@ def _may_run_later(baseline: Baseline, obstacles: Sequence[Suspect]) -> bool:
     """Tell whether a stopped service with these obstacles may run at another site, or at another time."""
     if not baseline.cluster.nodes:  # it may run once the cluster has nodes
         return True
-    # Maintenance and unmanaged mode (HELD) are temporary, and another site may hold a ticket.
-    if any(obstacle.code in (*HELD, "ticket") for obstacle in obstacles):
+    # Maintenance and unmanaged mode (UNMANAGED_CODES) are temporary, and another site may hold a ticket.
+    if any(obstacle.code in (*UNMANAGED_CODES, "ticket") for obstacle in obstacles):
         return True
     return any(rule.depends_on_date for rule in _undecidable_rules(baseline, obstacles))
 
@@ -116,7 +116,7 @@ def _undecidable_rules(baseline: Baseline, obstacles: Sequence[Suspect]) -> list
     Otherwise at least one obstacle certainly applies, and the result is empty.
     """
     # An obstacle that only follows from others goes away with them, so it is ignored.
-    obstacle_ids = {obstacle.id for obstacle in obstacles if not obstacle.follows}
+    obstacle_ids = {obstacle.id for obstacle in obstacles if not obstacle.may_be_consequence}
     locations = [location for location in baseline.suspects.locations if location.id in obstacle_ids]
     undecidable = [location for location in locations if _is_undecidable(baseline, location)]
     are_all_undecidable = obstacle_ids == {rule.id for rule in undecidable}

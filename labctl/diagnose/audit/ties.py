@@ -29,7 +29,7 @@ def equal_nodes(baseline: Baseline, service: AuditedService, side: ClusterSide, 
     linked = baseline.linked([service.id])
     locations = _locations_of(baseline, linked)
     moved_along = {
-        name for name in linked if baseline.side.nodes(name) == home and side.nodes(name) == (chosen,)
+        name for name in linked if baseline.simulation.nodes(name) == home and side.nodes(name) == (chosen,)
     }
     # The linked resources that did not move along may attract or repel the service.
     anchors = sorted(linked - moved_along)
@@ -53,5 +53,5 @@ def _locations_of(baseline: Baseline, primitives: Collection[str]) -> list[Locat
     """Return the location constraints of these primitives, and of the groups and clones around them."""
     names: set[str] = set()
     for primitive in primitives:
-        names.update(baseline.cluster.names(primitive))
+        names.update(baseline.cluster.names_with_parents(primitive))
     return [location for location in baseline.suspects.locations if names.intersection(location.resources)]

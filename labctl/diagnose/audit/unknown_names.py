@@ -18,7 +18,7 @@ from labctl.pacemaker.agents.catalog import built_in_types
 from labctl.pacemaker.cib.configuration import META, PARAMETERS
 from labctl.pacemaker.cib.policy import fence_hosts, plugin_hosts
 
-MOST_NAMES = 10
+MAX_NAMES = 10
 # Pacemaker's include/crm/common/options.h, and the older names of the options for promotion.
 META_OPTIONS = frozenset({
     "allow-migrate", "allow-unhealthy-nodes", "clone-max", "clone-min", "clone-node-max",
@@ -54,12 +54,12 @@ def unknown_name_notes(baseline: Baseline) -> Iterator[str]:
     ]
     if misspelt:
         yield Text(
-            "These words are unknown, and have no effect: {names}.", names=Joined(", ", misspelt[:MOST_NAMES])
+            "These words are unknown, and have no effect: {names}.", names=Joined(", ", misspelt[:MAX_NAMES])
         )
     if hosts := _unknown_hosts(baseline):
         yield Text(
             "The fencing configuration names hosts that are not in the cluster: {names}.",
-            names=listed(hosts, MOST_NAMES),
+            names=listed(hosts, MAX_NAMES),
         )
 
 
@@ -113,5 +113,5 @@ def _unknown_hosts(baseline: Baseline) -> list[str]:
         hosts += [*fence_hosts(device.options), *plugin_hosts(device.options)]
         # Take the names from a delay per node, such as "node1:0s;node2:5s".
         hosts += re.findall(r"(?<![^\s;])([^\s;:]+):", device.options.get("pcmk_delay_base", ""))
-    nodes = {node.lower() for node in (*cluster.nodes, *cluster.guests)}
+    nodes = {node.lower() for node in (*cluster.nodes, *cluster.guest_providers)}
     return [host for host in dict.fromkeys(hosts) if host.lower() not in nodes]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_link, of_machine
-from labctl.diagnose.checks.fencing import WITHOUT
+from labctl.diagnose.checks.fencing import FENCING_IS_OFF
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, failed, in_node, passed, skipped
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
@@ -20,7 +20,7 @@ def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
     power-off prevents it (labctl.bubble.power).
     """
     if not lab.fencing.enabled:
-        return skipped(CHECK, node.name, WITHOUT)
+        return skipped(CHECK, node.name, FENCING_IS_OFF)
     facts_by_asker = {  # the machines that have queried this node's BMC
         name: other_facts
         for name, other_facts in facts.items()

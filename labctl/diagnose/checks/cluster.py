@@ -26,7 +26,7 @@ def views(lab: LabSpec, facts: Facts) -> dict[str, ClusterView]:
     }
 
 
-def best(
+def most_reliable_view(
     lab: LabSpec, seen: Mapping[str, ClusterView], names: Mapping[str, str] | None = None
 ) -> ClusterView | None:
     """Return the most reliable of the machines' cluster statuses, or None if there is none.
@@ -45,10 +45,10 @@ def best(
 def best_view(lab: LabSpec, facts: Facts) -> ClusterView | None:
     """The cluster status of the reference node; None if Pacemaker responds on no node."""
     names = {member.machine: member.name for roster in rosters(lab, facts) for member in roster.members}
-    return best(lab, views(lab, facts), names)
+    return most_reliable_view(lab, views(lab, facts), names)
 
 
-def trouble(node: ClusterNode) -> str:
+def abnormal_states_of(node: ClusterNode) -> str:
     """The abnormal states of a member, comma-separated; empty if it is simply online."""
     states = {
         Text("unclean"): node.unclean,
@@ -208,7 +208,7 @@ def _not_online(
     if node is None:
         text = Text("{host} is not in the cluster's node list", host=entry.name)
         return CheckProblem(text, breaks=node_part, after=outage_parts), "labctl up"
-    abnormal_states = trouble(node)
+    abnormal_states = abnormal_states_of(node)
     if not abnormal_states:
         return None
     text = Text("node {name} is {found} instead of online", name=entry.name, found=abnormal_states)

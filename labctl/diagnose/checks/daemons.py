@@ -25,7 +25,7 @@ CHECK = "daemons"
 REMOTE = "pacemaker_remote"
 SSH, CHRONY = ("sshd", "ssh"), ("chronyd", "chrony")  # families differ in these names
 # Many administrators start these by hand, so that a fenced node stays out until they have looked at it.
-OF_CLUSTER = frozenset({"corosync", "pacemaker", QDEVICE, REMOTE})
+CLUSTER_UNITS = frozenset({"corosync", "pacemaker", QDEVICE, REMOTE})
 
 
 def daemons(
@@ -60,7 +60,7 @@ def daemons(
     for names in services:
         unit = answer.unit(*names)
         # In a user's own cluster, the cluster's daemons may be started by hand.
-        must_start_at_boot = is_set_up_by_labctl or names[0] not in OF_CLUSTER
+        must_start_at_boot = is_set_up_by_labctl or names[0] not in CLUSTER_UNITS
         if unit and answer.is_starting(unit.name):
             starting.append(unit.name)
         elif text := _trouble(names[0], unit, at_boot=must_start_at_boot):
@@ -100,7 +100,7 @@ def _unit_problem(
     """
     is_active = unit is not None and unit.active == "active"
     breaks = frozenset() if is_active else _parts_needing(node.name, name)
-    if name not in OF_CLUSTER:
+    if name not in CLUSTER_UNITS:
         return CheckProblem(text, breaks)
     # The stop is in both sets, so that its first report is the root cause of those of the other members.
     after = stopped_cluster | of_machine(node.name, "files")
@@ -115,7 +115,7 @@ def _systemctl_hint(
     set_up: labctl has set up the cluster. Otherwise, only the user may start the cluster's daemons.
     """
     argv = in_order(("systemctl", *verb, *units) for verb, units in units_by_verb.items() if units)
-    starts_cluster = not OF_CLUSTER.isdisjoint(units_by_verb[("start",)])
+    starts_cluster = not CLUSTER_UNITS.isdisjoint(units_by_verb[("start",)])
     if starts_cluster and not set_up:
         return in_node(node.name, *argv)
     return Fix(node.name, argv)

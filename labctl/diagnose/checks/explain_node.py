@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from labctl.base.host_names import short
 from labctl.base.text import Text, listed
-from labctl.diagnose.checks.cluster import trouble
+from labctl.diagnose.checks.cluster import abnormal_states_of
 from labctl.diagnose.checks.resource_state import is_starting, is_up
 from labctl.diagnose.checks.result import CheckResult
 from labctl.diagnose.checks.roster import ClusterMember, roster_of, rosters
@@ -96,7 +96,7 @@ def _membership_text(node: NodeSpec, entry: ClusterMember | None, cluster_node: 
         return Text("{node} is in no cluster: no nodelist of corosync has it.", node=node.name)
     if entry is None:
         return Text("{node} is not a cluster member; its role is {role}.", node=node.name, role=node.role)
-    abnormal_state = trouble(cluster_node) if cluster_node else Text("unknown to the cluster")
+    abnormal_state = abnormal_states_of(cluster_node) if cluster_node else Text("unknown to the cluster")
     if abnormal_state:
         return Text("{node} is {state}.", node=node.name, state=abnormal_state)
     return Text("{node} is online.", node=node.name)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from labctl.base.text import Text, listed
 from labctl.diagnose.checks.causes import of_name
 from labctl.diagnose.checks.cluster import NO_CLUSTER
-from labctl.diagnose.checks.fencing import WITHOUT, fencer_of, is_labs, setup
+from labctl.diagnose.checks.fencing import FENCING_IS_OFF, fencer_of, is_labs, reported_fence_setup
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, in_node, in_order, judged, skipped
 from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.nodes.facts import Facts
@@ -17,8 +17,8 @@ LEVELS, UNUSED = OF_LAB = ("fencing.levels", "fencing.unused")
 def every(roster: Roster, facts: Facts) -> list[CheckResult]:
     """Return the results of fencing.levels and fencing.unused for one cluster."""
     if not roster.lab.fencing.enabled:
-        return [skipped(check, None, WITHOUT) for check in OF_LAB]
-    fence_setup = setup(roster, facts)
+        return [skipped(check, None, FENCING_IS_OFF) for check in OF_LAB]
+    fence_setup = reported_fence_setup(roster, facts)
     if fence_setup is None or roster.view is None:
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
     reporting_machine, cib = fence_setup

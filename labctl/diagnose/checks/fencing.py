@@ -29,11 +29,11 @@ from labctl.pacemaker.cib.policy import ClusterPolicy, FenceDevice, FenceSetup, 
 from labctl.pacemaker.fencer import DeviceState, FencerModel
 from labctl.pacemaker.status import ClusterView, Resource
 
-WITHOUT = Text("Fencing is disabled in the lab file.")
+FENCING_IS_OFF = Text("Fencing is disabled in the lab file.")
 NO_CIB = Text("The cluster configuration (CIB) cannot be read on any node.")
 
 
-def setup(roster: Roster, facts: Facts) -> tuple[str, FenceSetup] | None:
+def reported_fence_setup(roster: Roster, facts: Facts) -> tuple[str, FenceSetup] | None:
     """Return a machine's name and the fencing configuration that it reports, or None if no machine does.
 
     The cluster's reference node is asked first.
@@ -131,8 +131,8 @@ def enabled(roster: Roster, facts: Facts) -> CheckResult:
     """fencing.enabled: the cluster property stonith-enabled is true, unless the lab file says otherwise."""
     check = "fencing.enabled"
     if not roster.lab.fencing.enabled or not is_fencing_on(roster.lab.cluster.properties):
-        return skipped(check, None, WITHOUT)
-    fence_setup = setup(roster, facts)
+        return skipped(check, None, FENCING_IS_OFF)
+    fence_setup = reported_fence_setup(roster, facts)
     if fence_setup is None:
         return failed(check, None, CheckProblem(NO_CIB, after=any_pacemaker(roster)), "labctl up")
     reporting_machine, cib = fence_setup
@@ -151,8 +151,8 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
     """
     check = "fencing.devices"
     if not roster.lab.fencing.enabled:
-        return skipped(check, node.machine, WITHOUT)
-    fence_setup = setup(roster, facts)
+        return skipped(check, node.machine, FENCING_IS_OFF)
+    fence_setup = reported_fence_setup(roster, facts)
     if fence_setup is None:
         return skipped(check, node.machine, NO_CIB)
     reporting_machine, cib = fence_setup
@@ -191,9 +191,8 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
         restorable = False
         create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
         hint = in_node(reporting_machine, "pcs", "stonith", *create)
-    if (
-        topology_target and not restorable
-    ):  # the node has levels that the user wrote, and `up` does not rewrite them
+    # the node has levels that the user wrote, and `up` does not rewrite them
+    if topology_target and not restorable:
         hint = in_node(reporting_machine, "pcs", "stonith", "level", "clear", "target", topology_target)
     good = Text("Fence devices for this node: {devices}.", devices=", ".join(device_ids))
     result = judged(check, node.machine, problems, good=good, hint=hint, look=look)
@@ -232,8 +231,8 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
     """
     check = "fencing.running"
     if not roster.lab.fencing.enabled:
-        return skipped(check, None, WITHOUT)
-    view, fence_setup = roster.view, setup(roster, facts)
+        return skipped(check, None, FENCING_IS_OFF)
+    view, fence_setup = roster.view, reported_fence_setup(roster, facts)
     if view is None or fence_setup is None:
         return skipped(check, None, NO_CLUSTER)
     reporting_machine, cib = fence_setup

@@ -15,7 +15,7 @@ from labctl.diagnose.checks.failed_actions import FailureCauses, failed_operatio
 from labctl.diagnose.checks.fencing import targets
 from labctl.diagnose.checks.obstacles import Diagnoses
 from labctl.diagnose.checks.resource_state import find
-from labctl.diagnose.checks.resources_running import NOTHING, running
+from labctl.diagnose.checks.resources_running import EMPTY_VIEW, running
 from labctl.diagnose.checks.result import (
     CheckProblem,
     CheckResult,
@@ -78,7 +78,7 @@ def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) 
     node, answer: the cluster's reference node and its facts.
     causes: why the actions have failed, as far as that was examined.
     """
-    view = answer.cluster or NOTHING
+    view = answer.cluster or EMPTY_VIEW
     remotes = {entry.name for entry in roster.entries if entry.kind == "remote"}
 
     def problem(text: str, resource: str, nodes: Sequence[str]) -> CheckProblem:
@@ -131,7 +131,7 @@ def _cleanup_hint(node: str, view: ClusterView, failed_ids: list[str], remotes: 
 def _units(roster: Roster, resource: str, nodes: Sequence[str]) -> frozenset[Part]:
     """The systemd units that fail together with a resource on these nodes."""
     parts: set[Part] = set()
-    for instance in find(roster.view or NOTHING, resource):
+    for instance in find(roster.view or EMPTY_VIEW, resource):
         for unit in units_of(instance.agent):
             for node in nodes:
                 parts |= of_unit(roster.machine_of(node) or "", unit)

@@ -22,7 +22,7 @@ from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.status import ClusterView, Resource
 
-NOTHING = ClusterView(dc="", quorate=False, stonith=None, maintenance=False)
+EMPTY_VIEW = ClusterView(dc="", quorate=False, stonith=None, maintenance=False)
 # Codes of PlacementReason.
 OF_NODE_STATE = ("offline", "shutdown", "standby", "node-maintenance")
 REPAIRED_BY_UP = ("offline", "lost", "quorum")  # it brings nodes back
@@ -34,7 +34,7 @@ def running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagnoses) 
     node, answer: the cluster's reference node and its facts.
     diagnoses: the scheduler's reasons for the resources that do not run as they should.
     """
-    view = answer.cluster or NOTHING
+    view = answer.cluster or EMPTY_VIEW
     config = answer.configuration or ClusterPolicy()
     problems: list[CheckProblem] = []
     reasons: list[PlacementReason] = []
@@ -86,13 +86,12 @@ def describe_gap(view: ClusterView, gap: PlacementGap, diagnosis: PlacementDiagn
 
 def _explaining_parts(roster: Roster, gap: PlacementGap, diagnosis: PlacementDiagnosis) -> frozenset[Part]:
     """Return the parts whose repair would remove one of the reasons, and so let the resources start."""
-    view = roster.view or NOTHING
+    view = roster.view or EMPTY_VIEW
     parts = [of_cluster(roster.name, aspect) for aspect in ("quorum", "maintenance", "unfencing")]
     for name in gap.names:
         parts.append(of_name("kernel", name))
-        parts.append(
-            of_name("node", name)
-        )  # the resource may be the connection to a remote node of this name
+        # the resource may be the connection to a remote node of this name
+        parts.append(of_name("node", name))
     # Bringing a node back does not help if another reason also keeps the resources off that node.
     barred_nodes: set[str] = set()
     for reason in diagnosis.reasons:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from labctl.base.host_names import short
 from labctl.base.text import Text
-from labctl.pacemaker.log_events import OF_NODES, LogEvent
+from labctl.pacemaker.log_events import NODE_EVENT_KINDS, LogEvent
 
 # Why Pacemaker fences a node, as its scheduler logs it (lib/pengine/unpack.c).
 REASONS = {
@@ -24,7 +24,7 @@ REASONS = {
 def sentence(event: LogEvent) -> str:
     """Describe an event in one sentence."""
     values = {
-        "about": short(event.about) if event.kind in OF_NODES else event.about,
+        "about": short(event.about) if event.kind in NODE_EVENT_KINDS else event.about,
         "node": short(event.node),
         "task": event.task,
         "reason": why_fenced(event.reason) if event.kind == "to-fence" else event.reason,
@@ -61,7 +61,7 @@ def concerning(events: Sequence[LogEvent], name: str, also: Sequence[str] = ()) 
     return [
         event
         for event in events
-        if event.about in wanted or (event.node in wanted and event.kind in OF_NODES)
+        if event.about in wanted or (event.node in wanted and event.kind in NODE_EVENT_KINDS)
     ]
 
 

@@ -9,7 +9,7 @@ from itertools import accumulate
 
 from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
-from labctl.diagnose.incidents.windows import LATE_SECONDS, LOOKBACK_SECONDS
+from labctl.diagnose.incidents.windows import LOG_DELAY_SECONDS, LOOKBACK_SECONDS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
 
@@ -50,7 +50,7 @@ class Aftermath:
 
     def has_worked_after(self, at: float) -> bool:
         """Whether an operation has succeeded, or the DC has completed a transition, after this time."""
-        return self._last_work_at > at + LATE_SECONDS
+        return self._last_work_at > at + LOG_DELAY_SECONDS
 
     def has_outlasted_fault(self, at: float) -> bool:
         """Whether the cluster still worked two minutes later, by when a fault's effects would have shown."""

@@ -16,10 +16,10 @@ from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.logs.events import ActionPlanned, FenceDecided, OperationFailed
 
-MOST_INPUTS = 2  # in which a cause is looked for
-MOST_RESOURCES = 3  # whose stop or move is examined
-MOST_PLANS = 20  # among which those inputs are chosen
-MOST_OBSTACLES = 4  # that are named for a resource that stays down
+MAX_INPUTS = 2  # in which a cause is looked for
+MAX_RESOURCES = 3  # whose stop or move is examined
+MAX_PLANS = 20  # among which those inputs are chosen
+MAX_OBSTACLES = 4  # that are named for a resource that stays down
 DISRUPTIVE = frozenset({"fence", "recover", "restart", "stop", "move", "demote"})
 UNPLANNED = ("failed", "multiple-active", "promotion", "offline", "health", "quorum", "no-fencing")
 OpenPlan = Callable[[LoggedPlan], SavedCluster | None]
@@ -58,7 +58,7 @@ def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
     # Would the scheduler have reacted in the same way without the fault or shutdown?
     is_fault_or_shutdown = not isinstance(origin.event, CHANGES)
     if is_fault_or_shutdown:
-        for plan in _reactions(draft, plans_since_origin)[:MOST_INPUTS]:
+        for plan in _reactions(draft, plans_since_origin)[:MAX_INPUTS]:
             if not verdict.is_confirmed and (saved := open_plan(plan)):
                 _confirm_fault(verdict, draft, plan, saved)
 
@@ -67,7 +67,7 @@ def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
         last_plan = plans_since_origin[-1]
         still_down = _still_down_after(draft, last_plan)
         if still_down and (saved := open_plan(last_plan)):
-            for resource in still_down[:MOST_RESOURCES]:
+            for resource in still_down[:MAX_RESOURCES]:
                 _explain_stop(verdict, resource, saved.of_resource(resource))
     return verdict
 
@@ -87,7 +87,7 @@ def _reactions(draft: IncidentDraft, plans: list[LoggedPlan]) -> list[LoggedPlan
     If nodes were lost, the plans of the surviving side come first. A node that has fenced another counts as a
     survivor.
     """
-    reactions = [plan for plan in plans[:MOST_PLANS] if plan.disruptions or _decides_fencing(draft, plan)]
+    reactions = [plan for plan in plans[:MAX_PLANS] if plan.disruptions or _decides_fencing(draft, plan)]
     if draft.origin.loss:
         survivors = {record.event.executor for record in draft.fencings}
         reactions.sort(key=lambda plan: plan.host not in survivors)
@@ -147,7 +147,7 @@ def _confirm_fault(
             Text(
                 "On the input of transition {number}, the scheduler decides: {actions}. {contrast}",
                 number=_number(plan),
-                actions=listed(list(dict.fromkeys(caused_by_fault)), 6),
+                actions=listed(list(dict.fromkeys(caused_by_fault)), most=6),
                 contrast=contrast_sentence,
             )
         )
@@ -176,7 +176,7 @@ def _suspects_of_absence(saved: SavedCluster, nodes: list[str]) -> tuple[list[Su
         is_absence = suspect.code in ("offline", "shutdown") and not set(nodes).isdisjoint(suspect.nodes)
         if is_absence or suspect.code == "quorum":
             suspects.append(suspect)
-            short_names += [saved.inquiry.cluster.short(node) for node in suspect.nodes]
+            short_names += [saved.inquiry.cluster.short_name(node) for node in suspect.nodes]
     if short_names:
         return suspects, Text("With {nodes} online and healthy, it does not.", nodes=listed(short_names))
     return suspects, Text("With quorum, it does not.")
@@ -249,7 +249,7 @@ def _cause_of_plan(plan: LoggedPlan, saved: SavedCluster, verdict: SchedulerVerd
     actions = [action for action in plan.disruptions if action.resource not in fence_devices]
     actions.sort(key=lambda action: action.is_dependent)  # those that follow another resource come last
     cause_by_message: dict[str, IncidentCause] = {}
-    for action in actions[:MOST_RESOURCES]:
+    for action in actions[:MAX_RESOURCES]:
         if cause_by_message and action.is_dependent:
             break  # a cause is known, and the remaining actions only follow other resources
         if cause := _cause_of_action(action, saved, verdict):
@@ -272,7 +272,7 @@ def _cause_of_action(
     simulated_changes = [change for change in saved.inquiry.changes if change.subject == resource]
     if not simulated_changes:
         return None  # the scheduler that runs here does not reproduce the logged action
-    is_configured = cluster.top(resource) in {*cluster.elements, *cluster.guests}
+    is_configured = cluster.outermost(resource) in {*cluster.elements, *cluster.guest_providers}
     if not is_configured:
         text = Text("{resource} was removed from the configuration", resource=resource)
         return IncidentCause(code="removed", message=text, resource=resource, node="")
@@ -283,18 +283,20 @@ def _cause_of_action(
     causes = _confirmed_causes(saved.of_resource(resource))
     if not causes:
         return None
-    # A cause on the resource's present node says more than one that only excludes another node.
-    on_present_node = [
-        (name, suspect) for name, suspect in causes if not suspect.nodes or action.node in suspect.nodes
+    # A cause that applies to the node that the resource leaves says more than one that excludes another node.
+    # A cause without nodes applies to all.
+    left_node = action.node
+    on_left_node = [
+        (name, suspect) for name, suspect in causes if not suspect.nodes or left_node in suspect.nodes
     ]
-    affected_resource, suspect = on_present_node[0] if on_present_node else causes[0]
-    if suspect.argv:
-        verdict.remedies.append(suspect.argv)
+    affected_resource, suspect = on_left_node[0] if on_left_node else causes[0]
+    if suspect.removal_command:
+        verdict.remedies.append(suspect.removal_command)
     # A constraint lacks a removal command only if it protects the service, as a connectivity rule does.
-    is_protection = suspect.code in ("constraint", "preference") and not suspect.argv
+    is_protection = suspect.code in ("constraint", "preference") and not suspect.removal_command
     if is_protection or suspect.code in UNPLANNED:
         verdict.is_reaction = True
-    node = action.node if action.node in suspect.nodes else next(iter(suspect.nodes), "")
+    node = left_node if left_node in suspect.nodes else next(iter(suspect.nodes), "")
     return IncidentCause(code=suspect.code, message=suspect.text, resource=affected_resource, node=node)
 
 
@@ -307,10 +309,10 @@ def _explain_stop(verdict: SchedulerVerdict, resource: str, account: ResourceAcc
         if finding.effect in ("stopped", "unpromoted"):
             suspects += [cause.suspect for cause in finding.causes]
     distinct_suspects = dict.fromkeys(suspects)
-    obstacles = merged(distinct_suspects)[:MOST_OBSTACLES]
+    obstacles = merged(distinct_suspects)[:MAX_OBSTACLES]
     if obstacles:
         reasons = Joined("; ", [obstacle.text for obstacle in obstacles])
         verdict.findings.append(
             Text("{resource} stayed down: {reasons}.", resource=resource, reasons=reasons)
         )
-        verdict.remedies += [obstacle.argv for obstacle in obstacles if obstacle.argv]
+        verdict.remedies += [obstacle.removal_command for obstacle in obstacles if obstacle.removal_command]

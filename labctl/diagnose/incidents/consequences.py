@@ -8,11 +8,11 @@ from typing import NamedTuple
 
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
 from labctl.diagnose.incidents.index import node_of, resource_of
-from labctl.diagnose.incidents.node_conditions import COPY_SECONDS
+from labctl.diagnose.incidents.node_conditions import DUPLICATE_REPORT_SECONDS
 from labctl.diagnose.incidents.sentences import consequence_kind
 from labctl.pacemaker.logs import events
 
-MOST_CONSEQUENCES = 200
+MAX_CONSEQUENCES = 200
 COUNTED = ("failed", "not-fenced", "device-failed", "not-unfenced")  # their repeats are given as a number
 LISTED_ONCE = (*COUNTED, "to-fence", "fence-delayed")  # however late they are repeated
 DETAILS = ("resource", "operation", "daemon", "device")  # the fields in which two events of a type can differ
@@ -57,7 +57,7 @@ def listed_steps(draft: IncidentDraft, devices: Collection[str]) -> list[ListedS
     if not isinstance(first_cause.event, events.OperationSucceeded | events.FenceResult):
         entry_by_step.pop(first_cause, None)
 
-    entries = list(entry_by_step.values())[:MOST_CONSEQUENCES]
+    entries = list(entry_by_step.values())[:MAX_CONSEQUENCES]
     positions = {entry.step: position for position, entry in enumerate(entries)}
     for entry in entries:
         if link := entry.step.link:
@@ -86,7 +86,7 @@ def _originals(draft: IncidentDraft, devices: Collection[str]) -> dict[IncidentS
             continue
         occurrence = _occurrence(step, kind)
         previous = latest_report.get(occurrence)
-        if previous and (kind in LISTED_ONCE or step.at - previous.at <= COPY_SECONDS):
+        if previous and (kind in LISTED_ONCE or step.at - previous.at <= DUPLICATE_REPORT_SECONDS):
             originals[step] = originals[previous]  # a repeat, or another node's copy of the report
         else:
             originals[step] = step

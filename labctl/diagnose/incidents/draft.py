@@ -23,7 +23,7 @@ TRIGGERS = (*FAULTS, events.PeerLost, events.DaemonFailed, events.ShutdownReques
 # None of these happens in an orderly change.
 DISORDER = (*FAULTS, events.FencingEvent, events.QuorumLost, events.DaemonFailed)
 SIMULTANEOUS_SECONDS = 3.0
-MOST_SIMULTANEOUS = 200  # steps among which the first cause is looked for
+MAX_SIMULTANEOUS = 200  # steps among which the first cause is looked for
 
 
 class CauseLink(NamedTuple):
@@ -167,7 +167,7 @@ class IncidentDraft:
 
     def _simultaneous_with(self, step: IncidentStep) -> list[IncidentStep]:
         """List the steps within a few seconds of this one, including itself."""
-        early_steps = self.steps[:MOST_SIMULTANEOUS]
+        early_steps = self.steps[:MAX_SIMULTANEOUS]
         return [other for other in early_steps if abs(other.at - step.at) <= SIMULTANEOUS_SECONDS]
 
 

@@ -9,9 +9,9 @@ from labctl.diagnose.incidents.draft import CauseLink, IncidentGraph, IncidentSt
 from labctl.diagnose.incidents.index import node_of, with_event
 from labctl.diagnose.incidents.losses import SAME_LOSS_SECONDS
 from labctl.diagnose.incidents.node_conditions import (
-    CLUSTER,
-    COPY_SECONDS,
-    NOTICE_SECONDS,
+    DUPLICATE_REPORT_SECONDS,
+    PEERS_NOTICE_SECONDS,
+    SCHEDULER_AS_CLIENT,
     SHUTDOWN_SECONDS,
     NodeConditions,
     if_recent,
@@ -38,7 +38,7 @@ class FenceLinker:
         match event := record.event:
             case events.FenceDecided():
                 link = self._cause_of_decision(record, event.reason)
-                target.fence_requests[CLUSTER] = self._graph.add(record, link, is_trigger=True)
+                target.fence_requests[SCHEDULER_AS_CLIENT] = self._graph.add(record, link, is_trigger=True)
             case events.FenceRequested() if events.outside_program(event.client):
                 link = target.link_to_absence(at) or target.link_to_crash(at)
                 # The cluster reacts to an outside request only when it succeeds, unless the node has failed.
@@ -80,19 +80,19 @@ class FenceLinker:
         if link := link_by_time(dc.fenced or dc.loss, at, SAME_LOSS_SECONDS):
             return link
         # The target or the DC has only just rejoined.
-        if former_loss := if_recent(target.former_loss or dc.former_loss, at, NOTICE_SECONDS):
+        if former_loss := if_recent(target.former_loss or dc.former_loss, at, PEERS_NOTICE_SECONDS):
             return CauseLink(former_loss, "membership")
         # The target, or a daemon on it, has crashed.
-        if link := link_by_time(target.crash, at, NOTICE_SECONDS):
+        if link := link_by_time(target.crash, at, PEERS_NOTICE_SECONDS):
             return link
         # The scheduler retries a fencing that has failed.
         last_result = if_recent(target.fence_result, at, SHUTDOWN_SECONDS)
         if last_result and _will_be_retried(last_result):
             return CauseLink(last_result, "fencing")
         # A fence race, in logs that lack the loss: the target has decided to fence this DC.
-        rival_decision = dc.fence_requests.get(CLUSTER)
+        rival_decision = dc.fence_requests.get(SCHEDULER_AS_CLIENT)
         if rival_decision and rival_decision.record.host == node_of(record):
-            return link_by_time(rival_decision, at, NOTICE_SECONDS)
+            return link_by_time(rival_decision, at, PEERS_NOTICE_SECONDS)
         return None
 
     def _on_fencing_impossible(self, record: LogRecord, reason: str) -> None:
@@ -123,7 +123,7 @@ class FenceLinker:
             step = self._graph.add(record, link)
             if not target.fence_requests:
                 # No log has the scheduler's decision, so this step marks the fencing as unfinished.
-                target.fence_requests[CLUSTER] = step
+                target.fence_requests[SCHEDULER_AS_CLIENT] = step
 
     def _on_failed_attempt(self, record: LogRecord) -> None:
         """Add a report that a fence device has failed, or that the controller has given up, to its incident.
@@ -134,9 +134,9 @@ class FenceLinker:
         target, at = self._nodes[node_of(record)], record.at
         link = target.link_to_absence(at)
         if link is None:
-            link = link_by_time(target.fence_result, at, COPY_SECONDS)
+            link = link_by_time(target.fence_result, at, DUPLICATE_REPORT_SECONDS)
         if link is None:
-            link = link_by_time(target.unfencing, at, NOTICE_SECONDS)
+            link = link_by_time(target.unfencing, at, PEERS_NOTICE_SECONDS)
         if link:
             self._graph.add(record, link)
 
@@ -150,20 +150,20 @@ class FenceLinker:
             return  # the node's absence is already explained
         if not _failed_result(target.fence_result):
             return
-        if link := link_by_time(target.fence_result, at, NOTICE_SECONDS):
+        if link := link_by_time(target.fence_result, at, PEERS_NOTICE_SECONDS):
             # Noted as a crash, so that the coming loss of the node is linked to this step.
             target.crash = self._graph.add(record, link)
 
     def _on_result(self, record: LogRecord, result: events.FenceResult) -> None:
         """Add the result of a fencing, which ends its request."""
         target = self._nodes[result.target]
-        # Pacemaker's own requests are all noted under the one client CLUSTER.
-        client = result.client if events.outside_program(result.client) else CLUSTER
+        # Pacemaker's own requests are all noted under the one client SCHEDULER_AS_CLIENT.
+        client = result.client if events.outside_program(result.client) else SCHEDULER_AS_CLIENT
         request = target.fence_requests.pop(client, None)
         link = link_by("fencing", request) or self._cause_of_unrequested_result(result, record.at)
         # The cluster reacts neither to a further result for a fenced node nor to a failed outside request.
         was_already_fenced = target.fenced is not None
-        is_failed_outside_request = client != CLUSTER and bool(result.error)
+        is_failed_outside_request = client != SCHEDULER_AS_CLIENT and bool(result.error)
         is_trigger = not (was_already_fenced or is_failed_outside_request)
         target.fence_result = self._graph.add(record, link, is_trigger=is_trigger)
         if not result.error:
@@ -174,7 +174,7 @@ class FenceLinker:
         target = self._nodes[result.target]
         # The result may repeat the same client's last one. A failure can be a retry, which takes a while.
         # A success can only be another node's copy of the report, which comes at once.
-        max_seconds = NOTICE_SECONDS if result.error else COPY_SECONDS
+        max_seconds = PEERS_NOTICE_SECONDS if result.error else DUPLICATE_REPORT_SECONDS
         last_result = if_recent(target.fence_result, at, max_seconds)
         if last_result and _is_result_for_client(last_result, result.client):
             return CauseLink(last_result, "fencing")
@@ -184,7 +184,7 @@ class FenceLinker:
         if not events.outside_program(result.client):
             if link := target.link_to_former_loss(at):
                 return link
-            if link := link_by_time(target.failure, at, NOTICE_SECONDS):  # as with on-fail=fence
+            if link := link_by_time(target.failure, at, PEERS_NOTICE_SECONDS):  # as with on-fail=fence
                 return link
         return link_by("fencing", self._result_under_other_name(result, at))
 
@@ -196,7 +196,7 @@ class FenceLinker:
         for name, node in self._nodes.items():
             if short(name) != short(result.target):
                 continue
-            recent_result = if_recent(node.fence_result, at, COPY_SECONDS)
+            recent_result = if_recent(node.fence_result, at, DUPLICATE_REPORT_SECONDS)
             if _is_result_for_client(recent_result, result.client):
                 return recent_result
         return None

@@ -13,8 +13,8 @@ from labctl.diagnose.incidents.index import RecordIndex, node_of
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.membership import UNNAMED
 from labctl.diagnose.incidents.reasons import StepReason
-from labctl.diagnose.incidents.sentences import clause, names, node_name
-from labctl.diagnose.incidents.symptoms import MEANINGS, UNKNOWN_ERRORS
+from labctl.diagnose.incidents.sentences import clause, node_list_text, node_name
+from labctl.diagnose.incidents.symptoms import SYMPTOM_MEANINGS, UNKNOWN_ERRORS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.clocks import SKEW_SECONDS
 from labctl.pacemaker.logs.records import LogRecord
@@ -78,7 +78,7 @@ class CauseReader:
         """
         for reason in self.reasons:
             code = reason.record.event.code
-            if code not in UNKNOWN_ERRORS and not MEANINGS[code].is_minor:
+            if code not in UNKNOWN_ERRORS and not SYMPTOM_MEANINGS[code].is_minor:
                 return []
         return list(questions)
 
@@ -88,7 +88,7 @@ class CauseReader:
         # All members of a partition lose quorum together, so the cause names all that log it at this time.
         losses = [other for other in self.draft.of(events.QuorumLost) if other.at - record.at <= SKEW_SECONDS]
         nodes = sorted({other.host for other in losses})
-        text = Text("{node} lost quorum", node=names(nodes))
+        text = Text("{node} lost quorum", node=node_list_text(nodes))
         return LoggedCause("quorum-lost", text, _single(nodes), unknown=self._unless_explained(question))
 
     def _of_failed_unfencing(self, record: LogRecord) -> LoggedCause:
@@ -130,11 +130,13 @@ class CauseReader:
         """Describe the restart of nodes whose loss or fencing no node has logged."""
         restarted_nodes = sorted({record.host for record in self.draft.of(events.NodeStarted)})
         text = Text(
-            "{node} restarted without a clean shutdown of the cluster software", node=names(restarted_nodes)
+            "{node} restarted without a clean shutdown of the cluster software",
+            node=node_list_text(restarted_nodes),
         )
         if nodes_without_log := self.index.without_log(self.draft.origin.at):
             question = Text(
-                "The log of {nodes} would tell whether it was a fencing.", nodes=names(nodes_without_log)
+                "The log of {nodes} would tell whether it was a fencing.",
+                nodes=node_list_text(nodes_without_log),
             )
         elif len(restarted_nodes) > 1 and restarted_nodes == self.index.nodes:
             question = Text(
@@ -149,9 +151,11 @@ class CauseReader:
 
     def _of_loss(self, loss: NodeLoss) -> LoggedCause:
         """Describe the loss of nodes as a pause, split, isolation, shutdown, fencing or silence."""
-        lost_nodes = names(loss.nodes)
+        lost_nodes = node_list_text(loss.nodes)
         only_affected_node = _single(loss.affected)  # empty if there are several
-        lost_contact = Text("{node} lost contact with {nodes}", node=names(loss.observers), nodes=lost_nodes)
+        lost_contact = Text(
+            "{node} lost contact with {nodes}", node=node_list_text(loss.observers), nodes=lost_nodes
+        )
         if loss.pause:
             question = Text(
                 "Corosync cannot tell why: e.g. a paused or migrated virtual machine, swapping, or CPU load."
@@ -188,7 +192,7 @@ class CauseReader:
         The code is "node-left". It is "node-lost" if the scheduler's reason to fence the node is VANISHED,
         which means that the node has left without a shutdown.
         """
-        lost_nodes, node = names(loss.nodes), _single(loss.affected)
+        lost_nodes, node = node_list_text(loss.nodes), _single(loss.affected)
         text = Text("{node} left the cluster", node=lost_nodes)
         question = Text("The logs of corosync on {nodes} would tell why.", nodes=lost_nodes)
         for step in self.draft.steps:
@@ -224,7 +228,7 @@ class CauseReader:
         else:
             return None  # Pacemaker's own fencing after a loss is the usual reaction
         cause.unknown.append(
-            Text("The logs do not show whether {node} failed before that.", node=names(loss.nodes))
+            Text("The logs do not show whether {node} failed before that.", node=node_list_text(loss.nodes))
         )
         return cause
 
@@ -269,8 +273,8 @@ class CauseReader:
         near_side = sorted({*loss.nodes, *loss.observers}.difference(far_side))
         text = Text(
             "the network between {side} and {others} failed while both sides were running",
-            side=names(node for node in near_side if not node.startswith(UNNAMED)),
-            others=names(far_side),
+            side=node_list_text(node for node in near_side if not node.startswith(UNNAMED)),
+            others=node_list_text(far_side),
         )
         losers = sorted({record.host for record in self.draft.of(events.QuorumLost)})
         if not losers and self.draft.fencings:

@@ -12,7 +12,7 @@ from labctl.diagnose.incidents.confirm import UNPLANNED, SchedulerVerdict
 from labctl.diagnose.incidents.consequences import ListedStep, listed_steps
 from labctl.diagnose.incidents.draft import IncidentDraft, LoggedCause, Outage
 from labctl.diagnose.incidents.first_cause import CauseReader
-from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, reports, resource_of
+from labctl.diagnose.incidents.index import ORDER, RecordIndex, has_event, node_of, resource_of
 from labctl.diagnose.incidents.other_faults import fault_code
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.prevention import advice_for, prevention
@@ -27,7 +27,7 @@ from labctl.diagnose.incidents.result import (
     LoggedFault,
     SavedTransition,
 )
-from labctl.diagnose.incidents.sentences import clause, consequence_kind, names, outage_clause
+from labctl.diagnose.incidents.sentences import clause, consequence_kind, node_list_text, outage_clause
 from labctl.diagnose.incidents.summary import summary, telling_fence_failure, with_reason
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
@@ -35,8 +35,8 @@ from labctl.pacemaker.logs.context import ContextLine
 from labctl.pacemaker.logs.messages import event_of
 from labctl.pacemaker.logs.records import LogRecord
 
-MOST_TRANSITIONS = 50
-MOST_PROVEN_LOSSES = 4  # whose proof is in the evidence
+MAX_TRANSITIONS = 50
+MAX_PROVEN_LOSSES = 4  # whose proof is in the evidence
 
 
 @dataclass(frozen=True)
@@ -84,7 +84,7 @@ class IncidentFormatter:
         advice = prevention(draft, cause.code, reasons, self.corosync, self.devices)
         open_questions = [] if verdict.cause else logged_cause.unknown
         return Incident(
-            time=stamp(draft.fault_at or draft.origin.since, zone),
+            time=iso_time(draft.fault_at or draft.origin.since, zone),
             nodes=_affected_nodes(draft, cause.node, consequences),
             resources=_affected_resources(draft, cause.resource, consequences),
             summary=self.mask(summary(message, logged_cause.fencing, draft, reasons)),
@@ -120,7 +120,9 @@ class IncidentFormatter:
         """Say so if the resources may have run on nodes without a log."""
         missing = self.index.without_log(draft.origin.at)
         if draft.outages and missing:
-            return [Text("The downtime is uncertain without the log of {nodes}.", nodes=names(missing))]
+            return [
+                Text("The downtime is uncertain without the log of {nodes}.", nodes=node_list_text(missing))
+            ]
         return []
 
     def _consequence(self, entry: ListedStep, zone: int | None) -> Consequence:
@@ -130,7 +132,7 @@ class IncidentFormatter:
         if entry.count > 1:
             message = Text("{event} ({count} times)", event=message, count=entry.count)
         return Consequence(
-            time=stamp(step.at, zone),
+            time=iso_time(step.at, zone),
             kind=consequence_kind(step.event),
             resource=resource_of(step.record),
             node=node_of(step.record),
@@ -144,7 +146,7 @@ class IncidentFormatter:
         oldest_first = sorted(reasons, key=lambda reason: (reason.record.at, reason.record.position))
         return [
             IncidentReason(
-                time=stamp(reason.record.at, zone),
+                time=iso_time(reason.record.at, zone),
                 code=reason.code,
                 node=node_of(reason.record),
                 message=self.mask(clause(reason.record)),
@@ -170,7 +172,7 @@ class IncidentFormatter:
     def _transitions(self, draft: IncidentDraft) -> list[SavedTransition]:
         """List the incident's transitions, with their inputs in the report."""
         transitions = []
-        for plan in draft.plans[:MOST_TRANSITIONS]:
+        for plan in draft.plans[:MAX_TRANSITIONS]:
             if plan.saved:
                 number = plan.saved.event.number
                 transitions.append(SavedTransition(number=number, node=plan.host, file=self.input_name(plan)))
@@ -190,8 +192,8 @@ class IncidentFormatter:
         """
         first, most_telling = repeats[0], _most_telling(repeats)
         return LoggedFault(
-            time=stamp(first.at, first.zone),
-            last=stamp(repeats[-1].at, first.zone),
+            time=iso_time(first.at, first.zone),
+            last=iso_time(repeats[-1].at, first.zone),
             count=len(repeats),
             rank=rank,
             code=fault_code(first.event),
@@ -273,7 +275,7 @@ def _cited_records(
     """
     records = [*proof, draft.origin.record]
     losses = [step.loss for step in draft.steps if step.loss]
-    for loss in losses[:MOST_PROVEN_LOSSES]:
+    for loss in losses[:MAX_PROVEN_LOSSES]:
         records += loss.proof
     if draft.plans and draft.plans[0].saved:
         records.append(draft.plans[0].saved)
@@ -291,7 +293,7 @@ def _cited_records(
 
 def _most_telling(repeats: Sequence[LogRecord]) -> LogRecord:
     """Choose the record that stands for a repeated fault: the longest of pauses, and otherwise the first."""
-    pauses = [record for record in repeats if reports(record, events.CorosyncPaused)]
+    pauses = [record for record in repeats if has_event(record, events.CorosyncPaused)]
     if pauses:
         return max(pauses, key=lambda pause: pause.event.seconds)
     return repeats[0]
@@ -308,13 +310,13 @@ def _fault_message(record: LogRecord) -> str:
     if event.local_time:
         time = event.local_time
     elif event.epoch:
-        time = stamp(event.epoch, record.zone or 0)
+        time = iso_time(event.epoch, record.zone or 0)
     else:
         time = Text("an earlier time")
     return Text("still recorded from {time}: {failure}", time=time, failure=clause(record))
 
 
-def stamp(at: float, zone: int | None) -> str:
+def iso_time(at: float, zone: int | None) -> str:
     """Format a time in ISO 8601, in its zone; without an offset if the zone is unknown."""
     if zone is None:
         moment = datetime.fromtimestamp(at, UTC).replace(tzinfo=None)
@@ -333,8 +335,8 @@ def _downtime(outage: Outage, zone: int | None) -> Downtime:
     return Downtime(
         resource=outage.resource,
         promoted=outage.promoted,
-        start=stamp(outage.start, zone),
-        end=None if outage.end is None else stamp(outage.end, zone),
+        start=iso_time(outage.start, zone),
+        end=None if outage.end is None else iso_time(outage.end, zone),
         seconds=None if outage.end is None else round(outage.end - outage.start, 1),
         exact=outage.is_exact,
         message=outage_clause(outage),

@@ -24,7 +24,7 @@ OF_ANY_HOST = (
 E = TypeVar("E", bound=LoggedEvent)
 
 
-def reports(record: LogRecord, kind: type[E]) -> TypeGuard[EventRecord[E]]:
+def has_event(record: LogRecord, kind: type[E]) -> TypeGuard[EventRecord[E]]:
     """Whether a record's event is of this type. Type checkers then know that, too."""
     return isinstance(record.event, kind)
 

@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentGraph
 from labctl.diagnose.incidents.failures import find_failures
 from labctl.diagnose.incidents.fence_links import FenceLinker
-from labctl.diagnose.incidents.index import ORDER, RecordIndex, reports
+from labctl.diagnose.incidents.index import ORDER, RecordIndex, has_event
 from labctl.diagnose.incidents.losses import NodeLoss, find_losses
 from labctl.diagnose.incidents.membership import membership_changes
 from labctl.diagnose.incidents.node_conditions import NodeConditions
@@ -63,13 +63,13 @@ class _Linker:
             self._nodes.on_loss(occurrence)
         elif isinstance(occurrence, LoggedPlan):
             self._resources.on_plan(occurrence)
-        elif reports(occurrence, events.OperationFailed):
+        elif has_event(occurrence, events.OperationFailed):
             self._resources.on_failure(occurrence)
-        elif reports(occurrence, events.OperationSucceeded):
+        elif has_event(occurrence, events.OperationSucceeded):
             if occurrence.event.operation == "start":  # it also shows that its node is in the cluster
                 self._nodes.on_resource_start(occurrence)
             self._resources.on_success(occurrence)
-        elif reports(occurrence, events.StatusRunning):
+        elif has_event(occurrence, events.StatusRunning):
             self._tracker.seen_in_status(occurrence)
         else:
             self._add_other_record(occurrence)
@@ -113,7 +113,7 @@ def _occurrences(index: RecordIndex, ids: Mapping[int, str]) -> list[Occurrence]
     """
     joins_and_losses = membership_changes(index, ids)
     occurrences: list[Occurrence] = [*find_failures(index), *find_losses(index, joins_and_losses)]
-    occurrences += [record for record in joins_and_losses if reports(record, events.PeerJoined)]
+    occurrences += [record for record in joins_and_losses if has_event(record, events.PeerJoined)]
     occurrences += [record for record in index.logs.records if not isinstance(record.event, COMBINED)]
     occurrences += find_plans(index)
     return with_plans_before_stops(sorted(occurrences, key=ORDER))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Literal
 
-from labctl.diagnose.incidents.index import ORDER, RecordIndex, reports
+from labctl.diagnose.incidents.index import ORDER, RecordIndex, has_event
 from labctl.diagnose.incidents.membership import SAME_RING_SECONDS, UNNAMED
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.events import CorosyncPaused, PeerJoined, PeerLost
@@ -13,9 +13,9 @@ from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
 SAME_LOSS_SECONDS = 20.0  # between the reports of different nodes
 DETECTION_SECONDS = 90.0  # from the lost token to the new membership; clouds use a consensus of 36 s
-QUORUM_SECONDS = 35.0  # until quorum is recalculated; a quorum device has a sync_timeout of 30 s
+QUORUM_UPDATE_SECONDS = 35.0  # until quorum is recalculated; a quorum device has a sync_timeout of 30 s
 LONGEST_PAUSE_SECONDS = 86400.0
-MOST_RECENT = 8  # losses that a further report can belong to
+MAX_RECENT = 8  # losses that a further report can belong to
 
 LossKind = Literal["node-paused", "split", "isolated", "node-lost", "node-left"]
 LossReports = list[EventRecord[PeerLost]]
@@ -70,10 +70,10 @@ def find_losses(index: RecordIndex, changes: list[LogRecord]) -> list[NodeLoss]:
 
     changes: all PeerLost and PeerJoined records, oldest first.
     """
-    sightings = [record for record in changes if reports(record, PeerLost)]
+    sightings = [record for record in changes if has_event(record, PeerLost)]
     losses: list[NodeLoss] = []
     for batch in _batches(sightings):  # a batch has the peers that one node has lost at once
-        newest_first = reversed(losses[-MOST_RECENT:])
+        newest_first = reversed(losses[-MAX_RECENT:])
         same_loss = next((loss for loss in newest_first if _is_same_loss(index, loss, batch)), None)
         if same_loss is None:
             losses.append(NodeLoss(batch))
@@ -126,7 +126,7 @@ def _is_same_loss(index: RecordIndex, loss: NodeLoss, batch: LossReports) -> boo
     lost = {record.event.node for record in batch}
     rejoined = {record.event.node for record in index.between(loss.at, at - 1, PeerJoined, observer)}
     names_same_node = not lost.isdisjoint(loss.nodes)
-    if names_same_node and at - loss.at <= QUORUM_SECONDS:
+    if names_same_node and at - loss.at <= QUORUM_UPDATE_SECONDS:
         return rejoined.isdisjoint(lost)
 
     # The other side's view: the observer is itself a lost node, and now reports the nodes that have lost it.
@@ -169,7 +169,9 @@ def _classify(index: RecordIndex, loss: NodeLoss) -> None:
     signs_of_life = _first_lost_tokens(index, lost_with_log, at + SAME_RING_SECONDS)
     were_all_running = bool(lost_with_log) and len(signs_of_life) == len(lost_with_log)
     is_mutual = not set(lost_nodes).isdisjoint(observers)  # a lost node has also reported a loss
-    inquorate = {record.host for record in index.between(at - 1, at + QUORUM_SECONDS, events.QuorumLost)}
+    inquorate = {
+        record.host for record in index.between(at - 1, at + QUORUM_UPDATE_SECONDS, events.QuorumLost)
+    }
 
     if pause:
         loss.kind = "node-paused"

@@ -10,14 +10,14 @@ from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
 
-NOTICE_SECONDS = 90.0  # within which the other nodes notice a crash or a fencing
+PEERS_NOTICE_SECONDS = 90.0  # within which the other nodes notice a crash or a fencing
 CRASH_SECONDS = 10.0  # within which the crash of a respawned daemon has its effects
-COPY_SECONDS = 5.0  # within which several nodes report one occurrence
+DUPLICATE_REPORT_SECONDS = 5.0  # within which several nodes report one occurrence
 # A log may lack the line that ends a state. These bound the states of an incident that shows no progress.
 SHUTDOWN_SECONDS = 1200.0  # Pacemaker's shutdown-escalation
 REQUEST_SECONDS = 300.0  # stonith_admin waits 120 s for each device
 STALE_SECONDS = 7200.0
-CLUSTER = ""  # as the client of a fencing: the scheduler has decided it
+SCHEDULER_AS_CLIENT = ""  # as the client of a fencing: the scheduler has decided it
 
 
 def if_recent(step: IncidentStep | None, at: float, seconds: float = STALE_SECONDS) -> IncidentStep | None:
@@ -31,7 +31,8 @@ class NodeConditions:
 
     loss, shutdown: until it rejoins; the loss is then `former_loss` until the DC is idle.
     crash: until it restarts or rejoins.  failure: its latest failed operation, until the DC is idle.
-    fence_requests: its unfinished fencings by client, or CLUSTER.  fence_result: that of its last fencing.
+    fence_requests: its unfinished fencings, by the client that has requested them.
+    fence_result: that of its last fencing.
     fenced: until it rejoins.  unfencing: its last failed one.  start: its last one.
     is_running: its cluster software has not stopped in order.  stopped_at: when its corosync last did.
     """
@@ -67,10 +68,10 @@ class NodeConditions:
     def link_to_fence_request(self, at: float) -> CauseLink | None:
         """Link to the first request to fence the node that may still be in progress.
 
-        A decision of the scheduler (the client CLUSTER) lasts longer than another program's request.
+        A decision of the scheduler lasts longer than another program's request.
         """
         for client, step in self.fence_requests.items():
-            limit = STALE_SECONDS if client == CLUSTER else REQUEST_SECONDS
+            limit = STALE_SECONDS if client == SCHEDULER_AS_CLIENT else REQUEST_SECONDS
             if if_recent(step, at, limit):
                 return CauseLink(step, "fencing")
         return None
@@ -83,7 +84,7 @@ class NodeConditions:
         """Link to a recent crash on the node. That of a daemon that is respawned counts only briefly."""
         if self.crash and is_respawned(self.crash.event):
             return link_by_time(self.crash, at, CRASH_SECONDS)
-        return link_by("membership", if_recent(self.crash, at, NOTICE_SECONDS))
+        return link_by("membership", if_recent(self.crash, at, PEERS_NOTICE_SECONDS))
 
     def link_to_failed_stop(self, at: float) -> CauseLink | None:
         """Link to a recent failed stop on the node, for which Pacemaker fences it by default.
@@ -94,7 +95,7 @@ class NodeConditions:
             return None
         event = self.failure.event
         if isinstance(event, events.OperationFailed) and event.operation == "stop":
-            return link_by_time(self.failure, at, NOTICE_SECONDS)
+            return link_by_time(self.failure, at, PEERS_NOTICE_SECONDS)
         return None
 
     def link_to_local_fault(self, at: float) -> CauseLink | None:
@@ -103,7 +104,7 @@ class NodeConditions:
 
     def link_to_former_loss(self, at: float) -> CauseLink | None:
         """Link to a loss from which the node has only just returned; the DC may still react to it."""
-        return link_by("membership", if_recent(self.former_loss, at, NOTICE_SECONDS))
+        return link_by("membership", if_recent(self.former_loss, at, PEERS_NOTICE_SECONDS))
 
     @property
     def loss_reports(self) -> NodeLoss | None:
@@ -132,9 +133,9 @@ class NodeConditions:
 
     def drop_decision_of(self, dc: str) -> None:
         """Forget the cluster's unfinished fencing of this node, if that DC has decided it."""
-        decision = self.fence_requests.get(CLUSTER)
+        decision = self.fence_requests.get(SCHEDULER_AS_CLIENT)
         if decision and decision.record.host == dc:
-            del self.fence_requests[CLUSTER]
+            del self.fence_requests[SCHEDULER_AS_CLIENT]
 
 
 def is_respawned(event: events.LoggedEvent) -> bool:

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 
 from labctl.diagnose.incidents.draft import CauseLink, IncidentGraph, IncidentStep, link_by, link_by_time
 from labctl.diagnose.incidents.index import RecordIndex, node_of, with_event
-from labctl.diagnose.incidents.losses import QUORUM_SECONDS, SAME_LOSS_SECONDS, NodeLoss
+from labctl.diagnose.incidents.losses import QUORUM_UPDATE_SECONDS, SAME_LOSS_SECONDS, NodeLoss
 from labctl.diagnose.incidents.node_conditions import (
-    COPY_SECONDS,
     CRASH_SECONDS,
-    NOTICE_SECONDS,
+    DUPLICATE_REPORT_SECONDS,
+    PEERS_NOTICE_SECONDS,
     SHUTDOWN_SECONDS,
     NodeConditions,
     if_recent,
@@ -126,7 +126,7 @@ class NodeLinker:
             self._graph.add(record, link)
         elif was_running and not node.link_to_shutdown(at):
             # Nodes that restart together are one incident.
-            node.crash = self._graph.add(record, link_by_time(self._last_restart, at, NOTICE_SECONDS))
+            node.crash = self._graph.add(record, link_by_time(self._last_restart, at, PEERS_NOTICE_SECONDS))
             self._last_restart = node.crash
             self._tracker.forget_roles(name)
 
@@ -144,7 +144,7 @@ class NodeLinker:
         if absence is None and node.loss_reports and not node.loss_reports.is_partition:
             absence = node.loss
         # A record just after the loss or fencing may be a late report of a start before it.
-        if absence and record.at - absence.at > COPY_SECONDS:
+        if absence and record.at - absence.at > DUPLICATE_REPORT_SECONDS:
             node.loss = node.fenced = node.crash = None
         elif node.crash and isinstance(node.crash.event, events.NodeStarted | events.SelfReset):
             node.crash = None  # the node has recovered from its restart
@@ -164,7 +164,7 @@ class NodeLinker:
         has_seen_last_loss = self._last_loss is not None and self._last_loss.record.host == record.host
         # A node may reset itself because it has lost its peers or quorum, as with sbd.
         if link is None and is_reset and has_seen_last_loss:
-            link = link_by_time(self._last_loss, at, QUORUM_SECONDS)
+            link = link_by_time(self._last_loss, at, QUORUM_UPDATE_SECONDS)
         step = self._graph.add(record, link, is_trigger=True)
 
         # Later events are linked to `node.crash`. The crash of a respawned daemon explains them only for
@@ -197,9 +197,9 @@ class NodeLinker:
         node, at = self._nodes[record.host], record.at
         if node.link_to_shutdown(at) or self._stops_with_its_peers(record):
             return
-        link = link_by("membership", if_recent(node.loss, at, QUORUM_SECONDS))
+        link = link_by("membership", if_recent(node.loss, at, QUORUM_UPDATE_SECONDS))
         if link is None:
-            link = link_by_time(self._last_loss, at, QUORUM_SECONDS)
+            link = link_by_time(self._last_loss, at, QUORUM_UPDATE_SECONDS)
         self._last_loss = self._graph.add(record, link, is_trigger=True)
 
     def _stops_with_its_peers(self, quorum_loss: LogRecord) -> bool:
@@ -242,12 +242,12 @@ def _reason_to_leave(node: NodeConditions, loss: NodeLoss) -> CauseLink | None:
     at = loss.since
     if link := node.link_to_fence_request(at):
         return link
-    if fenced := if_recent(node.fenced, at, NOTICE_SECONDS):
+    if fenced := if_recent(node.fenced, at, PEERS_NOTICE_SECONDS):
         return CauseLink(fenced, "fencing")
     if link := node.link_to_local_fault(at):
         return link
     # A long shutdown can end in a clean leave ("node-left"). Any other loss must follow the shutdown soon.
-    limit = SHUTDOWN_SECONDS if loss.kind == "node-left" else NOTICE_SECONDS
+    limit = SHUTDOWN_SECONDS if loss.kind == "node-left" else PEERS_NOTICE_SECONDS
     return link_by("membership", if_recent(node.shutdown, at, limit))
 
 
@@ -261,4 +261,4 @@ def _reason_to_restart(node: NodeConditions, at: float) -> CauseLink | None:
         return link
     if node.crash and isinstance(node.crash.event, events.SelfReset):  # however long the boot takes
         return CauseLink(node.crash, "membership")
-    return link_by_time(node.former_loss, at, NOTICE_SECONDS)
+    return link_by_time(node.former_loss, at, PEERS_NOTICE_SECONDS)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from labctl.diagnose.incidents.index import reports, resource_of
+from labctl.diagnose.incidents.index import has_event, resource_of
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.pacemaker.logs.events import OperationSucceeded
@@ -46,7 +46,7 @@ def with_plans_before_stops(occurrences: Sequence[Occurrence]) -> list[Occurrenc
 
 def _stopped_placement(record: LogRecord) -> Placement | None:
     """Tell which resource a record reports as stopped or demoted, and where."""
-    if reports(record, OperationSucceeded) and record.event.operation in ("stop", "demote"):
+    if has_event(record, OperationSucceeded) and record.event.operation in ("stop", "demote"):
         return record.event.resource, record.event.node
     return None
 

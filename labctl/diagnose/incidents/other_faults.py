@@ -8,11 +8,11 @@ from collections.abc import Hashable, Sequence
 from labctl.diagnose.incidents.aftermath import Aftermath
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
 from labctl.diagnose.incidents.failures import has_failed_probe, operation_key
-from labctl.diagnose.incidents.index import RecordIndex, node_of, reports, resource_of
-from labctl.diagnose.incidents.losses import DETECTION_SECONDS, QUORUM_SECONDS
+from labctl.diagnose.incidents.index import RecordIndex, has_event, node_of, resource_of
+from labctl.diagnose.incidents.losses import DETECTION_SECONDS, QUORUM_UPDATE_SECONDS
 from labctl.diagnose.incidents.plans import find_plans
 from labctl.diagnose.incidents.reasons import ReasonFinder, SymptomRecord, root_cause_order, symptom_key
-from labctl.diagnose.incidents.symptoms import BANS, MEANINGS, PEER_EFFECTS
+from labctl.diagnose.incidents.symptoms import BAN_CODES, PEER_EFFECTS, SYMPTOM_MEANINGS
 from labctl.diagnose.incidents.windows import LOOKBACK_SECONDS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
@@ -69,7 +69,7 @@ def other_faults(
     for record in index.logs.records:
         if record in left_out or not fault_code(record.event):
             continue
-        if reports(record, events.Symptom):
+        if has_event(record, events.Symptom):
             is_listed = notability.is_notable(record)
         else:
             is_listed = not _is_part_of_loss(index, record, lost_nodes)
@@ -104,7 +104,7 @@ class _Notability:
             return False
         if code in PEER_EFFECTS:
             return True  # it is no side effect of a node's loss, so the connection itself has failed
-        if MEANINGS[code].is_minor:
+        if SYMPTOM_MEANINGS[code].is_minor:
             return not self._was_harmless(record)
         return True
 
@@ -146,8 +146,8 @@ class _Notability:
         if code in PEER_EFFECTS:
             # A failed connection is a side effect of a loss shortly before it. A loss shortly after it counts
             # only if the cluster has recovered; otherwise the symptom may be the only hint at the reason.
-            end = at + QUORUM_SECONDS if has_recovered else at
-            return _has_lost_peer(self._index, at - QUORUM_SECONDS, end)
+            end = at + QUORUM_UPDATE_SECONDS if has_recovered else at
+            return _has_lost_peer(self._index, at - QUORUM_UPDATE_SECONDS, end)
         if code == "sbd-message" and has_recovered:  # sbd logs it when its node is being fenced
             fencings = self._index.between(at - DETECTION_SECONDS, at, events.FencingEvent)
             return any(fencing.event.target == record.host for fencing in fencings)
@@ -182,7 +182,7 @@ def _lasting_faults(steps: Sequence[IncidentStep], finder: ReasonFinder) -> set[
         if isinstance(step.event, events.OperationFailed | events.FenceDeviceFailed):
             keys.add(_fault_key(step.record))
     for record in finder.explained:
-        if record.event.code in BANS:
+        if record.event.code in BAN_CODES:
             keys.add(_fault_key(record))
     return keys
 
@@ -215,7 +215,7 @@ def fault_ranks(faults: Sequence[Sequence[LogRecord]]) -> list[int]:
     Rank 1 is the most basic fault, which would best explain the others. Of equal ones, the first wins.
     """
     first_records = [repeats[0] for repeats in faults]
-    bans = [record for record in first_records if fault_code(record.event) in BANS]
+    bans = [record for record in first_records if fault_code(record.event) in BAN_CODES]
     sort_keys = [_root_cause_key(record, bans) for record in first_records]
     positions = range(len(faults))
     most_basic_first = sorted(positions, key=lambda position: sort_keys[position])
@@ -249,7 +249,7 @@ def _may_cause_ban(failure: LogRecord, ban: LogRecord) -> bool:
     if resource_of(failure) != resource_of(ban):
         return False
     if fault_code(ban.event) == "fatal-failure":
-        return reports(failure, events.OperationFailed) and "not configured" in failure.event.result.lower()
+        return has_event(failure, events.OperationFailed) and "not configured" in failure.event.result.lower()
     return node_of(failure) == node_of(ban)
 
 
@@ -299,14 +299,14 @@ def _harmless_standbys(index: RecordIndex) -> list[LogRecord]:
 
 def _fault_key(record: LogRecord) -> Hashable:
     """Identify a fault, so that its repeats have the same key."""
-    if reports(record, events.Symptom):
+    if has_event(record, events.Symptom):
         return symptom_key(record)
-    if reports(record, events.OperationFailed):
+    if has_event(record, events.OperationFailed):
         return operation_key(record)
-    if reports(record, events.FenceRequested):
+    if has_event(record, events.FenceRequested):
         program = record.event.client.partition(".")[0]  # without its process id
         return node_of(record), program
-    if reports(record, events.CorosyncPaused):
+    if has_event(record, events.CorosyncPaused):
         return node_of(record), events.CorosyncPaused  # however long it was
     return node_of(record), record.event
 

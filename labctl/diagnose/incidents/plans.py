@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from labctl.diagnose.incidents.index import ORDER, RecordIndex, reports
+from labctl.diagnose.incidents.index import ORDER, RecordIndex, has_event
 from labctl.pacemaker.logs.events import ActionPlanned, TransitionSaved
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
@@ -58,9 +58,9 @@ def find_plans(index: RecordIndex) -> list[LoggedPlan]:
         if plan is None or plan.saved or record.at - plan.at > SAME_RUN_SECONDS:
             plan = latest_plan[dc] = LoggedPlan(record.at, record.position, dc)
             plans.append(plan)
-        if reports(record, ActionPlanned):
+        if has_event(record, ActionPlanned):
             plan.actions.append(record)
-        elif reports(record, TransitionSaved):
+        elif has_event(record, TransitionSaved):
             # An unchanged input is not written again, so the same path means the same file and time. The
             # exception is transition 0, the first of a restarted controller.
             is_new_input = input_path.get(dc) != record.event.path or record.event.number == 0

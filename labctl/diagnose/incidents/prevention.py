@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterator, Sequence
 from labctl.base.text import Text
 from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.reasons import StepReason
-from labctl.diagnose.incidents.sentences import filled
-from labctl.diagnose.incidents.symptoms import BANS, MEANINGS
+from labctl.diagnose.incidents.sentences import fill_from_record
+from labctl.diagnose.incidents.symptoms import BAN_CODES, SYMPTOM_MEANINGS
 from labctl.diagnose.why.failed import is_misconfigured, parameter_advice
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
@@ -57,11 +57,11 @@ def advice_for(record: LogRecord, devices: Collection[str]) -> str:
     if not isinstance(event, events.Symptom):
         return ""
     if event.code == "no-fence-device" and devices:  # the usual advice, to configure a device, does not fit
-        return filled(
+        return fill_from_record(
             Text("Make sure that a fence device covers {node}, and that another node can use it."), record
         )
-    advice = MEANINGS[event.code].advice
-    return filled(advice, record) if advice else ""
+    advice = SYMPTOM_MEANINGS[event.code].advice
+    return fill_from_record(advice, record) if advice else ""
 
 
 def prevention(
@@ -77,7 +77,7 @@ def prevention(
     """
     reasons_with_advice = [reason for reason in reasons if _needs_advice(reason, draft, devices)]
     # A ban only follows from a failure, and does not explain it.
-    is_explained = any(reason.code not in BANS for reason in reasons_with_advice)
+    is_explained = any(reason.code not in BAN_CODES for reason in reasons_with_advice)
     yield from _advice_for_failures(draft, is_explained=is_explained)
     if code in BY_CAUSE and not is_explained:
         yield BY_CAUSE[code]

@@ -15,23 +15,23 @@ from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
 from labctl.diagnose.incidents.failures import has_failed_probe
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.symptoms import (
-    BANS,
+    BAN_CODES,
     DEPTH,
-    MEANINGS,
     PEER_EFFECTS,
     SCHEDULER_STATES,
+    SYMPTOM_MEANINGS,
     UNKNOWN_ERRORS,
     StepKind,
 )
-from labctl.diagnose.incidents.windows import LATE_SECONDS, FaultWindow, stated_timeout
+from labctl.diagnose.incidents.windows import LOG_DELAY_SECONDS, FaultWindow, stated_timeout
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.events import Symptom, SymptomCode
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 from labctl.pacemaker.logs.severity import names_cause, weight
 
-DIRECT_SECONDS = 20.0  # the default timeout of an operation
+OPERATION_TIMEOUT_SECONDS = 20.0  # the default timeout of an operation
 ROUTINE_HOURS = 4  # a symptom that has no effect in so many different hours explains nothing
-MOST_ALIKE, MOST_REASONS = 3, 12
+MAX_ALIKE, MAX_REASONS = 3, 12
 # By the program that resets its node, the beginnings of its own symptoms' codes.
 RESET_REASONS = {"sbd": ("sbd", "watchdog"), "watchdog": ("watchdog",), "kernel": ("kernel-crash",)}
 # These can explain the loss of a node even if they were logged on another one.
@@ -61,7 +61,7 @@ def symptom_key(record: SymptomRecord) -> tuple[str, ...]:
     The logged words are part of the key only if the answer quotes them, and then without their numbers.
     """
     event = record.event
-    is_quoted = "{words}" in MEANINGS[event.code].clause
+    is_quoted = "{words}" in SYMPTOM_MEANINGS[event.code].clause
     words = NUMBERS_AND_SIGNS.sub("", event.words) if is_quoted else ""
     return node_of(record), event.code, event.resource, event.subject, words
 
@@ -127,7 +127,7 @@ class ReasonFinder:
         """
         hours_by_key: dict[tuple[str, ...], set[float]] = defaultdict(set)
         for record in self._index.all(Symptom):
-            if record not in self.explained and record.event.code not in (*BANS, "cluster-notice"):
+            if record not in self.explained and record.event.code not in (*BAN_CODES, "cluster-notice"):
                 hours_by_key[symptom_key(record)].add(record.at // 3600)
         return {key for key in hours_by_key if len(hours_by_key[key]) >= ROUTINE_HOURS}
 
@@ -136,7 +136,7 @@ class ReasonFinder:
         keys = {symptom_key(reason.record) for reason in self._candidates[draft]}
         if not keys:
             return []
-        symptoms = self._index.between(draft.steps[0].at, draft.last + LATE_SECONDS, Symptom)
+        symptoms = self._index.between(draft.steps[0].at, draft.last + LOG_DELAY_SECONDS, Symptom)
         codes = {reason.code for reason in self._candidates[draft]}  # quicker to compare than the keys
         return [record for record in symptoms if record.event.code in codes and symptom_key(record) in keys]
 
@@ -148,9 +148,9 @@ class ReasonFinder:
         kept: list[StepReason] = []
         for reason in most_basic_first:
             alike = [other for other in kept if other.code == reason.code and other.step is reason.step]
-            if len(alike) < MOST_ALIKE and not _quotes_any(reason, kept) and not _adds_nothing(reason):
+            if len(alike) < MAX_ALIKE and not _quotes_any(reason, kept) and not _adds_nothing(reason):
                 kept.append(reason)
-        return kept[:MOST_REASONS]
+        return kept[:MAX_REASONS]
 
     def _distinct_candidates(self, draft: IncidentDraft) -> list[StepReason]:
         """Keep one candidate for each symptom, a proven one if possible.
@@ -170,16 +170,16 @@ class ReasonFinder:
         """Find the symptoms in a window's period that can explain the window's step.
 
         A ban (the scheduler bars the resource from a node) follows its failure. So it counts from the step
-        on, and for DIRECT_SECONDS beyond the period.
+        on, and for OPERATION_TIMEOUT_SECONDS beyond the period.
         """
         step = window.step
-        for record in self._index.between(window.start, window.end + DIRECT_SECONDS, Symptom):
+        for record in self._index.between(window.start, window.end + OPERATION_TIMEOUT_SECONDS, Symptom):
             code = record.event.code
-            if code in BANS and record.at < step.at - LATE_SECONDS:
+            if code in BAN_CODES and record.at < step.at - LOG_DELAY_SECONDS:
                 continue
-            if code not in BANS and record.at > window.end:
+            if code not in BAN_CODES and record.at > window.end:
                 continue
-            if window.kind not in MEANINGS[code].explains:
+            if window.kind not in SYMPTOM_MEANINGS[code].explains:
                 continue
             if code == "multiple-active" and has_failed_probe(self._index, record):
                 continue  # a failed probe makes Pacemaker report this without a second instance
@@ -198,13 +198,12 @@ class ReasonFinder:
         step_event = step.event
         is_on_step_node = _is_on_window_nodes(record, window)
         age = step.since - record.at
-        is_just_before = age <= DIRECT_SECONDS
+        is_just_before = age <= OPERATION_TIMEOUT_SECONDS
         if isinstance(step_event, events.OperationFailed):
             return self._proves_failure(record, window, step_event)
         if isinstance(step_event, events.DaemonFailed):
-            names_daemon = (
-                symptom.subject == step_event.daemon[:15]
-            )  # the kernel keeps 15 characters of a name
+            # the kernel keeps 15 characters of a name
+            names_daemon = symptom.subject == step_event.daemon[:15]
             return is_on_step_node and is_just_before and (names_daemon or symptom.code == "corosync-killed")
         if isinstance(step_event, events.SelfReset):
             is_of_same_program = symptom.code.startswith(RESET_REASONS.get(step_event.program, ()))
@@ -218,7 +217,7 @@ class ReasonFinder:
             return is_from_agent_host and is_just_before and symptom.code == "fence-agent-error"
         if isinstance(step_event, events.ActionPlanned):
             disrupted_resources = {action.resource for action in step.incident.plans[0].disruptions}
-            is_of_this_plan = abs(age) <= LATE_SECONDS and symptom.resource in disrupted_resources
+            is_of_this_plan = abs(age) <= LOG_DELAY_SECONDS and symptom.resource in disrupted_resources
             return is_of_this_plan and (is_on_step_node or symptom.code == "multiple-active")
         return False
 
@@ -230,7 +229,7 @@ class ReasonFinder:
         record: the symptom.  failure: the event of the window's step.
         """
         symptom, step = record.event, window.step
-        longest_duration = max(DIRECT_SECONDS, stated_timeout(failure) + 1)
+        longest_duration = max(OPERATION_TIMEOUT_SECONDS, stated_timeout(failure) + 1)
         if step.since - record.at > longest_duration or self._has_restarted_between(record, step):
             return False
         is_on_step_node = _is_on_window_nodes(record, window)
@@ -246,7 +245,7 @@ class ReasonFinder:
         """
         symptom, step = record.event, window.step
         resource = resource_of(step.record)  # empty if the step is about a node
-        if symptom.code in BANS:
+        if symptom.code in BAN_CODES:
             return _is_ban_of_step(record, window)
         if not _is_on_window_nodes(record, window):
             return False
@@ -262,8 +261,8 @@ class ReasonFinder:
         if is_on_survivor and symptom.code not in NETWORK_SYMPTOMS:
             return False  # on a surviving node, only a network fault can explain the loss of another node
         if symptom.code in SCHEDULER_STATES:  # logged in every run, so only the step's own run counts
-            return abs(step.at - record.at) <= LATE_SECONDS
-        if symptom.code in PEER_EFFECTS and step.since - record.at > DIRECT_SECONDS:
+            return abs(step.at - record.at) <= LOG_DELAY_SECONDS
+        if symptom.code in PEER_EFFECTS and step.since - record.at > OPERATION_TIMEOUT_SECONDS:
             return False  # a failed link has its effect at once, or not at all
         return not self._has_restarted_between(record, step)
 
@@ -298,9 +297,9 @@ def lasting_obstacles(draft: IncidentDraft, index: RecordIndex) -> list[SymptomR
     """
     obstacles = []
     still_down = dict.fromkeys(outage.resource for outage in draft.outages if outage.end is None)
-    for resource in list(still_down)[:MOST_ALIKE]:
+    for resource in list(still_down)[:MAX_ALIKE]:
         remarks = scheduler_remarks(
-            index, resource, draft.origin.at - LATE_SECONDS, draft.last + LATE_SECONDS
+            index, resource, draft.origin.at - LOG_DELAY_SECONDS, draft.last + LOG_DELAY_SECONDS
         )
         obstacles += remarks[-1:]
     return obstacles
@@ -321,11 +320,11 @@ def last_agent_lines(
         return []  # the agent has stated why it failed
     if any(reason.is_proven and reason.step is origin and reason.code in AGENT_WORDS for reason in reasons):
         return []
-    start = origin.at - max(DIRECT_SECONDS, stated_timeout(failure) + 1)
+    start = origin.at - max(OPERATION_TIMEOUT_SECONDS, stated_timeout(failure) + 1)
     remarks = index.between(start, origin.at, events.AgentRemark)
     of_resource = [remark for remark in remarks if remark.event.resource == failure.resource]
     on_failed_node = [remark for remark in of_resource if not remark.host or remark.host == failure.node]
-    return on_failed_node[-MOST_ALIKE:]
+    return on_failed_node[-MAX_ALIKE:]
 
 
 def _is_on_window_nodes(record: SymptomRecord, window: FaultWindow) -> bool:

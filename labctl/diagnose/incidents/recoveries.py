@@ -18,7 +18,7 @@ from labctl.diagnose.incidents.linking import find_incidents
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.recovery_outcome import SKEW_SECONDS
 from labctl.nodes.fault_history import FaultHistory
-from labctl.pacemaker.log_events import OF_NODES, LogEvent, logged_events, reported_event
+from labctl.pacemaker.log_events import NODE_EVENT_KINDS, LogEvent, logged_events, reported_event
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.merge import MergedLogs
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
@@ -139,7 +139,9 @@ def _recovery(
     settled_at = max(_idle_after_last_reaction(draft, index, noticed_at), sides.all_idle_at())
     # Once the cluster has settled, only events of nodes count: a later start has not delayed the recovery.
     kept_events = [
-        event for event in timeline_events if event.kind in OF_NODES or event.at <= settled_at + SKEW_SECONDS
+        event
+        for event in timeline_events
+        if event.kind in NODE_EVENT_KINDS or event.at <= settled_at + SKEW_SECONDS
     ]
     return Recovery(
         start=draft.fault_at or first_sign,

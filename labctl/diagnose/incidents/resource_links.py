@@ -16,7 +16,7 @@ from labctl.diagnose.incidents.draft import (
 )
 from labctl.diagnose.incidents.failures import RECOVERY_SECONDS, FailureRecord
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
-from labctl.diagnose.incidents.node_conditions import COPY_SECONDS, STALE_SECONDS, NodeConditions
+from labctl.diagnose.incidents.node_conditions import DUPLICATE_REPORT_SECONDS, STALE_SECONDS, NodeConditions
 from labctl.diagnose.incidents.outages import PROMOTED, STARTED, OutageTracker, Role
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.pacemaker.logs import events
@@ -24,7 +24,7 @@ from labctl.pacemaker.logs.clocks import SKEW_SECONDS
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
 REACTION_SECONDS = 60.0  # ends the reactions to a fault if the DC's log is missing
-MOST_RECENT = 8  # plans of an incident that an idle DC can have completed
+MAX_RECENT = 8  # plans of an incident that an idle DC can have completed
 SuccessRecord = EventRecord[events.OperationSucceeded]
 
 
@@ -400,14 +400,15 @@ class ResourceLinker:
         self._planned_starts.clear()
 
     def _has_reacted(self, dc: str, step: IncidentStep) -> bool:
-        """Whether a DC has planned for a step's incident since the step, or for anything well after it."""
-        plan = self._graph.last_plan
-        if plan and plan.host == dc and plan.at - step.at > COPY_SECONDS:
+        """Whether a DC has already calculated a transition that takes a step into account."""
+        if _has_planned_after(dc, step):
             return True
-        return _has_planned_after(dc, step)
+        # A plan for another incident counts too, once all nodes have had time to report the step.
+        plan = self._graph.last_plan
+        return plan is not None and plan.host == dc and plan.at - step.at > DUPLICATE_REPORT_SECONDS
 
 
 def _has_planned_after(dc: str, step: IncidentStep) -> bool:
     """Whether this DC has planned for the step's incident since the step. A split has two DCs."""
-    recent_plans = step.incident.plans[-MOST_RECENT:]
+    recent_plans = step.incident.plans[-MAX_RECENT:]
     return any(plan.host == dc and plan.follows(step.record) for plan in recent_plans)

@@ -41,8 +41,8 @@ from labctl.pacemaker.logs.records import (
     read_log,
 )
 
-MOST_INCIDENTS, MOST_CONFIRMED = 500, 20  # the newest
-MOST_WORST, MOST_FAULTS, MOST_WARNINGS, MOST_LEFT_OUT = 10, 200, 30, 30
+MAX_INCIDENTS, MAX_CONFIRMED = 500, 20  # the newest
+MAX_WORST, MAX_FAULTS, MAX_WARNINGS, MAX_LEFT_OUT = 10, 200, 30, 30
 NAMING_A_DEVICE = (
     events.FenceDeviceNamed,
     events.FenceDeviceActed,
@@ -89,7 +89,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     add_doubts(all_drafts, index)
     wanted_names = _with_members(name, configuration)
     wanted_drafts = [draft for draft in all_drafts if not name or wanted_names & _incident_subjects(draft)]
-    shown_drafts = wanted_drafts[-MOST_INCIDENTS:]
+    shown_drafts = wanted_drafts[-MAX_INCIDENTS:]
 
     # Read the warnings, and derive from them the incidents' reasons and the other faults.
     windows = {draft: fault_windows(draft, index) for draft in all_drafts}
@@ -115,7 +115,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
         index, devices, files.corosync, mask, inputs.name, offers_twin=not files.is_live
     )
     incidents = _formatted_incidents(formatter, reasons, nearby_warnings, inputs)
-    newest_faults = wanted_faults[-MOST_FAULTS:]
+    newest_faults = wanted_faults[-MAX_FAULTS:]
     warnings = [] if name else _other_warnings(all_warnings, incidents, wanted_faults, aftermath)
     return IncidentReview(
         incidents=ranked(incidents),
@@ -181,8 +181,8 @@ def _formatted_incidents(
     incidents = {}
     for draft in drafts:
         incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], empty_verdict)
-    newest = reversed(drafts[-MOST_CONFIRMED:])
-    worst = sorted(drafts, key=lambda draft: impact(incidents[draft]), reverse=True)[:MOST_WORST]
+    newest = reversed(drafts[-MAX_CONFIRMED:])
+    worst = sorted(drafts, key=lambda draft: impact(incidents[draft]), reverse=True)[:MAX_WORST]
     for draft in dict.fromkeys([*newest, *worst]):
         is_planned_shutdown = incidents[draft].intended and incidents[draft].cause.code == "shutdown"
         if is_planned_shutdown and draft is not drafts[-1]:
@@ -212,7 +212,7 @@ def _other_warnings(
     others = [line for line in lines if (line.file, line.line) not in cited]
     if incidents:
         others = [line for line in others if not aftermath.is_settled(line.host, line.at)]
-    return others[-MOST_WARNINGS:]
+    return others[-MAX_WARNINGS:]
 
 
 def _left_out_lines(logs: MergedLogs, mask: PasswordMask) -> list[Evidence]:
@@ -220,7 +220,7 @@ def _left_out_lines(logs: MergedLogs, mask: PasswordMask) -> list[Evidence]:
     lines = [(log, line) for log in logs.files for line in log.left_out]
     return [
         Evidence(file=log.file, line=line.number, node="", text=mask(line.text))
-        for log, line in lines[:MOST_LEFT_OUT]
+        for log, line in lines[:MAX_LEFT_OUT]
     ]
 
 
@@ -326,23 +326,23 @@ def _clock_notes(logs: MergedLogs) -> Iterator[str]:
 
 def _limit_notes(logs: MergedLogs, incident_count: int, fault_count: int) -> Iterator[str]:
     """Say which limits of the answer were exceeded, given the numbers of incidents and other faults."""
-    if fault_count > MOST_FAULTS:
+    if fault_count > MAX_FAULTS:
         yield Text(
             "Only the newest {count} of {total} other faults are listed.",
-            count=MOST_FAULTS,
+            count=MAX_FAULTS,
             total=fault_count,
         )
     if logs.is_cut:
         yield Text("Only the newest {count} cluster messages were read.", count=MAX_RECORDS)
-    if incident_count > MOST_INCIDENTS:
+    if incident_count > MAX_INCIDENTS:
         yield Text(
             "Only the newest {count} of {total} incidents are listed.",
-            count=MOST_INCIDENTS,
+            count=MAX_INCIDENTS,
             total=incident_count,
         )
-    if incident_count > MOST_CONFIRMED:
+    if incident_count > MAX_CONFIRMED:
         yield Text(
             "The scheduler is asked only about the newest {count} incidents and the worst ones. Name a"
             " resource or node to select others.",
-            count=MOST_CONFIRMED,
+            count=MAX_CONFIRMED,
         )

@@ -10,7 +10,7 @@ from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.checks.timeline import sentence, why_fenced
 from labctl.diagnose.incidents.draft import Outage
 from labctl.diagnose.incidents.index import node_of
-from labctl.diagnose.incidents.symptoms import MEANINGS
+from labctl.diagnose.incidents.symptoms import SYMPTOM_MEANINGS
 from labctl.pacemaker.log_events import DONE, LogEvent, LogEventKind
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
@@ -76,10 +76,10 @@ def node_name(node: str) -> str:
     return short(node) or Text("the node")
 
 
-def names(nodes: Iterable[str]) -> str:
+def node_list_text(nodes: Iterable[str]) -> str:
     """List the short names of nodes for a sentence, each once; "the node" if none has a name."""
     short_names = dict.fromkeys(short(node) for node in nodes if node)
-    return listed(list(short_names), 8) or node_name("")
+    return listed(list(short_names), most=8) or node_name("")
 
 
 def duration(seconds: float) -> str:
@@ -104,7 +104,7 @@ def consequence_kind(event: events.LoggedEvent) -> str:
     return kind
 
 
-def filled(template: Text, record: LogRecord) -> Text:
+def fill_from_record(template: Text, record: LogRecord) -> Text:
     """Fill a template's placeholders from a record.
 
     The values are the fields of the record's event, `node` (the node that it is about) and `host` (the node
@@ -140,11 +140,11 @@ def clause(record: LogRecord) -> str:
             kind: LogEventKind = "not-fenced" if error else "fenced"
             return sentence(LogEvent(record.at, kind, target, executor, action, error))
         case events.Symptom():
-            return filled(MEANINGS[event.code].clause, record)
+            return fill_from_record(SYMPTOM_MEANINGS[event.code].clause, record)
         case events.StatusProblem():
-            return filled(STATES[event.state], record)
+            return fill_from_record(STATES[event.state], record)
         case events.SelfReset(program="kernel"):
-            return filled(Text("the kernel of {node} panicked: {reason}"), record)
+            return fill_from_record(Text("the kernel of {node} panicked: {reason}"), record)
         case events.SelfReset() | events.ActionPlanned():
             detail = event.reason
         case events.OperationFailed():
@@ -156,7 +156,7 @@ def clause(record: LogRecord) -> str:
 def bare_clause(record: LogRecord) -> str:
     """Put a record into words by its template in CLAUSES, without a failure's result or other details."""
     _, template = CLAUSES[type(record.event)]
-    return filled(template, record)
+    return fill_from_record(template, record)
 
 
 def outage_clause(outage: Outage) -> str:

@@ -9,13 +9,13 @@ from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage
 from labctl.diagnose.incidents.prevention import is_loop, is_race
 from labctl.diagnose.incidents.reasons import StepReason
-from labctl.diagnose.incidents.sentences import bare_clause, clause, names, outage_clause
-from labctl.diagnose.incidents.symptoms import BANS, MEANINGS, PEER_EFFECTS
+from labctl.diagnose.incidents.sentences import bare_clause, clause, node_list_text, outage_clause
+from labctl.diagnose.incidents.symptoms import BAN_CODES, PEER_EFFECTS, SYMPTOM_MEANINGS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 from labctl.pacemaker.logs.severity import names_cause
 
-MOST_FAILURES, MOST_OUTAGES = 2, 3
+MAX_FAILURES, MAX_OUTAGES = 2, 3
 SIDE_EFFECTS = (*PEER_EFFECTS, "sbd-unhealthy")
 
 
@@ -27,7 +27,9 @@ def with_reason(cause: str, draft: IncidentDraft, reasons: Sequence[StepReason])
     """
     origin = draft.origin
     reasons_of_origin = [reason for reason in reasons if reason.step is origin]
-    proven = [reason.record for reason in reasons_of_origin if reason.is_proven and reason.code not in BANS]
+    proven = [
+        reason.record for reason in reasons_of_origin if reason.is_proven and reason.code not in BAN_CODES
+    ]
     if not proven:
         return cause
     best = proven[0]
@@ -48,7 +50,9 @@ def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons:
     cause: the message of the cause.  stated: the result of a fencing that this message already tells, if any.
     """
     major_reasons = [
-        reason for reason in reasons if not MEANINGS[reason.code].is_minor and reason.code not in BANS
+        reason
+        for reason in reasons
+        if not SYMPTOM_MEANINGS[reason.code].is_minor and reason.code not in BAN_CODES
     ]
     parts = [cause, *_main_effects(draft), *_fencing_effects(draft, stated)]
     if further_reason := _further_proven_reason(draft, major_reasons):
@@ -86,11 +90,11 @@ def _main_effects(draft: IncidentDraft) -> Iterator[str]:
     failure_texts = dict.fromkeys(map(bare_clause, failures))  # each text once, in order
     if origin in failures:  # the cause is not its own effect
         del failure_texts[bare_clause(origin)]
-    yield from list(failure_texts)[:MOST_FAILURES]
+    yield from list(failure_texts)[:MAX_FAILURES]
 
     quorum_losses = draft.of(events.QuorumLost)
     if quorum_losses and origin not in quorum_losses:
-        yield Text("{node} lost quorum", node=names(record.host for record in quorum_losses))
+        yield Text("{node} lost quorum", node=node_list_text(record.host for record in quorum_losses))
 
     resets = draft.of(events.SelfReset)
     reset_texts = dict.fromkeys(map(clause, resets))
@@ -112,7 +116,9 @@ def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator
     stated_event = stated.event if stated else None
     is_failure_stated = isinstance(stated_event, events.FenceResult) and bool(stated_event.error)
     if draft.failed_fence_targets and not is_failure_stated:
-        parts: list[str] = [Text("the fencing of {nodes} failed", nodes=names(draft.failed_fence_targets))]
+        parts: list[str] = [
+            Text("the fencing of {nodes} failed", nodes=node_list_text(draft.failed_fence_targets))
+        ]
         if failure := telling_fence_failure(draft):
             parts.append(failure.event.error)
         yield Joined(": ", parts)
@@ -121,9 +127,9 @@ def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator
 
     fenced = [record.event.target for record in draft.fencings if record.event != stated_event]
     if len(set(fenced)) > 1:
-        yield Text("{nodes} were fenced", nodes=names(fenced))
+        yield Text("{nodes} were fenced", nodes=node_list_text(fenced))
     elif fenced:
-        yield Text("{nodes} was fenced", nodes=names(fenced))
+        yield Text("{nodes} was fenced", nodes=node_list_text(fenced))
 
 
 def telling_fence_failure(draft: IncidentDraft) -> EventRecord[events.FenceResult] | None:
@@ -140,10 +146,10 @@ def _main_outages(draft: IncidentDraft) -> Iterator[str]:
     for outage in sorted(draft.outages, key=_length, reverse=True):
         longest_by_resource.setdefault(outage.resource, outage)
     resources = list(longest_by_resource)
-    for resource in resources[:MOST_OUTAGES]:
+    for resource in resources[:MAX_OUTAGES]:
         yield outage_clause(longest_by_resource[resource])
-    if len(resources) > MOST_OUTAGES:
-        yield Text("also affected: {names}", names=listed(resources[MOST_OUTAGES:], 3))
+    if len(resources) > MAX_OUTAGES:
+        yield Text("also affected: {names}", names=listed(resources[MAX_OUTAGES:], most=3))
 
 
 def _length(outage: Outage) -> float:

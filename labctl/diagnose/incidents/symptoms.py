@@ -51,7 +51,7 @@ _AGENT_REPORTED = Text("the agent of {resource} on {node} reported: {words}")
 _PROGRAM_REPORTED = Text("{subject} on {node} reported: {words}")
 
 # The more basic ones come first.
-MEANINGS: dict[SymptomCode, SymptomMeaning] = {
+SYMPTOM_MEANINGS: dict[SymptomCode, SymptomMeaning] = {
     "hardware-error": SymptomMeaning(
         _SYSTEM,
         Text("{node} had a hardware error: {words}"),
@@ -217,11 +217,11 @@ MEANINGS: dict[SymptomCode, SymptomMeaning] = {
     "cluster-notice": SymptomMeaning(StepKind(0), _PROGRAM_REPORTED, is_minor=True),
     "system-warning": SymptomMeaning(~StepKind.CHANGE, _PROGRAM_REPORTED, is_minor=True),
 }
-DEPTH = {code: position for position, code in enumerate(MEANINGS)}
+DEPTH = {code: position for position, code in enumerate(SYMPTOM_MEANINGS)}
 # Only the severity of these is known, and not their meaning.
 UNKNOWN_ERRORS: tuple[SymptomCode, ...] = ("system-error", "other-error", "system-warning")
 # The scheduler logs these after a failure, and repeats them until it is cleared.
-BANS: tuple[SymptomCode, ...] = ("fatal-failure", "hard-failure", "migration-threshold")
+BAN_CODES: tuple[SymptomCode, ...] = ("fatal-failure", "hard-failure", "migration-threshold")
 # The scheduler logs these in every run to which they apply.
 SCHEDULER_STATES: tuple[SymptomCode, ...] = ("multiple-active", "fencing-unconfigured")
 # Every node logs these when another one leaves, for whatever reason.

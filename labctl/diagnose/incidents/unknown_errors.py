@@ -10,9 +10,9 @@ from typing import NamedTuple
 
 from labctl.diagnose.incidents.aftermath import Aftermath
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
-from labctl.diagnose.incidents.index import RecordIndex, reports, with_event
+from labctl.diagnose.incidents.index import RecordIndex, has_event, with_event
 from labctl.diagnose.incidents.reasons import StepReason, SymptomRecord
-from labctl.diagnose.incidents.symptoms import MEANINGS, UNKNOWN_ERRORS, StepKind
+from labctl.diagnose.incidents.symptoms import SYMPTOM_MEANINGS, UNKNOWN_ERRORS, StepKind
 from labctl.diagnose.incidents.warning_lines import ACCOMPANYING, STARTUP_SECONDS
 from labctl.diagnose.incidents.windows import LOOKBACK_SECONDS, FaultWindow
 from labctl.pacemaker.logs.context import ContextLine
@@ -27,7 +27,7 @@ from labctl.pacemaker.logs.records import EventRecord, LogRecord
 from labctl.pacemaker.logs.severity import CAUSE_BONUS, ERROR, FAILURE, WARNING, weight
 
 BOOT_SECONDS = 60.0  # from the first services of a node to corosync
-MOST_ALIKE = 3  # of one kind of program
+MAX_ALIKE = 3  # of one kind of program
 TIME_AND_LINE = attrgetter("at", "line")
 # The rest of the scheduler's message on missing fence devices.
 CONTINUATIONS = ("Either configure some", "NOTE: ")
@@ -79,7 +79,7 @@ def _may_explain(index: RecordIndex, error: WeighedError, window: FaultWindow) -
     the step.
     """
     record, step = error.record, window.step
-    if error.weight < ERROR or window.kind not in MEANINGS[record.event.code].explains:
+    if error.weight < ERROR or window.kind not in SYMPTOM_MEANINGS[record.event.code].explains:
         return False
     # For a loss, only the lost nodes' errors count: those of the other nodes follow from the loss.
     nodes = step.loss.affected if step.loss else window.nodes
@@ -189,7 +189,7 @@ def _strongest(errors: Iterable[WeighedError]) -> list[SymptomRecord]:
         by_code.setdefault(error.record.event.code, []).append(error.record)
     kept = []
     for records in by_code.values():
-        kept += records[:MOST_ALIKE]
+        kept += records[:MAX_ALIKE]
         earliest = min(records, key=TIME_AND_LINE)
         if earliest not in kept:
             kept.append(earliest)
@@ -228,7 +228,7 @@ def _is_startup_noise(index: RecordIndex, error: LogRecord, step: IncidentStep) 
     if step.loss or isinstance(step.event, NodeStarted):
         # The node went down. An error before the kernel's boot may explain that, so it is no noise.
         for start in starts_before_step:
-            is_before_boot = reports(start, KernelBooted) and error.at < start.at
+            is_before_boot = has_event(start, KernelBooted) and error.at < start.at
             if not is_before_boot:
                 return True
         return False

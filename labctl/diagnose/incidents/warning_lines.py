@@ -15,7 +15,7 @@ from labctl.pacemaker.logs.context import ContextLine, Window, read_context
 from labctl.pacemaker.logs.events import NodeStarted, OperationSucceeded, Symptom
 from labctl.pacemaker.logs.messages import event_of
 
-MOST_WINDOWS, MOST_LINES = 4, 40  # of an incident
+MAX_WINDOWS, MAX_LINES = 4, 40  # of an incident
 STARTUP_SECONDS = 10.0
 EVERYTHING = Window("", -math.inf, math.inf, most=300)
 # Pacemaker and corosync log these beside the events that an incident lists anyway.
@@ -66,7 +66,7 @@ def _worth_showing(lines: Iterable[ContextLine]) -> list[ContextLine]:
     """Select the warnings that add something to an incident, each message of a node once, oldest first."""
     distinct: dict[tuple[str, str], ContextLine] = {}
     for line in lines:
-        if len(distinct) < MOST_LINES and _adds_information(line) and not ACCOMPANYING.search(line.message):
+        if len(distinct) < MAX_LINES and _adds_information(line) and not ACCOMPANYING.search(line.message):
             distinct.setdefault((line.host, line.message), line)
     return sorted(distinct.values(), key=TIME)
 
@@ -81,7 +81,7 @@ def _node_windows(faults: Sequence[FaultWindow], index: RecordIndex) -> list[Win
             window = Window(node, _after_startup(index, node, fault), fault.end)
             if window not in windows:
                 windows.append(window)
-    return windows[:MOST_WINDOWS]
+    return windows[:MAX_WINDOWS]
 
 
 def _after_startup(index: RecordIndex, node: str, fault: FaultWindow) -> float:

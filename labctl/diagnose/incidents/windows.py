@@ -13,9 +13,9 @@ from labctl.diagnose.incidents.symptoms import StepKind
 from labctl.pacemaker.logs import events
 
 LOOKBACK_SECONDS = 120.0  # the default timeouts of iSCSI and of the kernel's check for hung tasks
-LATE_SECONDS = 2.0  # a symptom can be logged after its effect
+LOG_DELAY_SECONDS = 2.0  # a symptom can be logged after its effect
 BOOT_SECONDS = 600.0  # a server takes minutes to boot
-MOST_STEPS = 12
+MAX_STEPS = 12
 # As in "Timed Out after 1m30s".
 TIMEOUT = re.compile(r"(?:after|within) (?:(\d{1,3})h)?(?:(\d{1,3})m(?!s))?(?:(\d{1,6})[.\d]*s)?")
 
@@ -44,7 +44,7 @@ def fault_windows(draft: IncidentDraft, index: RecordIndex) -> list[FaultWindow]
         fault = (step.event, node_of(step.record))  # equal for the repeats of a fault
         if fault not in windows:
             windows[fault] = _window(step, kind, index)
-        if len(windows) == MOST_STEPS:
+        if len(windows) == MAX_STEPS:
             break
     return list(windows.values())
 
@@ -87,11 +87,11 @@ def _window(step: IncidentStep, kind: StepKind, index: RecordIndex) -> FaultWind
     if kind is StepKind.FENCING:
         return _fencing_window(step, index)
     nodes = [node_of(step.record)]
-    start, end = step.since - LOOKBACK_SECONDS, step.at + LATE_SECONDS
+    start, end = step.since - LOOKBACK_SECONDS, step.at + LOG_DELAY_SECONDS
     if step.loss:
         nodes = _suspected_nodes(step.loss)
         if step.loss.pause:  # corosync logs a pause only when the pause is over
-            end = max(end, step.loss.pause.at + LATE_SECONDS)
+            end = max(end, step.loss.pause.at + LOG_DELAY_SECONDS)
     elif isinstance(step.event, events.OperationFailed):
         start -= stated_timeout(step.event)  # the operation began that long before its result
     elif isinstance(step.event, events.FenceDecided):
@@ -117,13 +117,13 @@ def _suspected_nodes(loss: NodeLoss) -> list[str]:
 def _fencing_window(step: IncidentStep, index: RecordIndex) -> FaultWindow:
     """Make the window of a request to fence, or of a failed attempt. Any node may have run the agent."""
     nodes = list(dict.fromkeys([step.record.host, *index.nodes]))
-    start, end = step.since - LOOKBACK_SECONDS, step.at + LATE_SECONDS
+    start, end = step.since - LOOKBACK_SECONDS, step.at + LOG_DELAY_SECONDS
     if isinstance(step.event, events.FenceRequested):  # from the request to its result
         later_results = [record.at for record in step.incident.of(events.FenceResult) if record.at >= step.at]
-        start = step.at - LATE_SECONDS
+        start = step.at - LOG_DELAY_SECONDS
         end = min(later_results, default=step.at + LOOKBACK_SECONDS)
     elif step.link:  # a failed attempt within an incident: its reason cannot precede that incident
-        start = max(start, step.incident.steps[0].since - LATE_SECONDS)
+        start = max(start, step.incident.steps[0].since - LOG_DELAY_SECONDS)
     return FaultWindow(step, StepKind.FENCING, nodes, start, end)
 
 

@@ -14,7 +14,7 @@ from labctl.diagnose.why.links import DependencyStep, describe_link
 from labctl.diagnose.why.search import ConfirmedCause, Goal
 from labctl.diagnose.why.suspect import Suspect
 
-MOST_STEPS = 6
+MAX_STEPS = 6
 Effect = Literal["stopped", "unpromoted", "moved", "missing"]
 
 
@@ -103,7 +103,7 @@ def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
         for clause in path_clauses(new_steps):
             yield AnswerLine(Joined("", [clause, "."]))
         for suspect in merged(cause.suspect for cause in causes):
-            yield reason(suspect.text, suspect.argv)
+            yield reason(suspect.text, suspect.removal_command)
     if not finding.is_complete:
         yield AnswerLine(Text("There may be more causes."))
 
@@ -111,7 +111,7 @@ def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
 def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
     """Describe the dependencies that lead to a cause, one clause each.
 
-    If there are more than MOST_STEPS clauses, those in the middle are replaced by one that counts them.
+    If there are more than MAX_STEPS clauses, those in the middle are replaced by one that counts them.
     """
     clauses: list[str] = []
     for (kind, _), steps_of_link in groupby(path, key=lambda step: (step.link.kind, step.link.id)):
@@ -125,10 +125,10 @@ def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
             clauses.append(describe_link(first.link, first.dependent, last.primary))
         else:
             clauses.append(describe_link(first.link, last.dependent, first.primary))
-    if len(clauses) <= MOST_STEPS:
+    if len(clauses) <= MAX_STEPS:
         return clauses
-    head = clauses[: MOST_STEPS - 3]
-    middle = clauses[MOST_STEPS - 3 : -1]
+    head = clauses[: MAX_STEPS - 3]
+    middle = clauses[MAX_STEPS - 3 : -1]
     left_out = Text("{count} more dependencies lead on from there", count=len(middle))
     return [*head, left_out, clauses[-1]]
 
@@ -158,7 +158,7 @@ def _key_without_nodes(text: str) -> object:
 
 
 def _text_with_all_nodes(texts: Sequence[str]) -> str:
-    """Combine texts that differ only in their placeholder {nodes} into one that lists all their nodes."""
+    """Combine texts that differ only in their placeholder {nodes} into one that lists their nodes."""
     first = texts[0]
     if isinstance(first, Joined):
         # Combine the first parts of all texts, then their second parts, and so on.
@@ -167,5 +167,5 @@ def _text_with_all_nodes(texts: Sequence[str]) -> str:
         return Joined(first.between, map(_text_with_all_nodes, corresponding_parts))
     if not isinstance(first, Text) or "nodes" not in first.values:
         return first
-    nodes = listed([text.values["nodes"] for text in texts if isinstance(text, Text)], 8)
+    nodes = listed([text.values["nodes"] for text in texts if isinstance(text, Text)], most=8)
     return first.with_values(nodes=nodes)

@@ -23,8 +23,8 @@ class ExplainedCluster:
 
     cib: the CIB with its status section. view: Pacemaker's status for that CIB.
 
-    The attributes `now` and `after` say where the resources run now, and after the scheduler's transition if
-    that is known. standby: the nodes that are meant to be in standby, which therefore is no cause.
+    `current_placement` says where the resources run now, and `scheduled_placement` where they run after the
+    scheduler's transition, if that is known. A node's `intended_standby` is never a cause.
     """
 
     def __init__(
@@ -45,8 +45,8 @@ class ExplainedCluster:
         unlisted_resources = _resources_missing_from_status(self.configuration, view)
         view = replace(view, resources=(*view.resources, *unlisted_resources))
         self.view = view
-        self.now = Placement.of(view)
-        self.after = after or self.now
+        self.current_placement = Placement.of(view)
+        self.scheduled_placement = after or self.current_placement
         self.status = next(cib.iter("status"), cib)  # the root stands in for a missing status section
         self.nodes = {node.name: node for node in view.nodes}
         self.elements = self.configuration.resources()
@@ -58,45 +58,45 @@ class ExplainedCluster:
         self.parents = {primitive_of(resource.id): resource.parents for resource in view.resources}
         self._members: dict[str, list[str]] = {}
         for primitive in self.parents:
-            for name in self.names(primitive):
+            for name in self.names_with_parents(primitive):
                 self._members.setdefault(name, []).append(primitive)
         # Caches, by node and by resource.
         self._attributes: dict[str, dict[str, str]] = {}
         self._meta: dict[str, CibOptions] = {}
 
-    def names(self, primitive: str) -> tuple[str, ...]:
+    def names_with_parents(self, primitive: str) -> tuple[str, ...]:
         """List the ids by which a constraint can refer to a primitive: its own, then its parents'."""
         return (primitive, *reversed(self.parents.get(primitive, ())))
 
-    def members(self, name: str) -> list[str]:
+    def primitives_in(self, name: str) -> list[str]:
         """List the primitives in a group, clone or bundle in their order. A primitive has only itself."""
         return self._members.get(name, [])
 
-    def top(self, name: str) -> str:
+    def outermost(self, name: str) -> str:
         """Return the outermost group, clone or bundle around a resource, or else the resource itself."""
-        return self.names(members[0])[-1] if (members := self.members(name)) else name
+        return self.names_with_parents(members[0])[-1] if (members := self.primitives_in(name)) else name
 
-    def where(self, name: str, *, promoted: bool = False) -> tuple[str, ...]:
+    def scheduled_nodes(self, name: str, *, promoted: bool = False) -> tuple[str, ...]:
         """The nodes that run a part of the resource after the transition."""
-        return self.after.any_nodes(self.members(name), promoted=promoted)
+        return self.scheduled_placement.any_nodes(self.primitives_in(name), promoted=promoted)
 
     def runs(self, name: str, *, promoted: bool = False) -> bool:
         """Whether all of the resource runs, or any of it is promoted, after the transition."""
         if promoted:
-            return bool(self.where(name, promoted=True))
-        return all(map(self.after.nodes, self.members(name)))
+            return bool(self.scheduled_nodes(name, promoted=True))
+        return all(map(self.scheduled_placement.nodes, self.primitives_in(name)))
 
     def locations(self) -> Iterator[constraints.LocationScores]:
         """Evaluate the location constraints for each node. Rules about dates are left to the scheduler."""
         nodes = {node: RuleContext(attributes=self.attributes(node)) for node in self.nodes}
-        tops = tuple(dict.fromkeys(map(self.top, self.parents)))
+        tops = tuple(dict.fromkeys(map(self.outermost, self.parents)))
         return constraints.locations(self.configuration, nodes, tops)
 
     # -- options ------------------------------------------------------------------------------------
 
     def element_of(self, name: str) -> ET.Element:
         """A resource's element. One that Pacemaker derives has its bundle's, or else a blank element."""
-        configured = (self.elements[part] for part in self.names(name) if part in self.elements)
+        configured = (self.elements[part] for part in self.names_with_parents(name) if part in self.elements)
         return next(configured, ET.Element("primitive"))
 
     def meta(self, name: str, *options: str) -> str:
@@ -105,7 +105,7 @@ class ExplainedCluster:
             self._meta[name] = self.configuration.meta(self.element_of(name))
         return next(filter(None, map(self._meta[name].get, options)), "")
 
-    def number(self, name: str, *options: str, default: int) -> int:
+    def numeric_meta(self, name: str, *options: str, default: int) -> int:
         """Return a meta-attribute as a number, as meta() finds it. INFINITY is read as Pacemaker reads it."""
         value = self.meta(name, *options)
         return score(value) if value else default
@@ -117,15 +117,17 @@ class ExplainedCluster:
         """Whether a clone is globally unique: each instance is a resource of its own, called NAME:NUMBER."""
         option = self.meta(name, "globally-unique")
         # Without the option, a clone is unique if a node may run several instances.
-        is_configured = is_true(option) if option else self.number(name, "clone-node-max", default=1) > 1
+        is_configured = (
+            is_true(option) if option else self.numeric_meta(name, "clone-node-max", default=1) > 1
+        )
         # The status must agree. That default depends on the version (detect_unique() in lib/pengine/complex.c
         # of 3.0), and Pacemaker ignores the option for LSB and systemd agents (pe__force_anon()).
         instances = [resource for resource in self.view.resources if name in resource.parents]
         return is_configured and all(":" in instance.id for instance in instances)
 
-    def most_promoted(self, name: str) -> int | None:
+    def promoted_max(self, name: str) -> int | None:
         """The promoted-max of the clone or bundle around a resource; None if it is not promotable."""
-        top = self.top(name)
+        top = self.outermost(name)
         element = self.elements.get(top)
         if element is not None and element.tag == "bundle":
             # A bundle has the option on its <podman> or <docker> element. Its former name is "masters".
@@ -136,7 +138,7 @@ class ExplainedCluster:
         if element is None or not self.is_clone(top):
             return None
         promotable = element.tag == "master" or is_true(self.meta(top, "promotable"))
-        return self.number(top, "promoted-max", "master-max", default=1) if promotable else None
+        return self.numeric_meta(top, "promoted-max", "master-max", default=1) if promotable else None
 
     # -- nodes --------------------------------------------------------------------------------------
 
@@ -156,7 +158,7 @@ class ExplainedCluster:
         """Return a node's attributes as the rules of constraints see them, including the built-in ones."""
         if node not in self._attributes:
             member = self.nodes[node]
-            if node in self.guests:  # these are the values of the built-in attribute #kind
+            if node in self.guest_providers:  # these are the values of the built-in attribute #kind
                 kind = "container"
             elif member.remote:
                 kind = "remote"
@@ -166,13 +168,13 @@ class ExplainedCluster:
         return self._attributes[node]
 
     @cached_property
-    def guests(self) -> dict[str, str]:
+    def guest_providers(self) -> dict[str, str]:
         """Map each guest node to the resource that provides it: a primitive with remote-node, or a bundle."""
         providers = {}
         for node_name, node in self.nodes.items():
             if node.remote:
                 # The node's connection resource has the node's name, and may be a part of a bundle.
-                outermost = self.top(node_name)
+                outermost = self.outermost(node_name)
                 if self.is_bundle(outermost):
                     providers[node_name] = outermost
         for resource, element in self.elements.items():
@@ -183,7 +185,7 @@ class ExplainedCluster:
     def is_connection(self, primitive: str) -> bool:
         """Whether a primitive provides a remote or guest node, and so runs only on cluster nodes."""
         node = self.nodes.get(primitive)
-        return bool(node and node.remote) or primitive in self.guests.values()
+        return bool(node and node.remote) or primitive in self.guest_providers.values()
 
     def inseparable(self, primitive: str) -> list[str]:
         """List the primitives that only work together with this one.
@@ -191,10 +193,13 @@ class ExplainedCluster:
         These are all parts of its bundle, or else a guest node's connection and the resource that provides
         the guest.
         """
-        if self.is_bundle(top := self.top(primitive)):
-            return self.members(top)
+        if self.is_bundle(top := self.outermost(primitive)):
+            return self.primitives_in(top)
         partners: list[str] = []
-        for connection, provider in self.guests.items():  # a connection has the name of its guest node
+        for (
+            connection,
+            provider,
+        ) in self.guest_providers.items():  # a connection has the name of its guest node
             if primitive in (connection, provider):  # `parents` has all known primitives as its keys
                 partners += [name for name in (connection, provider) if name in self.parents]
         return partners
@@ -202,7 +207,7 @@ class ExplainedCluster:
     def is_bundle(self, name: str) -> bool:
         return name in self.elements and self.elements[name].tag == "bundle"
 
-    def short(self, node: str) -> str:
+    def short_name(self, node: str) -> str:
         """A node's name without its domain, unless that is ambiguous or the name is an address."""
         return self._short_names.get(node, node)
 

@@ -14,7 +14,7 @@ from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.scheduler.decision import Change
 from labctl.pacemaker.status import Resource
 
-MOST_FAILURES = 3
+MAX_FAILURES = 3
 MISCONFIGURED = ("not configured", "invalid parameter")  # OCF_ERR_CONFIGURED and OCF_ERR_ARGS
 
 
@@ -54,7 +54,7 @@ def failure_lines(
     failures = [suspect for suspect in inquiry.suspects.of(primitives) if suspect.code == "failed"]
     failures = [failure for failure in failures if failure.nodes[0] in nodes]
     lines = []
-    for failure in merged(failures)[:MOST_FAILURES]:
+    for failure in merged(failures)[:MAX_FAILURES]:
         is_already_said = any(failure.text in line.text for line in earlier)
         if not is_already_said:
             lines.append(reason(failure.text))
@@ -87,7 +87,9 @@ def recovery_line(inquiry: Inquiry, primitives: Collection[str]) -> AnswerLine |
     changes = [change for change in inquiry.changes if change.subject in primitives]
     for change in changes:
         name = change.subject
-        stays_on_its_node = not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))
+        stays_on_its_node = not set(cluster.current_placement.nodes(name)).isdisjoint(
+            cluster.scheduled_placement.nodes(name)
+        )
         if change.action in ("restart", "recover") and stays_on_its_node:
             why = (
                 _recovered_failures(inquiry, change)

@@ -26,12 +26,12 @@ def describe_link(link: ResourceLink, name: str, other: str) -> Text:
         return Text("{name} runs inside {other}", name=name, other=other)
     if link.kind == "node":
         return Text("{name} could run on the node {id}, which the resource {other} provides", **values)
-    if link.to_promote:  # only the dependent's promotion depends on the primary
+    if link.affects_only_promotion:  # only the dependent's promotion depends on the primary
         values["name"] = Text("the promoted instance of {name}", name=name)
-    if link.promoted:  # the primary must be promoted
+    if link.needs_promoted_primary:  # the primary must be promoted
         values["other"] = Text("the promoted instance of {name}", name=other)
     if link.kind == "after":
-        if link.starts:
+        if link.is_about_start:
             return Text("{name} must start after {other} (constraint {id})", **values)
         return Text("an action of {name} must wait for one of {other} (constraint {id})", **values)
     if link.score < 0:
@@ -65,8 +65,8 @@ def is_colocation(step: DependencyStep) -> bool:
     draws_together = link.kind in ("with", "group", "container") and link.score > 0
     # With node-attribute, any node that has the same value of that attribute satisfies the colocation.
     allows_other_nodes = link.element is not None and "node-attribute" in link.element.attrib
-    # A link with `to_promote` only concerns the promoted role, and not where the instances run.
-    return draws_together and not allows_other_nodes and not link.to_promote
+    # A link with `affects_only_promotion` concerns the promoted role, and not where the instances run.
+    return draws_together and not allows_other_nodes and not link.affects_only_promotion
 
 
 class DependencyGraph:
@@ -85,7 +85,7 @@ class DependencyGraph:
 
     def primaries(self, primitive: str) -> Iterator[DependencyStep]:
         """Yield a step to each resource on which a primitive, or its group or clone, depends."""
-        names_with_parents = self._cluster.names(primitive)
+        names_with_parents = self._cluster.names_with_parents(primitive)
         for name in names_with_parents:
             for link in self._by_dependent.get(name, ()):
                 for primary in link.primaries:
@@ -94,7 +94,7 @@ class DependencyGraph:
 
     def dependents(self, primitive: str) -> Iterator[DependencyStep]:
         """Yield a step to each resource that depends on a primitive, or on its group or clone."""
-        names_with_parents = self._cluster.names(primitive)
+        names_with_parents = self._cluster.names_with_parents(primitive)
         for name in names_with_parents:
             for link in self._by_primary.get(name, ()):
                 for dependent in link.dependents:
@@ -109,11 +109,12 @@ class DependencyGraph:
         cluster = self._cluster
         if cluster.is_connection(primitive):
             return  # a resource that provides such a node runs only on cluster nodes
-        top = cluster.top(primitive)
+        top = cluster.outermost(primitive)
         for node_name, node in cluster.nodes.items():
             if not node.remote or (only and node_name != only):
                 continue
-            guest_resource = cluster.guests.get(node_name, "")  # e.g. the virtual machine of a guest node
+            # A guest node is provided by a resource, such as its virtual machine.
+            guest_resource = cluster.guest_providers.get(node_name, "")
             if cluster.is_bundle(guest_resource):
                 continue  # the nodes of a bundle run only the bundle's own primitive
             connection = node_name  # the connection resource has the node's name
@@ -149,10 +150,11 @@ class Reach:
                 cluster.inseparable(current), self.steps[current]
             )
             for step in steps(current):
-                members = cluster.members(step.target)
+                members = cluster.primitives_in(step.target)
                 for member in members:
                     step_by_neighbor.setdefault(member, step)
-                if step.forward and step.link.promoted:  # `current` needs the target to be promoted
+                # `current` needs the target to be promoted
+                if step.forward and step.link.needs_promoted_primary:
                     self.promoted.update(members)
             for neighbor, leading_step in step_by_neighbor.items():
                 if neighbor not in self.steps:
@@ -161,7 +163,7 @@ class Reach:
 
     def path(self, name: str) -> tuple[DependencyStep, ...]:
         """Return the steps that lead to a resource; none if it is a starting one, or was not reached."""
-        members = set(self._cluster.members(name))
+        members = set(self._cluster.primitives_in(name))
         # `self.steps` has the step that has led to each primitive. Begin with that of the nearest member.
         steps_to_members = [step for primitive, step in self.steps.items() if primitive in members]
         step = steps_to_members[0] if steps_to_members else None
@@ -179,5 +181,5 @@ def _implicit_links(cluster: ExplainedCluster) -> Iterator[ResourceLink]:
         if container := cluster.configuration.declared(element, META).get("container"):
             yield ResourceLink("container", name, dependents=(name,), primaries=(container,))
         if element.tag == "group":
-            for before, after in pairwise(cluster.members(name)):
+            for before, after in pairwise(cluster.primitives_in(name)):
                 yield ResourceLink("group", name, dependents=(after,), primaries=(before,), element=element)

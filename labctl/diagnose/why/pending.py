@@ -76,7 +76,7 @@ def _pending_suspect(cluster: ExplainedCluster, resource: Resource, node: str, *
         "the {task} operation of {name} has not finished on {nodes}",
         task=task,
         name=name,
-        nodes=cluster.short(node),
+        nodes=cluster.short_name(node),
     )
     values = {"operation": text, "timeout": timeout}
     is_unix_time = began.isdecimal() and len(began) <= 10  # a saved CIB can contain any text there
@@ -94,4 +94,6 @@ def _pending_suspect(cluster: ExplainedCluster, resource: Resource, node: str, *
         text = Text(
             "{operation}; it began at {time}, and its timeout is {timeout:g} s", time=moment, **values
         )
-    return Suspect("busy", text, edits=(), resources=(name,), nodes=(node,), id=task, argv=BUSY.argv)
+    return Suspect(
+        "busy", text, edits=(), resources=(name,), nodes=(node,), id=task, removal_command=BUSY.argv
+    )

@@ -35,14 +35,14 @@ class Places:
         self._suspects, self._cluster, self._resource = suspects, cluster, resource
         self._primitive = primitive_of(resource.id)
         self._scores = scores.get(self._primitive, {})
-        parts = cluster.members(name) or [name]
-        self._nodes_now = cluster.now.any_nodes(parts)
-        self._nodes_after = cluster.after.any_nodes(parts)  # after the scheduler's transition
-        self._top = cluster.top(self._primitive)
+        parts = cluster.primitives_in(name) or [name]
+        self._nodes_now = cluster.current_placement.any_nodes(parts)
+        self._nodes_after = cluster.scheduled_placement.any_nodes(parts)  # after the scheduler's transition
+        self._top = cluster.outermost(self._primitive)
         # The nodes of a bundle run only that bundle's own primitive.
         nodes_of_other_bundles = {
             node
-            for node, provider in cluster.guests.items()
+            for node, provider in cluster.guest_providers.items()
             if cluster.is_bundle(provider) and provider != self._top
         }
         self.nodes = [node for node in cluster.nodes if node not in nodes_of_other_bundles]
@@ -61,7 +61,7 @@ class Places:
             score=score_text(self._scores[node]) if node in self._scores else None,
             codes=list(dict.fromkeys(code for code, _ in obstacles)),
             message=text,
-            label=self._cluster.short(node),
+            label=self._cluster.short_name(node),
         )
 
     def _clause_and_obstacles(self, node: str, findings: Sequence[GoalFinding]) -> tuple[str, list[Obstacle]]:
@@ -121,7 +121,9 @@ class Places:
         # The resource runs elsewhere. The node may lack capacity, or no further instance may be allowed.
         if cluster.properties.get("placement-strategy", "default") != "default":
             obstacles += self._utilization_obstacles(node)
-        has_all_instances = len(self._nodes_after) >= cluster.number(self._top, "clone-max", default=INFINITY)
+        has_all_instances = len(self._nodes_after) >= cluster.numeric_meta(
+            self._top, "clone-max", default=INFINITY
+        )
         if has_all_instances and not obstacles:
             limits = (suspect for suspect in self._relevant_suspects if suspect.id == "clone-max")
             obstacles = [(limit.code, limit.text) for limit in limits]
@@ -139,7 +141,7 @@ class Places:
         for suspect in self._relevant_suspects:
             is_resource_specific = bool(suspect.resources)  # e.g. a ban or a failure, unlike a node's standby
             acts_through_score = is_resource_specific or suspect.code in ("health", "node-score")
-            if suspect.bars and node in suspect.nodes and (is_excluded or not acts_through_score):
+            if suspect.keeps_off_nodes and node in suspect.nodes and (is_excluded or not acts_through_score):
                 obstacles.append((suspect.code, suspect.text))
         return obstacles
 
@@ -171,13 +173,13 @@ class Places:
         """Yield an obstacle for each mandatory colocation with a resource that runs only on other nodes."""
         cluster = self._cluster
         for step in filter(is_colocation, self._suspects.links.primaries(self._primitive)):
-            primary_nodes = cluster.where(step.primary, promoted=step.link.promoted)
+            primary_nodes = cluster.scheduled_nodes(step.primary, promoted=step.link.needs_promoted_primary)
             runs_elsewhere = bool(primary_nodes) and node not in primary_nodes
             # A guest node is no obstacle to a colocation with the resource that provides this very guest.
-            provides_node = cluster.guests.get(node) == step.primary
+            provides_node = cluster.guest_providers.get(node) == step.primary
             if step.link.score >= INFINITY and runs_elsewhere and not provides_node:
                 link = describe_link(step.link, step.dependent, step.primary)
-                where = listed([cluster.short(name) for name in primary_nodes])
+                where = listed([cluster.short_name(name) for name in primary_nodes])
                 yield "with", Text("{link}, which runs on {where}", link=link, where=where)
 
     def _indirect_obstacles(self, node: str) -> Iterator[Obstacle]:
@@ -195,12 +197,14 @@ class Places:
         if cluster.is_bundle(self._top):
             yield "limit", Text("each replica of the bundle {name} has its own nodes", name=self._top)
             return
-        if provider := cluster.guests.get(self._primitive):  # a guest's connection has the guest node's name
+        if provider := cluster.guest_providers.get(
+            self._primitive
+        ):  # a guest's connection has the guest node's name
             yield "with", Text("the connection to a guest node runs where {name} does", name=provider)
             return
         dependents = [name for name in self._colocated_dependents.steps if name != self._primitive]
         for suspect in self._suspects.of(dependents):
-            if suspect.bars and node in suspect.nodes:
+            if suspect.keeps_off_nodes and node in suspect.nodes:
                 yield (
                     "dependent",
                     Text("a resource that must run with it cannot run here: {reason}", reason=suspect.text),

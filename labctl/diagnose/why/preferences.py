@@ -14,7 +14,7 @@ from labctl.pacemaker.cib.constraints import LocationScores
 from labctl.pacemaker.cib.elements import score_text
 from labctl.pacemaker.scheduler.simulation import Scores
 
-MOST_PREFERENCES = 6
+MAX_PREFERENCES = 6
 
 
 class NodePreferences:
@@ -31,11 +31,11 @@ class NodePreferences:
         cluster = suspects.cluster
         self._cluster = cluster
         self._links, self._locations = suspects.links, suspects.locations
-        self._primitive, self._top = primitive, cluster.top(primitive)
+        self._primitive, self._top = primitive, cluster.outermost(primitive)
         self._scores = scores.get(primitive, {})
-        parts = cluster.members(name) or [name]
-        self._nodes_now = cluster.now.any_nodes(parts)
-        self._chosen_nodes = cluster.after.any_nodes(parts)  # after the scheduler's transition
+        parts = cluster.primitives_in(name) or [name]
+        self._nodes_now = cluster.current_placement.any_nodes(parts)
+        self._chosen_nodes = cluster.scheduled_placement.any_nodes(parts)  # after the scheduler's transition
 
     def placement_lines(self, places: Sequence[NodeScore]) -> list[AnswerLine]:
         """Name the location preferences that are not met, and then why the scheduler has chosen its nodes.
@@ -53,12 +53,14 @@ class NodePreferences:
             reasons = [AnswerLine(Text("The resource is running on every node."))]
         else:
             reasons = []  # it is about to run on every node, so there is no choice to explain
-        return [*unmet_preferences[:MOST_PREFERENCES], *reasons[:MOST_PREFERENCES]]
+        return [*unmet_preferences[:MAX_PREFERENCES], *reasons[:MAX_PREFERENCES]]
 
     def _colocation_lines(self) -> Iterator[AnswerLine]:
         """Name each colocation whose primary runs on one of the resource's nodes."""
         for step in filter(is_colocation, self._links.primaries(self._primitive)):
-            primary_nodes = self._cluster.where(step.primary, promoted=step.link.promoted)
+            primary_nodes = self._cluster.scheduled_nodes(
+                step.primary, promoted=step.link.needs_promoted_primary
+            )
             if set(self._chosen_nodes).intersection(primary_nodes):
                 yield reason(describe_link(step.link, step.dependent, step.primary))
 
@@ -72,7 +74,7 @@ class NodePreferences:
         allowed = [place.node for place in places if place.node in chosen or place.node not in barred]
         if len(allowed) == len(chosen):
             return AnswerLine(Text("No other node is currently allowed to run this resource."))
-        stickiness = self._cluster.number(self._primitive, "resource-stickiness", default=0)
+        stickiness = self._cluster.numeric_meta(self._primitive, "resource-stickiness", default=0)
         if stickiness > 0 and chosen <= set(self._nodes_now):
             value = score_text(stickiness)
             return reason(Text("resource-stickiness={value} keeps it on its node", value=value))
@@ -92,7 +94,7 @@ class NodePreferences:
         A preference is met if the scheduler has chosen one of its nodes. The met ones include those of the
         resources that are colocated with this one. places: the obstacles on each node.
         """
-        names_with_parents = self._cluster.names(self._primitive)
+        names_with_parents = self._cluster.names_with_parents(self._primitive)
         colocated_names = self._colocated_names()  # including the resource's own
         score_of_chosen_nodes = self._location_score_of_chosen_nodes()
         met, unmet = [], []
@@ -125,15 +127,17 @@ class NodePreferences:
         def steps_to_same_nodes(name: str) -> Iterator[DependencyStep]:
             """Yield a primitive's colocations, in both directions, with resources on the chosen nodes."""
             steps = filter(is_colocation, (*links.primaries(name), *links.dependents(name)))
-            return (step for step in steps if set(cluster.where(step.target)) == set(self._chosen_nodes))
+            return (
+                step for step in steps if set(cluster.scheduled_nodes(step.target)) == set(self._chosen_nodes)
+            )
 
         reach = Reach(cluster, [self._primitive])
         reach.extend(steps_to_same_nodes)
-        return {name for primitive in reach.steps for name in cluster.names(primitive)}
+        return {name for primitive in reach.steps for name in cluster.names_with_parents(primitive)}
 
     def _location_score_of_chosen_nodes(self) -> int:
         """Add up the scores that the resource's own location constraints give to the nodes that run it."""
-        names_with_parents = set(self._cluster.names(self._primitive))
+        names_with_parents = set(self._cluster.names_with_parents(self._primitive))
         total = 0
         for location in self._locations:
             is_for_resource = not names_with_parents.isdisjoint(location.resources)
@@ -163,25 +167,25 @@ class NodePreferences:
         cluster = self._cluster
         score_by_node = {node: promotion_score(cluster, self._top, node) for node in self._chosen_nodes}
         known_scores = [
-            f"{cluster.short(node)}={score_text(value)}"
+            f"{cluster.short_name(node)}={score_text(value)}"
             for node, value in score_by_node.items()
             if value is not None
         ]
         if known_scores:
-            scores = listed(known_scores, 8)
+            scores = listed(known_scores, most=8)
             yield AnswerLine(Text("The agent's promotion scores are {scores}.", scores=scores))
         yield from self._promoted_location_lines(promoted)
         for step in self._links.primaries(self._primitive):
             link = step.link
-            draws_promoted_role = link.kind == "with" and link.to_promote and link.score > 0
-            if draws_promoted_role and set(promoted) & set(cluster.where(step.primary)):
+            draws_promoted_role = link.kind == "with" and link.affects_only_promotion and link.score > 0
+            if draws_promoted_role and set(promoted) & set(cluster.scheduled_nodes(step.primary)):
                 yield reason(describe_link(link, step.dependent, step.primary))
 
     def _promoted_location_lines(self, promoted: Sequence[str]) -> Iterator[AnswerLine]:
         """Name the location constraints that draw the promoted role to these nodes, or keep it off others."""
         cluster = self._cluster
         for location in self._locations:
-            is_for_resource = self._top in map(cluster.top, location.resources)
+            is_for_resource = self._top in map(cluster.outermost, location.resources)
             if location.role != "promoted" or not location.is_certain or not is_for_resource:
                 continue
             scores = location.scores.items()

@@ -35,8 +35,12 @@ from labctl.pacemaker.scheduler.decision import decide
 from labctl.pacemaker.scheduler.simulation import Scores
 from labctl.pacemaker.status import ClusterView
 
-MOST_NODES = 3  # for which a move or a missing instance is examined
-HELD = ("maintenance", "unmanaged", "node-maintenance")  # the cluster leaves it as it is, also when it fails
+MAX_NODES = 3  # for which a move or a missing instance is examined
+UNMANAGED_CODES = (
+    "maintenance",
+    "unmanaged",
+    "node-maintenance",
+)  # the cluster leaves it as it is, also when it fails
 
 
 def of_live(
@@ -82,17 +86,17 @@ class ResourceExplainer:
         cluster = inquiry.cluster
         self._cluster = cluster
         self._instances = find(cluster.view, name)  # the entries of the status that the name stands for
-        self._top = cluster.top(primitive_of(name))
+        self._top = cluster.outermost(primitive_of(name))
         # The parts are the resource's primitives. In a globally unique clone, each instance is a part.
-        self._parts = cluster.members(name) or [name]
+        self._parts = cluster.primitives_in(name) or [name]
         if cluster.is_unique(self._top):
             self._parts = list(dict.fromkeys(instance.id for instance in self._instances))
         # A bundle also has containers, addresses and connections, which are not in the configuration.
         self._configured_parts = [part for part in self._parts if primitive_of(part) in cluster.elements]
-        self._most_promoted = cluster.most_promoted(self._top) if self._configured_parts else None
+        self._promoted_max = cluster.promoted_max(self._top) if self._configured_parts else None
 
         # The nodes at present. Pacemaker also counts an instance as active while it starts or has failed.
-        self._active_nodes = cluster.now.any_nodes(self._parts)
+        self._active_nodes = cluster.current_placement.any_nodes(self._parts)
         self._pending = list(pending_operations(cluster, self._instances, is_live=is_live))
         starting_nodes = {
             node for instance in self._instances if is_starting(instance) for node in instance.nodes
@@ -101,22 +105,23 @@ class ResourceExplainer:
         self._failed_nodes = failed_nodes(cluster, self._instances, self._active_nodes)
         not_running = (starting_nodes - up_nodes) | set(self._failed_nodes)
         self._running_nodes = tuple(node for node in self._active_nodes if node not in not_running)
-        self._promoted_nodes = cluster.now.any_nodes(self._parts, promoted=True)
+        self._promoted_nodes = cluster.current_placement.any_nodes(self._parts, promoted=True)
 
         # The nodes after the scheduler's transition.
-        self._nodes_after = cluster.after.any_nodes(self._parts)
-        self._promoted_nodes_after = cluster.after.any_nodes(self._parts, promoted=True)
+        self._nodes_after = cluster.scheduled_placement.any_nodes(self._parts)
+        self._promoted_nodes_after = cluster.scheduled_placement.any_nodes(self._parts, promoted=True)
         self._left_nodes = [node for node in self._active_nodes if node not in self._nodes_after]
         self._demoted_nodes = [
             node
             for node in self._promoted_nodes
             if node in self._nodes_after and node not in self._promoted_nodes_after
         ]
-        self._stopped_parts = [part for part in self._parts if not cluster.after.nodes(part)]
+        self._stopped_parts = [part for part in self._parts if not cluster.scheduled_placement.nodes(part)]
 
         # One instance represents the resource; if possible, one that runs after the transition.
         self._resource = next(
-            (instance for instance in self._instances if cluster.after.nodes(instance.id)), self._instances[0]
+            (instance for instance in self._instances if cluster.scheduled_placement.nodes(instance.id)),
+            self._instances[0],
         )
         self._places = Places(inquiry.suspects, inquiry.scores, name, self._resource)
 
@@ -131,28 +136,28 @@ class ResourceExplainer:
         if not self._nodes_after:
             return
         if not self._is_multiply_active:
-            for node in self._left_nodes[:MOST_NODES]:
-                parts_there = [part for part in self._parts if node in cluster.now.nodes(part)]
+            for node in self._left_nodes[:MAX_NODES]:
+                parts_there = [part for part in self._parts if node in cluster.current_placement.nodes(part)]
                 yield "moved", Goal(tuple(parts_there[:1]), node=node)  # the first part stands for all
         yield from self._promotion_questions()
-        is_whole_clone = cluster.is_clone(self._top) and self._parts == cluster.members(self._name)
+        is_whole_clone = cluster.is_clone(self._top) and self._parts == cluster.primitives_in(self._name)
         if is_whole_clone:
             unused_nodes = [
                 node for node in self._places.nodes if node not in (*self._nodes_after, *self._left_nodes)
             ]
             nodes_without_obstacle = [node for node in unused_nodes if not self._places.obstacles(node)]
-            for node in nodes_without_obstacle[:MOST_NODES]:
+            for node in nodes_without_obstacle[:MAX_NODES]:
                 yield "missing", Goal((primitive_of(self._resource.id),), node=node)
 
     def _promotion_questions(self) -> Iterator[tuple[Effect, Goal]]:
         """Yield a goal if fewer instances are promoted than could be, or if the promoted role moves."""
-        after = self._cluster.after
+        after = self._cluster.scheduled_placement
         running_parts = [part for part in self._configured_parts if after.nodes(part)]
-        if self._most_promoted is None or not running_parts:
+        if self._promoted_max is None or not running_parts:
             return  # the resource is not promotable, or has nothing to promote
         part = running_parts[0]
         promoted_count = len(self._promoted_nodes_after)
-        allowed_count = max(1, self._most_promoted)  # promoted-max=0 is itself a cause to be found
+        allowed_count = max(1, self._promoted_max)  # promoted-max=0 is itself a cause to be found
         possible_count = min(allowed_count, len(after.nodes(part)))
         if promoted_count < possible_count:
             is_single_instance = part != primitive_of(part)  # NAME:NUMBER of a globally unique clone
@@ -243,11 +248,11 @@ class ResourceExplainer:
             yield AnswerLine(Text("{name} ({agent}) is not running on any reachable node.", **values))
         else:
             yield AnswerLine(Text("{name} ({agent}) is stopped.", **values))
-        for operation in self._pending[:MOST_NODES]:
+        for operation in self._pending[:MAX_NODES]:
             yield AnswerLine(Text("Pending: {operation}.", operation=operation.text))
         if self._promoted_nodes:
             yield AnswerLine(Text("It is promoted on {nodes}.", nodes=self._node_list(self._promoted_nodes)))
-        elif self._active_nodes and self._most_promoted is not None:
+        elif self._active_nodes and self._promoted_max is not None:
             yield AnswerLine(Text("No instance is promoted."))
 
     @property
@@ -257,7 +262,7 @@ class ResourceExplainer:
     @property
     def _is_configured(self) -> bool:
         """False for a resource that has been removed from the configuration, but is still in the status."""
-        return self._top in {*self._cluster.elements, *self._cluster.guests}
+        return self._top in {*self._cluster.elements, *self._cluster.guest_providers}
 
     @property
     def _is_multiply_active(self) -> bool:
@@ -269,7 +274,7 @@ class ResourceExplainer:
         hosts = {node for instance in self._instances for node in instance.nodes}
         for change in self._inquiry.changes:
             if change.action == "fence" and change.subject in hosts:
-                yield fence_line(cluster.short(change.subject), change.reason)
+                yield fence_line(cluster.short_name(change.subject), change.reason)
         if set(self._nodes_after) - set(self._active_nodes):
             nodes = self._node_list(self._nodes_after)
             yield AnswerLine(Text("The scheduler decides to run it on {nodes}.", nodes=nodes))
@@ -291,7 +296,7 @@ class ResourceExplainer:
         A resource that is stopped everywhere needs none: the first line of the answer has said so.
         """
         goal = finding.goal
-        node = self._cluster.short(goal.node)
+        node = self._cluster.short_name(goal.node)
         if finding.effect == "stopped" and self._nodes_after:
             yield AnswerLine(
                 Text("However, the scheduler does not run {names}.", names=listed(self._stopped_parts))
@@ -307,7 +312,7 @@ class ResourceExplainer:
         elif finding.effect == "unpromoted":
             yield AnswerLine(
                 Text(
-                    "However, promoted-max={count} allows more promoted instances.", count=self._most_promoted
+                    "However, promoted-max={count} allows more promoted instances.", count=self._promoted_max
                 )
                 if self._promoted_nodes_after
                 else Text("The scheduler promotes no instance.")
@@ -322,7 +327,7 @@ class ResourceExplainer:
         if self._is_multiply_active and self._running_nodes and changes_nodes:
             yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
         if wait := self._awaited_fencing:
-            yield reason(wait.text, wait.argv)
+            yield reason(wait.text, wait.removal_command)
         elif self._is_about_to_start:
             yield reason(BUSY.text, BUSY.argv)
         stays_on_a_node = not set(self._active_nodes).isdisjoint(self._nodes_after)
@@ -339,8 +344,8 @@ class ResourceExplainer:
         suspects = self._inquiry.suspects
         for suspect in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
             applies_where_it_runs = not suspect.nodes or suspect.nodes[0] in self._active_nodes
-            if suspect.code in HELD and suspect not in causes and applies_where_it_runs:
-                yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.argv)
+            if suspect.code in UNMANAGED_CODES and suspect not in causes and applies_where_it_runs:
+                yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.removal_command)
 
     @cached_property
     def _stuck_reasons(self) -> dict[str, PlacementReason]:
@@ -351,7 +356,7 @@ class ResourceExplainer:
     @property
     def _is_about_to_start(self) -> bool:
         """Whether a running cluster is about to start a part of the resource that is stopped now."""
-        now, after = self._cluster.now, self._cluster.after
+        now, after = self._cluster.current_placement, self._cluster.scheduled_placement
         return self._is_live and any(after.nodes(part) and not now.nodes(part) for part in self._parts)
 
     @cached_property
@@ -369,7 +374,7 @@ class ResourceExplainer:
             return None
         if unfencing := awaited_unfencing(self._cluster, self._nodes_after):
             return Suspect(
-                "unfencing", unfencing.text, edits=(), nodes=self._nodes_after, argv=unfencing.argv
+                "unfencing", unfencing.text, edits=(), nodes=self._nodes_after, removal_command=unfencing.argv
             )
         return None
 
@@ -387,9 +392,9 @@ class ResourceExplainer:
         def stopped_dependents(primitive: str) -> Iterator[DependencyStep]:
             """Yield a step to each resource that is stopped and needs this primitive, which does not run."""
             for step in links.dependents(primitive):
-                is_needed_to_start = step.link.is_needed and not step.link.to_promote
-                primary_runs = cluster.runs(step.primary, promoted=step.link.promoted)
-                if is_needed_to_start and not primary_runs and not cluster.where(step.dependent):
+                is_needed_to_start = step.link.is_needed and not step.link.affects_only_promotion
+                primary_runs = cluster.runs(step.primary, promoted=step.link.needs_promoted_primary)
+                if is_needed_to_start and not primary_runs and not cluster.scheduled_nodes(step.dependent):
                     yield step
 
         reach = Reach(cluster, map(primitive_of, self._parts))
@@ -398,8 +403,11 @@ class ResourceExplainer:
         names = list(dict.fromkeys(step.dependent for step in reach.steps.values() if step))
         if names:
             yield AnswerLine(
-                Text("These resources depend on it and do not run either: {names}.", names=listed(names, 10))
+                Text(
+                    "These resources depend on it and do not run either: {names}.",
+                    names=listed(names, most=10),
+                )
             )
 
     def _node_list(self, nodes: Sequence[str]) -> str:
-        return ", ".join(map(self._cluster.short, nodes))
+        return ", ".join(map(self._cluster.short_name, nodes))

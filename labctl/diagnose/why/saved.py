@@ -6,7 +6,7 @@ import re
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.checks.cluster import trouble
+from labctl.diagnose.checks.cluster import abnormal_states_of
 from labctl.diagnose.checks.resource_state import find
 from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, fence_line, reason
 from labctl.diagnose.why.inquiry import Inquiry
@@ -16,7 +16,7 @@ from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.saved import assume_online, decide_saved, use_old_words
 
-MOST_EXAMINED = 5  # resources in an overview; each takes several runs of the scheduler
+MAX_EXAMINED = 5  # resources in an overview; each takes several runs of the scheduler
 
 
 class SavedCluster:
@@ -64,14 +64,16 @@ class SavedCluster:
     def names(self) -> list[str]:
         """List the names that can be explained: all resources, outermost first, and then the nodes."""
         cluster = self.inquiry.cluster
-        resources = (name for primitive in cluster.parents for name in reversed(cluster.names(primitive)))
+        resources = (
+            name for primitive in cluster.parents for name in reversed(cluster.names_with_parents(primitive))
+        )
         return list(dict.fromkeys([*resources, *cluster.nodes]))
 
     def overview(self) -> list[AnswerLine]:
         """Describe the scheduler's transition. The first resources that it disrupts are explained in full."""
         cluster, changes = self.inquiry.cluster, self.inquiry.changes
         lines = [
-            fence_line(cluster.short(change.subject), change.reason)
+            fence_line(cluster.short_name(change.subject), change.reason)
             for change in changes
             if change.action == "fence"
         ]
@@ -81,8 +83,8 @@ class SavedCluster:
         )
         # The first disrupted member stands for its group, because the others only follow it. The list is
         # read backwards, so that the first member is the one that remains in the dictionary.
-        first_member_by_top = {cluster.top(name): name for name in reversed(disrupted)}
-        examined = list(reversed(first_member_by_top.values()))[:MOST_EXAMINED]
+        first_member_by_top = {cluster.outermost(name): name for name in reversed(disrupted)}
+        examined = list(reversed(first_member_by_top.values()))[:MAX_EXAMINED]
         for name in examined:
             if account := self.of_resource(name):
                 lines += account.lines
@@ -92,7 +94,7 @@ class SavedCluster:
             if change.subject not in examined:
                 others_by_action.setdefault(change.action, []).append(change.subject)
         for verb, subjects in others_by_action.items():
-            names = listed(list(dict.fromkeys(subjects)), 20)
+            names = listed(list(dict.fromkeys(subjects)), most=20)
             lines.append(
                 AnswerLine(Text("The scheduler's action for {names}: {action}.", names=names, action=verb))
             )
@@ -103,7 +105,7 @@ class SavedCluster:
     def stopped(self) -> list[str]:
         """The primitives that run nowhere after the transition."""
         cluster = self.inquiry.cluster
-        return [name for name in cluster.parents if not cluster.after.nodes(name)]
+        return [name for name in cluster.parents if not cluster.scheduled_placement.nodes(name)]
 
     def of_resource(self, name: str) -> ResourceAccount | None:
         """Explain the resource of this name; None if there is none."""
@@ -118,13 +120,13 @@ class SavedCluster:
         """
         cluster = self.inquiry.cluster
         matching_nodes = [
-            node for node in cluster.nodes if name.lower() in (node.lower(), cluster.short(node).lower())
+            node for node in cluster.nodes if name.lower() in (node.lower(), cluster.short_name(node).lower())
         ]
         if not matching_nodes:
             return None
         node = matching_nodes[0]
 
-        if abnormal_state := trouble(cluster.nodes[node]):
+        if abnormal_state := abnormal_states_of(cluster.nodes[node]):
             text = Text("{node} is {state}.", node=name, state=abnormal_state)
         else:
             text = Text("{node} is online.", node=name)
@@ -132,18 +134,18 @@ class SavedCluster:
         fencings = (change for change in self.inquiry.changes if change.action == "fence")
         lines += [fence_line(name, fencing.reason) for fencing in fencings if fencing.subject == node]
         for suspect in self.inquiry.suspects.general:
-            keeps_resources_off = suspect.bars and node in suspect.nodes
+            keeps_resources_off = suspect.keeps_off_nodes and node in suspect.nodes
             if keeps_resources_off and suspect.code != "offline":  # the first line has already said that
-                lines.append(reason(suspect.text, suspect.argv))
+                lines.append(reason(suspect.text, suspect.removal_command))
 
-        resources_now = cluster.now.on(node)
-        resources_after = cluster.after.on(node)
+        resources_now = cluster.current_placement.on(node)
+        resources_after = cluster.scheduled_placement.on(node)
         if resources_now:
-            lines.append(AnswerLine(Text("It runs {names}.", names=listed(resources_now, 20))))
+            lines.append(AnswerLine(Text("It runs {names}.", names=listed(resources_now, most=20))))
         if leaving := [resource for resource in resources_now if resource not in resources_after]:
-            text = Text("The scheduler decides to stop these there: {names}.", names=listed(leaving, 20))
+            text = Text("The scheduler decides to stop these there: {names}.", names=listed(leaving, most=20))
             lines.append(AnswerLine(text))
         if coming := [resource for resource in resources_after if resource not in resources_now]:
-            text = Text("The scheduler decides to start these there: {names}.", names=listed(coming, 20))
+            text = Text("The scheduler decides to start these there: {names}.", names=listed(coming, most=20))
             lines.append(AnswerLine(text))
         return ResourceAccount(tuple(lines), runs=resources_now, will_run=resources_after)

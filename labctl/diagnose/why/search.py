@@ -16,8 +16,8 @@ from labctl.diagnose.why.suspects import Suspects
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.scheduler.placement import Placement
 
-MOST_PARTS = 8  # a remedy with more causes is not reduced further, and only its first ones are confirmed
-MOST_RUNS = 120  # per goal; checked between rounds
+MAX_PARTS = 8  # a remedy with more causes is not reduced further, and only its first ones are confirmed
+MAX_RUNS = 120  # per goal; checked between rounds
 Trial = Sequence[Suspect]
 Scheduler = Callable[[Sequence[Trial]], Sequence[Placement | None]]
 """The placement without each trial's suspects."""
@@ -71,7 +71,8 @@ class Search:
         placements: its answers so far, by the set of removed suspects. Several searches can share them.
         """
         self._suspects, self._goal, self._scheduler, self._placements = suspects, goal, scheduler, placements
-        placements.setdefault(frozenset(), suspects.cluster.after)  # the answer with nothing removed
+        # This is the answer with nothing removed.
+        placements.setdefault(frozenset(), suspects.cluster.scheduled_placement)
         self._scheduler_runs = 0
         self._reach = Reach(suspects.cluster, map(primitive_of, goal.primitives))
         self.is_complete = True
@@ -126,13 +127,19 @@ class Search:
     def _needed_steps(self, primitive: str) -> Iterator[DependencyStep]:
         """Yield the mandatory dependencies of a primitive; those of its promotion only if that is wanted."""
         for step in self._suspects.links.primaries(primitive):
-            if step.link.is_needed and (primitive in self._reach.promoted or not step.link.to_promote):
+            if step.link.is_needed and (
+                primitive in self._reach.promoted or not step.link.affects_only_promotion
+            ):
                 yield step
 
     def _unmet(self, steps: Iterable[DependencyStep]) -> Iterator[DependencyStep]:
         """Select the dependencies whose primary does not run in the required role."""
         cluster = self._suspects.cluster
-        return (step for step in steps if not cluster.runs(step.primary, promoted=step.link.promoted))
+        return (
+            step
+            for step in steps
+            if not cluster.runs(step.primary, promoted=step.link.needs_promoted_primary)
+        )
 
     def _reached_suspects(self, highest_rank: Rank) -> list[Suspect]:
         """List the general suspects and those of the resources reached so far, sorted by rank.
@@ -145,7 +152,7 @@ class Search:
         resource_suspects = [
             suspect
             for suspect in suspects.of(reach.steps)
-            if not suspect.promotion or suspect in suspects_of_promoted
+            if not suspect.is_about_promotion or suspect in suspects_of_promoted
         ]
         distinct_suspects = dict.fromkeys([*resource_suspects, *suspects.general])
         selected = [suspect for suspect in distinct_suspects if suspect.rank <= highest_rank]
@@ -162,7 +169,7 @@ class Search:
         A remedy is a set of suspects whose removal reaches the goal. This first tries the suspects that apply
         everywhere, then those of one node at a time, and then all.
         """
-        if self._scheduler_runs >= MOST_RUNS:
+        if self._scheduler_runs >= MAX_RUNS:
             return {}
         everywhere = [candidate for candidate in candidates if not candidate.nodes]
         if self._is_remedy(everywhere):
@@ -190,7 +197,7 @@ class Search:
                 trials.append(trial)
         self._schedule(trials)  # in one batch; _is_remedy() then uses the stored answers
         for trial in filter(self._is_remedy, trials):
-            if self._scheduler_runs >= MOST_RUNS:
+            if self._scheduler_runs >= MAX_RUNS:
                 self.is_complete = False
                 break
             causes = self._causes_in(trial) | causes
@@ -220,7 +227,7 @@ class Search:
         missed when it alone stays in the CIB. The result maps each cause to the reduced remedy.
         """
         reduced = self._reduced(remedy)
-        tested = reduced[:MOST_PARTS]
+        tested = reduced[:MAX_PARTS]
         if len(tested) < len(reduced):
             self.is_complete = False
         trial_by_suspect = {suspect: _excluding(reduced, [suspect]) for suspect in tested}
@@ -254,10 +261,10 @@ class Search:
                     else _excluding(remedy, spare_parts[-1])
                 )
                 part_count = max(2, part_count - len(spare_parts))
-            elif part_count == size or part_count >= MOST_PARTS:
+            elif part_count == size or part_count >= MAX_PARTS:
                 return remedy
             else:
-                part_count = min(2 * part_count, MOST_PARTS)
+                part_count = min(2 * part_count, MAX_PARTS)
 
     def _is_remedy(self, trial: Trial) -> bool:
         return bool(self._reaches_goal(trial))
@@ -285,7 +292,9 @@ class Search:
         Of several affected resources, the one nearest to the goal's resource is named.
         """
         cluster = self._suspects.cluster
-        nearest_first = [name for primitive in self._reach.steps for name in cluster.names(primitive)]
+        nearest_first = [
+            name for primitive in self._reach.steps for name in cluster.names_with_parents(primitive)
+        ]
         affected = [name for name in nearest_first if name in suspect.resources]
         if affected:
             resource = affected[0]
@@ -301,9 +310,9 @@ def _is_only_a_consequence(cause: Suspect, remedy_by_cause: dict[Suspect, Trial]
 
     For example, a promotion score is missing on a node if a ban keeps the agent from running there.
     """
-    if not cause.follows:
+    if not cause.may_be_consequence:
         return False
-    return any(other in remedy_by_cause and not other.follows for other in remedy_by_cause[cause])
+    return any(other in remedy_by_cause and not other.may_be_consequence for other in remedy_by_cause[cause])
 
 
 def _excluding(remedy: Trial, part: Iterable[Suspect]) -> list[Suspect]:

@@ -37,9 +37,10 @@ class Suspect:
     """code: stable (docs/how-to/why.md).  text: a clause; its value `nodes` can be merged with similar ones.
 
     resources: those that it applies to; empty for all.  nodes: where it applies; empty for everywhere.
-    id: of the constraint, ticket, option or attribute.  argv: a command that removes it.
-    bars: it certainly keeps the resources off the nodes.  promotion: it only concerns promotion.
-    follows: it may only be a consequence of other causes, so it is named only if its remedy has no others.
+    id: of the constraint, ticket, option or attribute.  removal_command: a command that removes it.
+    keeps_off_nodes: it certainly keeps the resources off the nodes.
+    is_about_promotion: it only concerns promotion.
+    may_be_consequence: it may follow from other causes, so it is named only if its remedy has no others.
     is_intended: it keeps resources off its nodes on purpose, so the search does not remove it.
     """
 
@@ -49,11 +50,11 @@ class Suspect:
     resources: tuple[str, ...] = ()
     nodes: tuple[str, ...] = ()
     id: str = ""
-    argv: tuple[str, ...] = ()
+    removal_command: tuple[str, ...] = ()
     rank: Rank = Rank.OBSTACLE
-    bars: bool = False
-    promotion: bool = False
-    follows: bool = False
+    keeps_off_nodes: bool = False
+    is_about_promotion: bool = False
+    may_be_consequence: bool = False
     is_intended: bool = False
 
 

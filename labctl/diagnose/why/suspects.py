@@ -52,12 +52,14 @@ class Suspects:
         failures = [
             suspect
             for suspect in self.all
-            if suspect.code == "failed" and suspect.bars and suspect.nodes[0] in out_of_service
+            if suspect.code == "failed" and suspect.keeps_off_nodes and suspect.nodes[0] in out_of_service
         ]
         without_resource = self._by_resource.get("", ())
         return [*failures, *without_resource]
 
     def of(self, primitives: Iterable[str]) -> list[Suspect]:
         """List the suspects of these primitives, each followed by those of its group, clone or bundle."""
-        names = dict.fromkeys(name for primitive in primitives for name in self.cluster.names(primitive))
+        names = dict.fromkeys(
+            name for primitive in primitives for name in self.cluster.names_with_parents(primitive)
+        )
         return list(dict.fromkeys(suspect for name in names for suspect in self._by_resource.get(name, ())))

@@ -27,7 +27,7 @@ def of_cluster(cluster: ExplainedCluster) -> Iterator[Suspect]:
         changes = [Edit(pair, {"value": value}) for pair in cluster.configuration.property_pairs(name)]
         addition = option(section, "cluster_property_set", {name: value})
         argv = ("pcs", "property", "set", f"{name}={value}") if advise else ()
-        return Suspect(code, text, (*changes, addition), id=name, argv=argv)
+        return Suspect(code, text, (*changes, addition), id=name, removal_command=argv)
 
     policy = properties.get("no-quorum-policy", "stop")
     if not is_true(cluster.cib.get("have-quorum")) and policy != "ignore":
@@ -86,9 +86,9 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
 
     Each suspect has the edits that would undo that state in a copy of the CIB.
     """
-    short_name = cluster.short(node.name)
+    short_name = cluster.short_name(node.name)
     pairs = cluster.attribute_pairs(node.name)
-    node_suspect = partial(Suspect, nodes=(node.name,), bars=True)  # bars: it certainly keeps resources off
+    node_suspect = partial(Suspect, nodes=(node.name,), keeps_off_nodes=True)
 
     def removal(*names: str) -> tuple[Edit, ...]:
         """Return the edits that delete the node's attributes of these names."""
@@ -112,12 +112,12 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
     elif is_true(attributes.get("standby")):
         argv = ("pcs", "node", "unstandby", node.name)
         yield node_suspect(
-            "standby", Text("{node} is in standby", node=short_name), removal("standby"), argv=argv
+            "standby", Text("{node} is in standby", node=short_name), removal("standby"), removal_command=argv
         )
     if is_true(attributes.get("maintenance")):
         text = Text("{node} is in maintenance mode", node=short_name)
         argv = ("pcs", "node", "unmaintenance", node.name)
-        yield node_suspect("node-maintenance", text, removal("maintenance"), argv=argv)
+        yield node_suspect("node-maintenance", text, removal("maintenance"), removal_command=argv)
     element = cluster.node_element(node.name)
     if element is not None and score(element.get("score", "0")) < 0:
         text = Text("{node} has the base score {score}", node=short_name, score=element.get("score"))
@@ -137,7 +137,7 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
             )
             # Under migrate-on-red, only red keeps resources off the node.
             bars = value.lower() == "red" or strategy != "migrate-on-red"
-            yield node_suspect("health", text, removal(attribute), id=attribute, bars=bars)
+            yield node_suspect("health", text, removal(attribute), id=attribute, keeps_off_nodes=bars)
 
 
 def _online_edit(cluster: ExplainedCluster, node: ClusterNode) -> Edit:

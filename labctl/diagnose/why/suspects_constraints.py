@@ -11,7 +11,7 @@ from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.links import describe_link
 from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
-from labctl.pacemaker.cib.constraints import BY_COMMAND, LocationScores, ResourceLink
+from labctl.pacemaker.cib.constraints import MOVE_AND_BAN_PREFIXES, LocationScores, ResourceLink
 from labctl.pacemaker.cib.elements import INFINITY, is_true, score_text
 from labctl.pacemaker.protections import Protection, Protections
 
@@ -27,11 +27,11 @@ def _protections(cluster: ExplainedCluster) -> Protections:
 
 def _with_protection_advice(suspect: Suspect, protection: Protection | None) -> Suspect:
     """If a suspect is a protective constraint, replace the command that would delete it by advice."""
-    if protection is None or not suspect.argv:
+    if protection is None or not suspect.removal_command:
         return suspect
     if suspect.code == "preference":  # it keeps the resource off no node, so it needs no advice
-        return replace(suspect, argv=())
-    return replace(suspect, text=Joined("; ", [suspect.text, protection.advice]), argv=())
+        return replace(suspect, removal_command=())
+    return replace(suspect, text=Joined("; ", [suspect.text, protection.advice]), removal_command=())
 
 
 def of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
@@ -49,7 +49,7 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
     if not location.resources:
         return
     # `pcs resource ban` and `move` leave such constraints.
-    is_left_by_command = location.id.startswith(BY_COMMAND)
+    is_left_by_command = location.id.startswith(MOVE_AND_BAN_PREFIXES)
     argv = ("pcs", "constraint", "delete", location.id)
     if is_left_by_command:
         argv = ("pcs", "resource", "clear", location.resources[0])
@@ -63,9 +63,9 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
             resources=location.resources,
             nodes=tuple(banned),
             id=location.id,
-            argv=argv,
-            bars=location.is_certain and not location.role,
-            promotion=concerns_promotion,
+            removal_command=argv,
+            keeps_off_nodes=location.is_certain and not location.role,
+            is_about_promotion=concerns_promotion,
         )
     elif preferred := [node for node, score in location.scores.items() if score > 0]:
         yield Suspect(
@@ -74,9 +74,9 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
             edits,
             resources=location.resources,
             id=location.id,
-            argv=argv,
+            removal_command=argv,
             rank=Rank.PREFERENCE,
-            promotion=concerns_promotion,
+            is_about_promotion=concerns_promotion,
         )
     unselected_nodes = tuple(node for node in cluster.nodes if node not in location.scores)
     if location.constraint.get("resource-discovery") == "exclusive" and unselected_nodes:
@@ -94,7 +94,7 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
             resources=location.resources,
             nodes=unselected_nodes,
             id=location.id,
-            bars=location.is_certain,
+            keeps_off_nodes=location.is_certain,
         )
 
 
@@ -107,7 +107,7 @@ def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[st
     values = {
         "id": location.id,
         "name": listed(location.resources),
-        "where": listed([cluster.short(node) for node in nodes], 8),
+        "where": listed([cluster.short_name(node) for node in nodes], most=8),
         "score": "/".join(map(score_text, dict.fromkeys(scores))),
         "rule": condition(cluster, location, nodes),
     }
@@ -115,7 +115,7 @@ def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[st
         values["name"] = Text("the promoted instance of {name}", name=values["name"])
     if scores[0] > 0:
         return Text("location constraint {id} prefers {where} for {name} with score {score}{rule}", **values)
-    if location.id.startswith(BY_COMMAND):
+    if location.id.startswith(MOVE_AND_BAN_PREFIXES):
         return Text(
             "constraint {id}, left by `pcs resource ban` or `move`, bans {name} from {where}{rule}", **values
         )
@@ -156,11 +156,13 @@ def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) ->
     for location in locations:
         if location.is_certain:
             for name in location.resources:
-                selected_nodes.setdefault(cluster.top(name), set()).update(location.scores)
+                selected_nodes.setdefault(cluster.outermost(name), set()).update(location.scores)
     section = cluster.configuration.section("constraints")
     # The guest nodes of a bundle run nothing else, so they are left out.
-    candidate_nodes = [node for node in cluster.nodes if not cluster.is_bundle(cluster.guests.get(node, ""))]
-    outermost_resources = dict.fromkeys(cluster.top(primitive) for primitive in cluster.parents)
+    candidate_nodes = [
+        node for node in cluster.nodes if not cluster.is_bundle(cluster.guest_providers.get(node, ""))
+    ]
+    outermost_resources = dict.fromkeys(cluster.outermost(primitive) for primitive in cluster.parents)
     for resource in outermost_resources:
         for node in candidate_nodes:
             if node in selected_nodes.get(resource, ()):
@@ -168,7 +170,7 @@ def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) ->
             text = Text(
                 "symmetric-cluster is false, and no location constraint allows {name} on {nodes}",
                 name=resource,
-                nodes=cluster.short(node),
+                nodes=cluster.short_name(node),
             )
             # A constraint with the score 0 allows the node without preferring it.
             constraint = ET.Element("rsc_location", id="labctl-why", rsc=resource, node=node, score="0")
@@ -179,8 +181,8 @@ def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) ->
                 resources=(resource,),
                 nodes=(node,),
                 id="symmetric-cluster",
-                argv=("pcs", "constraint", "location", resource, "prefers", f"{node}=0"),
-                bars=True,
+                removal_command=("pcs", "constraint", "location", resource, "prefers", f"{node}=0"),
+                keeps_off_nodes=True,
             )
 
 
@@ -192,7 +194,7 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
         return  # the link has no effect
     if link.kind == "group":
         # A group has a link between each two neighbors. Only the first yields a suspect, for the whole group.
-        if link.primaries[0] == cluster.members(link.id)[0]:
+        if link.primaries[0] == cluster.primitives_in(link.id)[0]:
             edit = option(link.element, "meta_attributes", {"ordered": "false", "collocated": "false"})
             text = Text("the members of the group {id} must start in order on one node", id=link.id)
             yield Suspect("with", text, (edit,), (link.id,), id=link.id, rank=Rank.LINK)
@@ -204,21 +206,23 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
         resources=link.dependents,
         id=link.id,
         rank=Rank.LINK if link.score >= INFINITY else Rank.PREFERENCE,
-        promotion=link.to_promote,
+        is_about_promotion=link.affects_only_promotion,
     )
     primary_nodes = _nodes_of_primaries(cluster, link)
     if link.score >= 0 or not primary_nodes:
         yield suspect
         return
     # A negative colocation acts like a ban from the nodes on which its primaries run.
-    where = listed([cluster.short(node) for node in primary_nodes])
+    where = listed([cluster.short_name(node) for node in primary_nodes])
     obstacle = replace(
         suspect,
         text=Text("{link}, which runs on {where}", link=suspect.text, where=where),
         nodes=primary_nodes,
-        argv=("pcs", "constraint", "delete", link.id),
+        removal_command=("pcs", "constraint", "delete", link.id),
         rank=Rank.OBSTACLE,
-        bars=link.score <= -INFINITY and not link.to_promote and "node-attribute" not in link.element.attrib,
+        keeps_off_nodes=link.score <= -INFINITY
+        and not link.affects_only_promotion
+        and "node-attribute" not in link.element.attrib,
     )
     yield _with_protection_advice(obstacle, _protections(cluster).of_link(link))
 
@@ -226,5 +230,5 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
 def _nodes_of_primaries(cluster: ExplainedCluster, link: ResourceLink) -> tuple[str, ...]:
     nodes: list[str] = []
     for primary in link.primaries:
-        nodes += cluster.where(primary, promoted=link.promoted)
+        nodes += cluster.scheduled_nodes(primary, promoted=link.needs_promoted_primary)
     return tuple(dict.fromkeys(nodes))

@@ -48,25 +48,35 @@ def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
             key=lambda operation: operation.call,
         )
         fail_count = sum(score(pair.value) for pair in attributes if pair.name.startswith("fail"))
-        values = {"name": name, "nodes": cluster.short(node)}
+        values = {"name": name, "nodes": cluster.short_name(node)}
         if failed or fail_count:
             text, keeps_off_node = _describe_failure(cluster, name, node, failed, fail_count)
             cleanup = ("pcs", "stonith" if name in fence_devices else "resource", "cleanup", name)
             edits = _removal([*history, *attributes])  # as that cleanup would do
             yield Suspect(
-                "failed", text, edits, resources=(name,), nodes=(node,), argv=cleanup, bars=keeps_off_node
+                "failed",
+                text,
+                edits,
+                resources=(name,),
+                nodes=(node,),
+                removal_command=cleanup,
+                keeps_off_nodes=keeps_off_node,
             )
         if pending := [operation for operation in operations if operation.status == PENDING]:
             text = Text(
                 "the {task} operation of {name} has not finished on {nodes}", task=pending[0].task, **values
             )
             wait = ("crm_resource", "--wait")
-            yield Suspect("busy", text, _removal(pending), resources=(name,), nodes=(node,), argv=wait)
+            yield Suspect(
+                "busy", text, _removal(pending), resources=(name,), nodes=(node,), removal_command=wait
+            )
         locks = [instance for instance in history if instance.is_locked]
         if locks and is_true(cluster.properties.get("shutdown-lock")):
             text = Text("{name} is locked to {nodes}, which was shut down (shutdown-lock=true)", **values)
             argv = ("pcs", "resource", "refresh", name, f"node={node}")
-            yield Suspect("locked", text, _removal(locks), resources=(name,), id="shutdown-lock", argv=argv)
+            yield Suspect(
+                "locked", text, _removal(locks), resources=(name,), id="shutdown-lock", removal_command=argv
+            )
 
 
 def _failure_attributes(cluster: ExplainedCluster, node: str) -> dict[str, list[CibPair]]:
@@ -108,7 +118,7 @@ def _describe_failure(
     Returns the text, and whether there is such a consequence, which keeps the resource off the node.
     failed: the resource's failed operations there, oldest first.  fail_count: its fail count there.
     """
-    values = {"name": name, "nodes": cluster.short(node)}
+    values = {"name": name, "nodes": cluster.short_name(node)}
     failure = Text("{name} failed on {nodes}", **values)
     consequence = ""
     if failed:
@@ -121,7 +131,7 @@ def _describe_failure(
             **values,
         )
         consequence = _lasting_consequence(cluster, name, last, fail_count)
-    threshold = cluster.number(name, "migration-threshold", default=INFINITY)
+    threshold = cluster.numeric_meta(name, "migration-threshold", default=INFINITY)
     if not consequence and 0 < threshold <= fail_count:
         consequence = Text(
             "its fail count {count} has reached migration-threshold={threshold}",

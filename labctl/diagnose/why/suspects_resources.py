@@ -30,9 +30,9 @@ def of_resources(cluster: ExplainedCluster) -> Iterator[Suspect]:
             yield from _clone_limits(cluster, name, element)
         elif element.tag == "bundle":
             yield from _bundle_limits(cluster, name, element)
-        if cluster.top(name) == name:  # it is not inside a group, clone or bundle
+        if cluster.outermost(name) == name:  # it is not inside a group, clone or bundle
             yield from _stickiness_suspects(cluster, name, element)
-            if cluster.most_promoted(name) is not None:
+            if cluster.promoted_max(name) is not None:
                 yield from _promotion_score_suspects(cluster, name, element)
     yield from _multiple_active(cluster)
 
@@ -72,7 +72,9 @@ def _option_suspects(
         argv = ("pcs", pcs_noun, "meta", name, f"{key}={normal_value}")
     edits = (Edit(pair.element, {"value": normal_value}),)
     resources = (name,) if name else ()
-    yield Suspect(code, text, edits, resources, id=key, argv=argv, promotion=code == "target-role")
+    yield Suspect(
+        code, text, edits, resources, id=key, removal_command=argv, is_about_promotion=code == "target-role"
+    )
 
 
 def _utilization_suspects(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
@@ -93,7 +95,9 @@ def _utilization_suspects(cluster: ExplainedCluster, name: str, element: ET.Elem
 def _limit_suspect(name: str, key: str, value: int, edit: Edit, rank: Rank = Rank.OBSTACLE) -> Suspect:
     """Make the suspect for an option that limits a resource's instances. edit: lifts the limit."""
     text = Text("{name} is limited by {option}={value}", name=name, option=key, value=value)
-    return Suspect("limit", text, (edit,), (name,), id=key, rank=rank, promotion=key.startswith("promoted"))
+    return Suspect(
+        "limit", text, (edit,), (name,), id=key, rank=rank, is_about_promotion=key.startswith("promoted")
+    )
 
 
 def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
@@ -103,13 +107,13 @@ def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> 
     which the search tries it only after the obstacles.
     """
     node_count = len(cluster.nodes)
-    clone_max = cluster.number(name, "clone-max", default=node_count)
+    clone_max = cluster.numeric_meta(name, "clone-max", default=node_count)
     if clone_max < node_count:
         rank = Rank.OBSTACLE if clone_max == 0 else Rank.PREFERENCE
         edit = option(element, META, {"clone-max": str(node_count)})
         yield _limit_suspect(name, "clone-max", clone_max, edit, rank)
 
-    clone_node_max = cluster.number(name, "clone-node-max", default=1)
+    clone_node_max = cluster.numeric_meta(name, "clone-node-max", default=1)
     if clone_node_max == 0:
         edit = option(element, META, {"clone-node-max": "1"})
         yield _limit_suspect(name, "clone-node-max", clone_node_max, edit)
@@ -118,17 +122,17 @@ def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> 
         yield _limit_suspect(name, "clone-node-max", clone_node_max, edit, Rank.LINK)
 
     for key, former_key in (("promoted-max", "master-max"), ("promoted-node-max", "master-node-max")):
-        if cluster.number(name, key, former_key, default=1) == 0:
+        if cluster.numeric_meta(name, key, former_key, default=1) == 0:
             yield _limit_suspect(name, key, 0, option(element, META, {key: "1"}))
 
-    promoted_max = cluster.most_promoted(name) or 0
-    promoted_count = len(cluster.now.any_nodes(cluster.members(name), promoted=True))
+    promoted_max = cluster.promoted_max(name) or 0
+    promoted_count = len(cluster.current_placement.any_nodes(cluster.primitives_in(name), promoted=True))
     if 0 < promoted_max < promoted_count:  # more instances are promoted now than the limit allows
         edit = option(element, META, {"promoted-max": str(promoted_count)})
         yield _limit_suspect(name, "promoted-max", promoted_max, edit)
 
-    clone_min = cluster.number(name, "clone-min", default=0)
-    if len(cluster.where(name)) < clone_min:
+    clone_min = cluster.numeric_meta(name, "clone-min", default=0)
+    if len(cluster.scheduled_nodes(name)) < clone_min:
         text = Text("{name} has fewer active instances than clone-min={value}", name=name, value=clone_min)
         edits = (option(element, META, {"clone-min": "0"}),)
         yield Suspect("limit", text, edits, (name,), id="clone-min", rank=Rank.LINK)
@@ -149,11 +153,13 @@ def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Eleme
 
     The suspect's edits set the stickiness of the resource, and of all its primitives, to INFINITY.
     """
-    members = cluster.members(name)
-    leaves_a_node = not set(cluster.now.any_nodes(members)) <= set(cluster.where(name))
+    members = cluster.primitives_in(name)
+    leaves_a_node = not set(cluster.current_placement.any_nodes(members)) <= set(
+        cluster.scheduled_nodes(name)
+    )
     if cluster.runs(name) and leaves_a_node:
         default_stickiness = 1 if cluster.is_clone(name) else 0
-        value = cluster.number(name, "resource-stickiness", default=default_stickiness)
+        value = cluster.numeric_meta(name, "resource-stickiness", default=default_stickiness)
         text = Text(
             "resource-stickiness={value} is too low to keep {name} on its node", name=name, value=value
         )
@@ -162,11 +168,17 @@ def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Eleme
         # The search may remove a failure at the same time. That deletes the resource's history on the node,
         # so stickiness no longer applies there. A small preference for the present nodes takes its place.
         section = cluster.configuration.section("constraints")
-        for node in cluster.now.any_nodes(members):
+        for node in cluster.current_placement.any_nodes(members):
             preference = ET.Element("rsc_location", id="labctl-why", rsc=name, node=node, score="1")
             edits.append(Edit(section, child=preference))
         yield Suspect(
-            "stickiness", text, tuple(edits), (name,), id="resource-stickiness", rank=Rank.LINK, follows=True
+            "stickiness",
+            text,
+            tuple(edits),
+            (name,),
+            id="resource-stickiness",
+            rank=Rank.LINK,
+            may_be_consequence=True,
         )
 
 
@@ -175,8 +187,8 @@ def promotion_score(cluster: ExplainedCluster, name: str, node: str) -> int | No
 
     An agent stores its score in the node attribute master-PRIMITIVE, or master-PRIMITIVE:NUMBER.
     """
-    score_attributes = {f"master-{member}" for member in cluster.members(cluster.top(name))}
-    if node in cluster.guests and _stores_attributes_on_host(cluster, name):
+    score_attributes = {f"master-{member}" for member in cluster.primitives_in(cluster.outermost(name))}
+    if node in cluster.guest_providers and _stores_attributes_on_host(cluster, name):
         node = _host_of_guest(cluster, node)
     node_attributes = cluster.attributes(node) if node in cluster.nodes else {}
     scores = [score(value) for key, value in node_attributes.items() if primitive_of(key) in score_attributes]
@@ -187,15 +199,15 @@ def promotion_score(cluster: ExplainedCluster, name: str, node: str) -> int | No
 
 def _stores_attributes_on_host(cluster: ExplainedCluster, name: str) -> bool:
     """Whether an instance on a guest node keeps its attributes on the node that runs the guest."""
-    members = cluster.members(cluster.top(name))
+    members = cluster.primitives_in(cluster.outermost(name))
     return any(cluster.meta(member, "container-attribute-target") == "host" for member in members)
 
 
 def _host_of_guest(cluster: ExplainedCluster, guest: str) -> str:
     """The node that runs a guest node; the containers of a bundle are called BUNDLE-RUNTIME-NUMBER."""
-    provider, number = cluster.guests[guest], guest.rpartition("-")[2]
+    provider, number = cluster.guest_providers[guest], guest.rpartition("-")[2]
     containers = [provider, *(f"{provider}-{runtime}-{number}" for runtime in ("podman", "docker", "rkt"))]
-    return next(iter(cluster.now.any_nodes(containers)), "")
+    return next(iter(cluster.current_placement.any_nodes(containers)), "")
 
 
 def _promotion_score_suspects(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
@@ -211,11 +223,11 @@ def _promotion_score_suspects(cluster: ExplainedCluster, name: str, element: ET.
     attributes = [f"master-{resource_id}" for resource_id in dict.fromkeys([*primitives, *sorted(instances)])]
     if not attributes:
         return
-    guests = [node for node, provider in cluster.guests.items() if provider == name]
+    guests = [node for node, provider in cluster.guest_providers.items() if provider == name]
     nodes = guests if element.tag == "bundle" else list(cluster.nodes)  # a bundle runs on its guest nodes
     for node in nodes:
         value = promotion_score(cluster, name, node)
-        values = {"name": name, "nodes": cluster.short(node), "attribute": attributes[0], "score": value}
+        values = {"name": name, "nodes": cluster.short_name(node), "attribute": attributes[0], "score": value}
         if value is None:
             text = Text(
                 "the agent of {name} has set no promotion score on {nodes} (attribute {attribute})", **values
@@ -232,9 +244,9 @@ def _promotion_score_suspects(cluster: ExplainedCluster, name: str, element: ET.
             nodes=(node,),
             id=attributes[0],
             rank=Rank.PREFERENCE if (value or 0) > 0 else Rank.OBSTACLE,
-            promotion=True,
+            is_about_promotion=True,
             # Only a running agent sets a score. Elsewhere, its lack follows from what stops the instance.
-            follows=node not in cluster.now.any_nodes(primitives),
+            may_be_consequence=node not in cluster.current_placement.any_nodes(primitives),
         )
 
 
@@ -247,7 +259,7 @@ def _highest_promotion_score(
     """
     holder = node  # the node whose attributes count
     edits = []
-    if node in cluster.guests and _stores_attributes_on_host(cluster, name):
+    if node in cluster.guest_providers and _stores_attributes_on_host(cluster, name):
         if host := _host_of_guest(cluster, node):
             holder = host
         else:
@@ -290,4 +302,4 @@ def _multiple_active(cluster: ExplainedCluster) -> Iterator[Suspect]:
                 policy=policy,
             )
             edits = (option(cluster.elements[name], META, {"multiple-active": "stop_start"}),)
-            yield Suspect("multiple-active", text, edits, (cluster.top(name),), id="multiple-active")
+            yield Suspect("multiple-active", text, edits, (cluster.outermost(name),), id="multiple-active")

@@ -22,7 +22,7 @@ from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import decide
 from labctl.pacemaker.status import ClusterView
 
-MOST_SEARCHES = 5  # the checks refer to `why` for further gaps
+MAX_SEARCHES = 5  # the checks refer to `why` for further gaps
 
 
 def diagnose(
@@ -34,7 +34,7 @@ def diagnose(
 ) -> Diagnoses:
     """Ask the scheduler why a running cluster's resources are stopped, unpromoted or lack instances.
 
-    gaps: those deviations. Each gets one diagnosis, but only MOST_SEARCHES of them get a search for causes.
+    gaps: those deviations. Each gets one diagnosis, but only MAX_SEARCHES of them get a search for causes.
     runner: runs the scheduler.  standby: the nodes that are meant to be in standby. Raises LabError.
     """
     inquiry = Inquiry.of(decide(runner, cib), runner, view, standby)
@@ -42,12 +42,12 @@ def diagnose(
     searches = 0
     for gap in gaps:
         goal = _goal(inquiry, gap)
-        if goal.is_reached(inquiry.cluster.after):
+        if goal.is_reached(inquiry.cluster.scheduled_placement):
             # The scheduler is about to close the gap, so the cluster is only waiting for something.
-            nodes = inquiry.cluster.after.any_nodes(gap.names)
+            nodes = inquiry.cluster.scheduled_placement.any_nodes(gap.names)
             wait = awaited_unfencing(inquiry.cluster, nodes) or BUSY
             diagnoses[gap.key] = PlacementDiagnosis(wait.text, (wait,))
-        elif searches < MOST_SEARCHES:
+        elif searches < MAX_SEARCHES:
             searches += 1
             diagnoses[gap.key] = _shortened(inquiry.find(gap.kind, goal))
     return diagnoses
@@ -59,7 +59,7 @@ def diagnose_absence(
     """Say what keeps a primitive off a node; "" if no cause is found. Raises LabError."""
     inquiry = Inquiry.of(decide(runner, cib), runner, view)
     goal = Goal((primitive,), node=node)
-    if goal.is_reached(inquiry.cluster.after):
+    if goal.is_reached(inquiry.cluster.scheduled_placement):
         return ""  # the scheduler does put it on that node
     diagnosis = _shortened(inquiry.find("moved", goal))
     return diagnosis.text if diagnosis.reasons else ""
@@ -70,7 +70,7 @@ def _goal(inquiry: Inquiry, gap: PlacementGap) -> Goal:
 
     The goal leaves out the primitives and nodes that the scheduler is about to start or use anyway.
     """
-    after = inquiry.cluster.after
+    after = inquiry.cluster.scheduled_placement
     if gap.kind == "unpromoted":
         return Goal(gap.names, promoted=True)
     if gap.kind == "missing":
@@ -100,7 +100,7 @@ def _reason(cause: ConfirmedCause) -> PlacementReason:
     would remain.
     """
     suspect = cause.suspect
-    is_removable = all(obstacle.argv for obstacle in cause.obstacles)
-    argv = suspect.argv if is_removable else ()
+    is_removable = all(obstacle.removal_command for obstacle in cause.obstacles)
+    argv = suspect.removal_command if is_removable else ()
     is_only_obstacle = len(cause.obstacles) == 1
     return PlacementReason(suspect.code, suspect.text, argv, suspect.nodes, cause.resource, is_only_obstacle)

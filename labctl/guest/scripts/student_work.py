@@ -28,7 +28,7 @@ SCRATCH = ("/tmp", "/var/tmp", "/mnt", "/var/www")  # noqa: S108 - work in them 
 MAX_DEPTH, NAMED_DEPTH = 6, 2  # below SEARCHED, and below a directory that the exercise names
 MAX_ENTRIES, MAX_FILE_BYTES, MAX_CHANGES, MAX_LINES, MAX_LINE_LENGTH = 20_000, 65_536, 300, 200, 1000
 # A directory with more new files is a program's data, in which only the settings are read.
-MOST_WRITTEN_BY_HAND, SETTINGS_SUFFIXES = 15, (".conf", ".cnf")
+MAX_WRITTEN_BY_HAND, SETTINGS_SUFFIXES = 15, (".conf", ".cnf")
 # Programs write these by themselves, or they are large and never part of a task.
 IGNORED = re.compile(
     r"^/(?:dev|proc|sys)(?:/|$)|^/etc/(?:ssl|pki|rc\w\.d|alternatives|selinux|mtab|adjtime|lvm/(?:archive|backup))\b"
@@ -201,7 +201,7 @@ def changed_files(start: Mapping[str, list[Any]], current: Mapping[str, os.stat_
         old_signature, *old_lines = start.get(path, [""])
         if old_signature == signature(status) or path == START_FILE:
             continue
-        is_data = new_counts[os.path.dirname(path)] > MOST_WRITTEN_BY_HAND and not path.endswith(
+        is_data = new_counts[os.path.dirname(path)] > MAX_WRITTEN_BY_HAND and not path.endswith(
             SETTINGS_SUFFIXES
         )
         added = [

@@ -9,7 +9,7 @@ from dataclasses import replace
 from labctl.diagnose.checks.roster import Roster
 from labctl.diagnose.incidents.recoveries import KnownResources, Recovery, find_recoveries
 from labctl.nodes.fault_history import FaultHistory
-from labctl.pacemaker.log_events import EVENT_MARKERS, OF_NODES, LogEvent, history, shifted
+from labctl.pacemaker.log_events import EVENT_MARKERS, NODE_EVENT_KINDS, LogEvent, history, shifted
 
 MAX_LINES = 800  # of each node
 EVENT_LINE = re.compile("|".join(map(re.escape, EVENT_MARKERS)))  # the other lines only serve to link these
@@ -100,6 +100,6 @@ def _renamed(event: LogEvent, roster: Roster) -> LogEvent:
         by_hostname = (node.name for node in roster.lab.nodes if node.hostname == name)
         return roster.machine_of(name) or next(by_hostname, name)
 
-    # The subject of an event is a node for the kinds in OF_NODES, and otherwise a resource.
-    about = machine(event.about) if event.kind in OF_NODES else event.about
+    # The subject of an event is a node for the kinds in NODE_EVENT_KINDS, and otherwise a resource.
+    about = machine(event.about) if event.kind in NODE_EVENT_KINDS else event.about
     return replace(event, about=about, node=machine(event.node))

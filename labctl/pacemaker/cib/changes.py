@@ -10,7 +10,7 @@ from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.building import child
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import META, PARAMETERS, PROPERTIES, CibConfiguration
-from labctl.pacemaker.cib.constraints import BY_COMMAND
+from labctl.pacemaker.cib.constraints import MOVE_AND_BAN_PREFIXES
 from labctl.pacemaker.cib.elements import score_text
 from labctl.pacemaker.cib.status import node_records
 
@@ -176,7 +176,9 @@ class ClearMoves:
 
     def apply(self, configuration: CibConfiguration, _: ET.Element) -> None:
         locations = (item for item in configuration.constraints() if item.get("rsc") == self.resource)
-        configuration.remove({item for item in locations if item.get("id", "").startswith(BY_COMMAND)})
+        configuration.remove(
+            {item for item in locations if item.get("id", "").startswith(MOVE_AND_BAN_PREFIXES)}
+        )
 
     def command(self, *, crmsh: bool) -> list[str]:
         return ["crm" if crmsh else "pcs", "resource", "clear", self.resource]

@@ -18,7 +18,7 @@ from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, UNPROMOTED, is_tru
 from labctl.pacemaker.cib.rules import BUILT_IN_ATTRIBUTES, RuleContext
 
 # The ids of the constraints that `pcs resource ban` and `move` make, and `pcs resource clear` removes.
-BY_COMMAND = ("cli-ban-", "cli-prefer-", "cli-standby-")
+MOVE_AND_BAN_PREFIXES = ("cli-ban-", "cli-prefer-", "cli-standby-")
 
 
 @dataclass(frozen=True, eq=False)
@@ -56,8 +56,9 @@ class ResourceLink:
     kind: a colocation, an ordering, the order in a group, the meta-attribute container, or a node that the
     primary provides.
     id: of the constraint, group or node.  score: negative for a colocation that keeps them apart.
-    promoted: the primary must be promoted.  to_promote: only the dependent's promotion depends on it.
-    starts: False for an ordering of other actions than start and promote.
+    needs_promoted_primary: the primary must be promoted.
+    affects_only_promotion: only the dependent's promotion depends on it.
+    is_about_start: False for an ordering of other actions than start and promote.
     needs_all: False if one of the primaries suffices (require-all=false).
     """
 
@@ -66,15 +67,15 @@ class ResourceLink:
     dependents: tuple[str, ...]
     primaries: tuple[str, ...]
     score: int = INFINITY
-    promoted: bool = False
-    to_promote: bool = False
-    starts: bool = True
+    needs_promoted_primary: bool = False
+    affects_only_promotion: bool = False
+    is_about_start: bool = True
     element: ET.Element | None = None
     needs_all: bool = True
 
     @property
     def is_needed(self) -> bool:
-        return self.score >= INFINITY and self.starts
+        return self.score >= INFINITY and self.is_about_start
 
 
 def constrained(cib: CibConfiguration, item: ET.Element) -> tuple[str, ...]:

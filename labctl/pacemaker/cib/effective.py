@@ -100,7 +100,7 @@ def _links(cib: CibConfiguration) -> Iterator[ET.Element]:
                 continue
             if link.kind == "with":
                 yield _colocation(link, dependent, primary)
-            elif link.starts:
+            elif link.is_about_start:
                 yield _ordering(link, dependent, primary)
 
 
@@ -108,9 +108,9 @@ def _colocation(link: constraints.ResourceLink, dependent: str, primary: str) ->
     attributes = {
         "id": link.id,
         "rsc": dependent,
-        "rsc-role": "Promoted" if link.to_promote else "Started",
+        "rsc-role": "Promoted" if link.affects_only_promotion else "Started",
         "with-rsc": primary,
-        "with-rsc-role": "Promoted" if link.promoted else "Started",
+        "with-rsc-role": "Promoted" if link.needs_promoted_primary else "Started",
         "score": score_text(link.score),
     }
     return ET.Element("rsc_colocation", attributes)
@@ -120,9 +120,9 @@ def _ordering(link: constraints.ResourceLink, dependent: str, primary: str) -> E
     attributes = {
         "id": link.id,
         "first": primary,
-        "first-action": "promote" if link.promoted else "start",
+        "first-action": "promote" if link.needs_promoted_primary else "start",
         "then": dependent,
-        "then-action": "promote" if link.to_promote else "start",
+        "then-action": "promote" if link.affects_only_promotion else "start",
     }
     return ET.Element("rsc_order", attributes)
 

@@ -40,7 +40,7 @@ class LocationScore:
     @property
     def by_command(self) -> bool:
         """Whether `pcs resource ban` or `move` made it, and `pcs resource clear` removes it."""
-        return self.id.startswith(constraints.BY_COMMAND)
+        return self.id.startswith(constraints.MOVE_AND_BAN_PREFIXES)
 
 
 @dataclass(frozen=True)
@@ -173,7 +173,9 @@ def parse_configuration(text: str) -> ClusterPolicy | None:
 
 def configuration_of(cib: CibConfiguration, locations: tuple[LocationScore, ...]) -> ClusterPolicy:
     links = [
-        link for link in constraints.links(cib) if link.starts and link.needs_all and not link.to_promote
+        link
+        for link in constraints.links(cib)
+        if link.is_about_start and link.needs_all and not link.affects_only_promotion
     ]
     primitives = {primitive.get("id", ""): primitive for primitive in cib.primitives()}
     return ClusterPolicy(
@@ -223,7 +225,7 @@ def _locations(cib: CibConfiguration) -> Iterator[LocationScore]:
 
 def _dependencies(links: Iterable[constraints.ResourceLink], kind: str) -> tuple[Dependency, ...]:
     return tuple(
-        Dependency(link.id, resource, other, link.score, link.promoted)
+        Dependency(link.id, resource, other, link.score, link.needs_promoted_primary)
         for link in links
         for resource, other in product(link.dependents, link.primaries)
         if link.kind == kind and resource != other

@@ -34,7 +34,7 @@ DATE_FIELDS = {
     "years": "%Y", "months": "%m", "monthdays": "%d", "hours": "%H", "minutes": "%M", "seconds": "%S",
     "yeardays": "%j", "weekyears": "%G", "weeks": "%V", "weekdays": "%u",
 }  # fmt: skip
-MOST_EXPRESSIONS = 50  # per rule; references between rules can form loops
+MAX_EXPRESSIONS = 50  # per rule; references between rules can form loops
 
 
 @dataclass(frozen=True)
@@ -65,7 +65,7 @@ class CibRule:
     @classmethod
     def read(cls, element: ET.Element, resolved: Callable[[ET.Element], ET.Element]) -> CibRule:
         """resolved: follows an id-ref."""
-        budget = iter(range(MOST_EXPRESSIONS + 1))
+        budget = iter(range(MAX_EXPRESSIONS + 1))
 
         def read(part: ET.Element) -> CibRule:
             if next(budget, None) is None:

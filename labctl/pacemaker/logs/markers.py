@@ -29,7 +29,7 @@ LOCAL_OPERATION = re.compile(
     r"(?:Requesting local execution of \w+ operation for \S+|Initiating \w+ operation \S+ locally"
     r"|Result of probe operation for \S+) on ([^\s:]+)"
 )
-MOST_SAMPLES = 20  # of each kind
+MAX_SAMPLES = 20  # of each kind
 # A message follows a colon, a time, a bracket, or the empty fields of RFC 5424.
 BEFORE_MESSAGE = r"(?::00 |:|\]|- |\.0:0+ )\s*+"
 
@@ -57,10 +57,10 @@ class LineSampler:
 
     def wants(self, text: str) -> bool:
         """Whether this line is chosen. Each kind has a limit."""
-        if self._local_operations < MOST_SAMPLES and LOCAL_OPERATION.search(text):
+        if self._local_operations < MAX_SAMPLES and LOCAL_OPERATION.search(text):
             self._local_operations += 1
             return True
-        if self._remarks < MOST_SAMPLES and names_failure(text):
+        if self._remarks < MAX_SAMPLES and names_failure(text):
             self._remarks += 1
             return True
         return False

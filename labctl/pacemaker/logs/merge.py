@@ -28,7 +28,7 @@ from labctl.pacemaker.logs.zones import HOUR, InputTime, find_summer_time_end, s
 
 _TIME = attrgetter("at")
 SAME_OPERATION_SECONDS = 300.0  # between a node's result and the DC's confirmation, with an undetected skew
-MOST_RECENT = 8  # occurrences of an event that a record can be a copy of
+MAX_RECENT = 8  # occurrences of an event that a record can be a copy of
 
 
 @dataclass(frozen=True)
@@ -189,7 +189,7 @@ def _without_copies(records: list[LogRecord]) -> list[LogRecord]:
     by_event: dict[LoggedEvent, list[_Occurrence]] = {}
     for record in sorted(records, key=_TIME):
         earlier = by_event.setdefault(record.event, [])
-        for occurrence in earlier[-MOST_RECENT:]:
+        for occurrence in earlier[-MAX_RECENT:]:
             # Within one file, a repeated message is a new occurrence.
             if record.at - occurrence.record.at <= SKEW_SECONDS and record.file not in occurrence.files:
                 occurrence.add_copy(record)

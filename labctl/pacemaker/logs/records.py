@@ -31,8 +31,8 @@ MAX_RECORDS, MAX_SYMPTOMS = 150_000, 30_000
 BURST_LINES, BURST_SECONDS = 20, 10  # of one symptom
 MAX_UNTIMED, MAX_HOSTS, MAX_LEFT_OUT = 10_000, 1000, 1000
 MAX_NOTICES = 5000  # the scheduler repeats some in every run
-MOST_REMARKS = 3  # of a log that has not even a warning
-MOST_AGENT_LINES = 6  # before a failure; in a central log, some may be of other nodes
+MAX_REMARKS = 3  # of a log that has not even a warning
+MAX_AGENT_LINES = 6  # before a failure; in a central log, some may be of other nodes
 MAX_TEXT = 500  # characters of a line that are kept as evidence
 TOLERANCE = 2 * DAY  # between a file's last line and its modification time, whatever the zone
 
@@ -218,7 +218,7 @@ class _LogReader:
         writer = host if has_time or line.program else ""  # a command's output may be any node's
         if notice := _notice_of(line.program, line.message):
             self._notices.append(self._entry(notice, number, text, line, writer))
-        elif line.program and not self._events and len(self._remarks) < MOST_REMARKS:
+        elif line.program and not self._events and len(self._remarks) < MAX_REMARKS:
             # In case the log has nothing better, keep a few lines that merely have a word such as "failed".
             remark = notice_of(line.program, line.message, by_words=True)
             if remark:
@@ -231,7 +231,7 @@ class _LogReader:
 
     def _add_last_agent_lines(self, resource: str, failure_line: int) -> None:
         """Record what a resource's agent has last logged as INFO before its failure."""
-        for number, text in self._scan.agent_lines(resource, failure_line, MOST_AGENT_LINES):
+        for number, text in self._scan.agent_lines(resource, failure_line, MAX_AGENT_LINES):
             if number in self._agent_lines:
                 continue  # it was recorded for an earlier failure
             if line := parse_line(text):

@@ -82,9 +82,8 @@ def kind_by_name(name: str, start: int) -> FileKind:
     if SCHEDULER_INPUT.fullmatch(base):
         return FileKind.SCHEDULER_INPUT
     if inner:
-        if (
-            inner.startswith("sos_strings/") and "/var.log." in inner
-        ):  # a shortened file, under its whole path
+        # This is a shortened file, under its whole path.
+        if inner.startswith("sos_strings/") and "/var.log." in inner:
             base = plain_name(base.removesuffix(".tailed")).removeprefix("var.log.")
         elif kind := next((kind for pattern, kind in IN_HOST_TREE if re.fullmatch(pattern, inner)), None):
             return kind

@@ -29,7 +29,7 @@ from labctl.trials.agents.resource import Mode
 from labctl.trials.agents.standalone import ConfigurationRefused, describe_refusal, mode_name, validate
 
 NOTICE_SECONDS: Final = 15.0  # several monitor intervals; the monitor's timeout is added
-MOST_WRAPPERS: Final = 3  # that are killed one by one, before all remaining processes
+MAX_WRAPPERS: Final = 3  # that are killed one by one, before all remaining processes
 
 Outcome = tuple[str | None, str]  # a lab node and the success message
 
@@ -113,7 +113,7 @@ class AgentTestSteps:
         If the service still runs, that was a wrapper such as mysqld_safe, and the next process is killed.
         """
         killed: list[str] = []
-        for _ in range(MOST_WRAPPERS + 1):
+        for _ in range(MAX_WRAPPERS + 1):
             victims = self.agent.kill_main(host)
             killed += victims
             if not victims or self.agent.call(host, "monitor", instance=instance).rc not in RUNS:

@@ -5,7 +5,7 @@ import pytest
 from labctl.api.audit import audit_saved
 from labctl.base.context import Context
 from labctl.base.errors import BadFile
-from labctl.cli.output.audit_output import MOST_ASSUMPTIONS
+from labctl.cli.output.audit_output import MAX_ASSUMPTIONS
 from tests.rig.cib_states import clone, colocation, location, order
 from tests.rig.flawed_clusters import NODES, FlawedCluster, disk, power_switch, resource
 from tests.rig.misspellings import CRMSH_LISTING, PCS_CONFIG, PCS_SESSION, misspellings
@@ -67,7 +67,7 @@ def test_a_misspelt_word_keeps_the_verdict_or_is_named(audit, text):
             answer, is_same = [error.details], False
         else:
             answer = [
-                *result.assumptions[:MOST_ASSUMPTIONS],
+                *result.assumptions[:MAX_ASSUMPTIONS],
                 *(finding.message for finding in result.findings),
             ]
             answer += [result.not_judged.message] if result.not_judged else []

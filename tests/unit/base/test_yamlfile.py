@@ -16,7 +16,7 @@ from labctl.labfile.load import load_lab
 from tests.fakes.course import read_exercise
 
 LAB = data_file("compose.yaml").read_text(encoding="utf-8")
-EXERCISE = catalog.OWN / "day1" / "names.yaml"
+EXERCISE = catalog.BUILT_IN_DIRECTORY / "day1" / "names.yaml"
 
 
 @pytest.mark.parametrize(

@@ -37,7 +37,11 @@ def nowhere(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_a_mistake_is_told_with_its_place(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    text = (catalog.OWN / "day1" / "ssh.yaml").read_text(encoding="utf-8").replace("aim:", "aims:", 1)
+    text = (
+        (catalog.BUILT_IN_DIRECTORY / "day1" / "ssh.yaml")
+        .read_text(encoding="utf-8")
+        .replace("aim:", "aims:", 1)
+    )
     (tmp_path / "ssh.yaml").write_text(text, encoding="utf-8")
     assert run(["exercise", "lint", str(tmp_path)]) == BAD_FILE
     told = capsys.readouterr().err
@@ -254,7 +258,13 @@ def test_an_interrupted_command_is_told_how_to_go_on_where_it_made_something(
 def test_the_groups_accept_options_anywhere_and_have_a_default_command(known, capsys, tmp_path, words, key):
     known(*IN_CONTAINERS)
     assert (
-        run([word.format(tmp=tmp_path, file=catalog.OWN / "day1/ssh.yaml") for word in words.split()]) == OK
+        run(
+            [
+                word.format(tmp=tmp_path, file=catalog.BUILT_IN_DIRECTORY / "day1/ssh.yaml")
+                for word in words.split()
+            ]
+        )
+        == OK
     )
     assert key in json.loads(capsys.readouterr().out)
 

@@ -29,7 +29,7 @@ WITH_CASES = [exercise for exercise in OWN.exercises if exercise.cases]
 @pytest.fixture
 def faults(tmp_path: Path) -> Path:
     """labctl's exercise with two of its cases, as a teacher's. Returns its file."""
-    built_in = catalog.OWN / "day4" / "break-fix.yaml"
+    built_in = catalog.BUILT_IN_DIRECTORY / "day4" / "break-fix.yaml"
     path = tmp_path / built_in.name
     path.write_text(built_in.read_text(encoding="utf-8"), encoding="utf-8")
     cases_of(path).mkdir()

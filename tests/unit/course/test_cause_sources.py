@@ -18,7 +18,7 @@ from labctl.course.causes.shown import ClusterReport
 from labctl.course.causes.vocabulary import Vocabulary
 from labctl.course.causes.words import tokens
 from labctl.course.causes.work import NodeWork, StudentWork
-from labctl.course.checks.fact_checks import ExerciseFacts, result
+from labctl.course.checks.fact_checks import ExerciseFacts, check_result
 from labctl.course.environment import ExerciseEnv
 from labctl.diagnose.checks.network import stray_addresses
 from labctl.guest.scripts import student_work
@@ -54,7 +54,7 @@ def marks_of(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes=
     for point in exercise.checks:
         found = failing.get(point.id, "")
         for node, finding in found.items() if isinstance(found, dict) else [(None, found)]:
-            results.append(result(observed, point, node, [finding] if finding else [], is_symptom=True))
+            results.append(check_result(observed, point, node, [finding] if finding else [], is_symptom=True))
     failures, hostnames = failed_checks(exercise, results), {node.name: node.hostname for node in LAB.nodes}
     vocabulary, units = Vocabulary(exercise, {}), {"chronyd": "chrony.service"}
     evidence = CheckEvidence(vocabulary, failures, student, hostnames, units, frozenset(attributes))

@@ -9,7 +9,9 @@ import pytest
 from labctl.course import catalog
 from labctl.course.checks.problem import PROBLEM, reported
 
-SCRIPT = (catalog.OWN / "day4/scripts/rolling-update-check-outage.sh").read_text(encoding="utf-8")
+SCRIPT = (catalog.BUILT_IN_DIRECTORY / "day4/scripts/rolling-update-check-outage.sh").read_text(
+    encoding="utf-8"
+)
 
 
 @pytest.mark.parametrize(

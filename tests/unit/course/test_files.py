@@ -41,7 +41,7 @@ DAYS = {
         "health thresholds nines second-link two-node last-man split-brain logging rolling-update break-fix"
     ),
 }
-NAMES = catalog.OWN / "day1" / "names.yaml"
+NAMES = catalog.BUILT_IN_DIRECTORY / "day1" / "names.yaml"
 EXAMPLE = Path(__file__).parents[3] / "docs" / "how-to" / "writing-exercises.md"
 REFERENCE = EXAMPLE.parents[1] / "reference" / "exercise-file.md"
 

@@ -91,7 +91,7 @@ def test_a_failed_preparation_leads_to_a_proven_family():
 
 def test_the_command_for_a_teachers_exercise_names_its_directory(tmp_path):
     """One has a variant with fewer nodes, and the other has cases."""
-    directory = shutil.copytree(catalog.OWN, tmp_path / "my course")
+    directory = shutil.copytree(catalog.BUILT_IN_DIRECTORY, tmp_path / "my course")
     course = catalog.load([directory])
     for exercise in (course.find("ha-lvm"), course.find("break-fix").variants()[0]):
         command = needs.OtherLab("second", {}).command(sizes.smallest(exercise))

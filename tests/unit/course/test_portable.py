@@ -48,7 +48,10 @@ def test_deprecated_syntax_is_found(command):
 
 
 def test_the_course_teaches_no_deprecated_syntax():
-    pages = [page.read_text(encoding="utf-8") for page in catalog.OWN.with_name("pages").glob("*.md")]
+    pages = [
+        page.read_text(encoding="utf-8")
+        for page in catalog.BUILT_IN_DIRECTORY.with_name("pages").glob("*.md")
+    ]
     assert pages
     assert deprecated([*pages, *(exercise.model_dump() for exercise in COURSE.exercises)]) == []
 

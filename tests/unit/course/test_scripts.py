@@ -172,11 +172,11 @@ def test_lint_works_without_shellcheck(course, monkeypatch):
 
 def test_the_course_keeps_long_commands_in_files_and_uses_every_file():
     named = set()
-    for path in catalog.OWN.rglob("*.yaml"):
+    for path in catalog.BUILT_IN_DIRECTORY.rglob("*.yaml"):
         text = path.read_text(encoding="utf-8")
         named |= {
             (path.parent / name).resolve() for name in re.findall(r"(?:script: |{include:)([\w./-]+)", text)
         }
         for _, item in script_files.commands(catalog.read_tree(path)[0]):
             assert len(str(item.value).strip().splitlines()) < 15, item.where
-    assert named == {path for path in catalog.OWN.glob("*/scripts/*") if path.is_file()}
+    assert named == {path for path in catalog.BUILT_IN_DIRECTORY.glob("*/scripts/*") if path.is_file()}

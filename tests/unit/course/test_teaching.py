@@ -40,7 +40,7 @@ def test_the_core_exercises_fit_four_days_and_the_default_lab(timetable):
 
 def test_every_exercise_is_printed_once_with_its_values(timetable):
     listed = [entry.id for day in timetable.days for entry in (*day.core, *day.optional)]
-    assert len(listed) == len(set(listed)) == len(catalog.files(catalog.OWN))
+    assert len(listed) == len(set(listed)) == len(catalog.files(catalog.BUILT_IN_DIRECTORY))
     handout = teaching.handout(family="centos", answers=True)
     assert [sheet.id for sheet in handout.sheets] == listed
     for language in ("en", "ko"):
@@ -57,7 +57,7 @@ def test_tasks_give_no_answer_away():
 
 
 def test_a_teachers_text_stays_text(tmp_path):
-    text = (catalog.OWN / "day1" / "names.yaml").read_text(encoding="utf-8")
+    text = (catalog.BUILT_IN_DIRECTORY / "day1" / "names.yaml").read_text(encoding="utf-8")
     title = json.dumps({"en": "<script>x</script> `<img src=x>`"})
     (tmp_path / "names.yaml").write_text(re.sub(r"(?m)^title:.*(\n .*)*", f"title: {title}", text), "utf-8")
     page = render(teaching.handout(["names"], family="debian", courses=[tmp_path]), Context())

@@ -17,7 +17,7 @@ from labctl.diagnose.why.inquiry import BATCH_BYTES, Inquiry
 from labctl.diagnose.why.limits import with_limits
 from labctl.diagnose.why.links import DependencyGraph
 from labctl.diagnose.why.resource import ResourceExplainer, of_live
-from labctl.diagnose.why.search import MOST_PARTS, Goal, Search
+from labctl.diagnose.why.search import MAX_PARTS, Goal, Search
 from labctl.diagnose.why.suspect import without
 from labctl.diagnose.why.suspects import Suspects
 from labctl.labfile.kernel_features import FEATURES
@@ -297,7 +297,7 @@ def test_one_cause_takes_one_run():
 
 def test_many_causes_are_cut_off_and_that_is_said():
     found, is_complete, rounds = search(100, {f"r{number}" for number in range(100)})
-    assert (len(found), is_complete) == (MOST_PARTS, False)
+    assert (len(found), is_complete) == (MAX_PARTS, False)
     assert sum(rounds) < 30
 
 

@@ -13,7 +13,7 @@ from labctl.api.explanations.why_text import short_names
 from labctl.base.context import Context
 from labctl.cli.app import invoke
 from labctl.cli.output.why_output import print_overview
-from labctl.diagnose.incidents.symptoms import MEANINGS
+from labctl.diagnose.incidents.symptoms import SYMPTOM_MEANINGS
 from labctl.pacemaker.logs.events import SymptomCode
 from tests.rig.cluster_logs import (
     IDLE,
@@ -43,7 +43,7 @@ def overview(tmp_path):
 
 
 def test_every_symptom_has_a_meaning():
-    assert set(MEANINGS) == set(get_args(SymptomCode))
+    assert set(SYMPTOM_MEANINGS) == set(get_args(SymptomCode))
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from labctl.base.text import Text
 from labctl.course.attempt_notes import Guarantee
 from labctl.course.checks.fact_checks import FENCING_DISABLED, QUORUM_IGNORED, ExerciseFacts
 from labctl.course.checks.guarantees import Assessment
-from labctl.diagnose.checks.fencing import fencer_of, setup
+from labctl.diagnose.checks.fencing import fencer_of, reported_fence_setup
 from labctl.diagnose.checks.resource_state import find
 from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.labfile.model import LabSpec
@@ -28,7 +28,7 @@ def of_fencing(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
     roster: the cluster's nodes and its status.
     """
     view = roster.view
-    reported_setup = setup(roster, observed.facts)
+    reported_setup = reported_fence_setup(roster, observed.facts)
     if view is None or reported_setup is None:
         return
     reporting_machine, fence_setup = reported_setup
@@ -36,7 +36,7 @@ def of_fencing(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
     if not (fence_setup.devices or fence_setup.watchdog):
         return  # a cluster without any means of fencing must have it disabled, so that is no problem
     yield Guarantee("fencing"), "" if view.stonith else FENCING_DISABLED
-    configuration = observed.answered[reporting_machine].configuration
+    configuration = observed.facts_by_responding_node[reporting_machine].configuration
     for option in AT_STARTUP:
         is_off = configuration and weakens(option, configuration.properties.get(option, ""))
         text = Text("{option} is off, so a resource may run twice after the cluster starts", option=option)

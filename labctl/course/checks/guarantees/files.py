@@ -34,7 +34,7 @@ def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roste
     """
     programs = {
         name: sorted(set(_programs(roster_of(clusters, name), name, facts)))
-        for name, facts in observed.answered.items()
+        for name, facts in observed.facts_by_responding_node.items()
     }
 
     def read(name: str) -> dict[str, str]:

@@ -10,10 +10,10 @@ from typing import Final
 from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
 from labctl.course.attempt_notes import Guarantee
-from labctl.course.checks.fact_checks import ExerciseFacts, silent
+from labctl.course.checks.fact_checks import ExerciseFacts, no_answer_finding
 from labctl.course.checks.guarantees import Assessment
 from labctl.diagnose.checks import corosync, network, nodes, pcs, settings
-from labctl.diagnose.checks.cluster import trouble
+from labctl.diagnose.checks.cluster import abnormal_states_of
 from labctl.diagnose.checks.result import CheckResult
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import NodeFacts
@@ -30,8 +30,8 @@ def of_machines(observed: ExerciseFacts) -> Iterator[Assessment]:
     """
     lab = observed.lab
     for name in observed.facts:
-        yield Guarantee("responds", name), silent(observed, name)
-    for name, facts in observed.answered.items():
+        yield Guarantee("responds", name), no_answer_finding(observed, name)
+    for name, facts in observed.facts_by_responding_node.items():
         node = lab.node(name)
         yield _of_check("addresses", name, network.addresses(lab, node, facts))
         yield _of_check("peers", name, network.reachable(observed.facts, lab, node, facts))
@@ -73,20 +73,20 @@ def of_members(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
     """
     for member in roster.view.nodes if roster.view else ():
         name = roster.machine_of(member.name) or short(member.name)
-        abnormal_state = trouble(member)
+        abnormal_state = abnormal_states_of(member)
         text = Text("{name} is {found}, not online", name=name, found=abnormal_state)
         yield Guarantee("online", name), text if abnormal_state else ""
-    responding = [node for node in roster.lab.nodes if node.name in observed.answered]
+    responding = [node for node in roster.lab.nodes if node.name in observed.facts_by_responding_node]
     # The copies of corosync.conf are compared with their lines sorted, because a learner who edits each copy
     # by hand may put a line in different places.
     with_sorted_conf = {
         name: replace(facts, conf="\n".join(sorted(significant_lines(facts.conf))))
-        for name, facts in observed.answered.items()
+        for name, facts in observed.facts_by_responding_node.items()
     }
     # labs_own=False: the learner may have built the cluster, so it need not be as labctl would set it up.
     token_hosts = pcs.wanted_hosts(observed.lab, roster, labs_own=False)
     for node in responding:
-        facts = observed.answered[node.name]
+        facts = observed.facts_by_responding_node[node.name]
         yield _of_check("tokens", node.name, pcs.hosts(observed.lab, node, facts, token_hosts))
         yield _of_check(
             "configuration", node.name, settings.corosync_conf(roster.lab, with_sorted_conf, node)

@@ -32,7 +32,7 @@ def _missing_clone_options(baseline: Baseline, name: str) -> Iterator[RuleBreach
     """Report the clone options that a primitive needs, and that the clone around it lacks."""
     cluster = baseline.cluster
     behavior = baseline.agents.behaviors[name]
-    clone = cluster.top(name)
+    clone = cluster.outermost(name)
     if not cluster.is_clone(clone):
         return
     wanted = dict(behavior.clone_options)
@@ -53,7 +53,7 @@ def _missing_clone_options(baseline: Baseline, name: str) -> Iterator[RuleBreach
 
 def _missing_option(baseline: Baseline, name: str, option: str, value: str) -> RuleBreach:
     """Report that the clone of a primitive lacks an option, which may have been set on the primitive."""
-    clone = baseline.cluster.top(name)
+    clone = baseline.cluster.outermost(name)
     values = {"subjects": clone, "option": option, "value": value}
     if _matches(_option_of_primitive(baseline, name, option), value):
         text = Text(
@@ -109,7 +109,7 @@ def _missing_fencing(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
 def _short_timeouts(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
     """Report a primitive that has at most the default timeout, although its agent advises a longer one."""
     for operation, advised in baseline.agents.behaviors[name].timeouts.items():
-        if advised > DEFAULT_TIMEOUT and baseline.side.timeout(name, operation) <= DEFAULT_TIMEOUT:
+        if advised > DEFAULT_TIMEOUT and baseline.simulation.timeout(name, operation) <= DEFAULT_TIMEOUT:
             text = Text(
                 "The start or stop of {subjects} times out after {seconds:.0f} s, sooner than the agent"
                 " advises. A stop that times out gets its node fenced.",

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from labctl.base.text import Text
 from labctl.diagnose.audit.rules.relations import LinkedPair, colocated, linked_pairs
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained, may_not_work
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cite_pacemaker_explained, may_not_work
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.why.cluster import ExplainedCluster
@@ -16,14 +16,14 @@ from labctl.pacemaker.cib.elements import is_true
 RULES = RuleList()
 
 
-@RULES.rule("clone.restarts_everywhere", explained("Clone Options"))
+@RULES.rule("clone.restarts_everywhere", cite_pacemaker_explained("Clone Options"))
 def _restarts_everywhere(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the clones that restart on all nodes when a resource that is ordered before them restarts."""
     cluster = run.baseline.cluster
     for ordering, clone, predecessor in linked_pairs(run.baseline, "after"):
-        has_several_instances = cluster.is_clone(clone) and len(cluster.where(clone)) > 1
+        has_several_instances = cluster.is_clone(clone) and len(cluster.scheduled_nodes(clone)) > 1
         is_symmetrical = ordering.element is not None and is_true(ordering.element.get("symmetrical", "true"))
-        orders_only_promotion = ordering.to_promote
+        orders_only_promotion = ordering.affects_only_promotion
         if not has_several_instances or not is_symmetrical or orders_only_promotion:
             continue
         # interleave helps only between two clones, so a single resource needs other advice.
@@ -43,21 +43,21 @@ def _restarts_everywhere(run: AuditRun) -> Iterator[RuleBreach]:
             )
             fix = Text("Set interleave=true if each instance needs only the one on its own node.")
             # With interleave, an instance without the predecessor on its node would stop.
-            predecessor_nodes = cluster.where(predecessor, promoted=ordering.promoted)
-            can_interleave = all(node in predecessor_nodes for node in cluster.where(clone))
+            predecessor_nodes = cluster.scheduled_nodes(predecessor, promoted=ordering.needs_promoted_primary)
+            can_interleave = all(node in predecessor_nodes for node in cluster.scheduled_nodes(clone))
             changes = (SetMeta(clone, "interleave", "true"),) if can_interleave else ()
             yield RuleBreach(clone, text, fix, changes)
 
 
-@RULES.rule("clone.one_node", explained("Clone Constraints"))
+@RULES.rule("clone.one_node", cite_pacemaker_explained("Clone Constraints"))
 def _one_node(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the clones that a colocation with a single resource confines to one node."""
     cluster = run.baseline.cluster
     if len(run.baseline.members) < 2:
         return
     for colocation, clone, followed in linked_pairs(run.baseline, "with"):
-        is_confined = cluster.is_clone(clone) and len(cluster.where(clone)) == 1
-        binds_all_instances = colocation.is_needed and not colocation.to_promote
+        is_confined = cluster.is_clone(clone) and len(cluster.scheduled_nodes(clone)) == 1
+        binds_all_instances = colocation.is_needed and not colocation.affects_only_promotion
         follows_single_resource = binds_all_instances and not cluster.is_clone(followed)
         # Several instances of a unique clone can share a node, so that may be intended.
         if is_confined and follows_single_resource and not cluster.is_unique(clone):
@@ -71,7 +71,7 @@ def _one_node(run: AuditRun) -> Iterator[RuleBreach]:
             yield RuleBreach(clone, text, fix)
 
 
-@RULES.rule("constraint.role", explained("Promotable Clone Constraints"))
+@RULES.rule("constraint.role", cite_pacemaker_explained("Promotable Clone Constraints"))
 def _role(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the wrong use of the promoted role in colocations and orderings.
 
@@ -106,9 +106,12 @@ def _end_without_promoted_role(cluster: ExplainedCluster, pair: LinkedPair) -> s
 
     pair: the constraint, and its two resources. The dependent follows, or starts after, the primary.
     """
-    ends = ((pair.dependent, pair.link.to_promote), (pair.primary, pair.link.promoted))
+    ends = (
+        (pair.dependent, pair.link.affects_only_promotion),
+        (pair.primary, pair.link.needs_promoted_primary),
+    )
     for resource, names_promoted_role in ends:
-        is_promotable = cluster.most_promoted(resource) is not None
+        is_promotable = cluster.promoted_max(resource) is not None
         if names_promoted_role and not is_promotable:
             return resource
     return None
@@ -120,16 +123,16 @@ def _is_address_of_primary(baseline: Baseline, pair: LinkedPair) -> bool:
     pair: the constraint, the possible address (dependent), and the clone that it depends on (primary).
     """
     link = pair.link
-    members = baseline.cluster.members(pair.dependent)
+    members = baseline.cluster.primitives_in(pair.dependent)
     has_address = any(baseline.agents.behavior(member).is_address for member in members)
-    has_one_promoted_instance = baseline.cluster.most_promoted(pair.primary) == 1
+    has_one_promoted_instance = baseline.cluster.promoted_max(pair.primary) == 1
     if not has_address or not has_one_promoted_instance or link.element is None:
         return False
     if link.kind == "with":  # a colocation; if it names a role, its author has chosen that on purpose
         return link.element.get("with-rsc-role", "Started") == "Started"
     # An ordering after the promotion only counts for a bare address. A group of an address and an
     # application may use the promoted instance over the network.
-    return link.promoted and len(members) == 1
+    return link.needs_promoted_primary and len(members) == 1
 
 
 def _follows_primary(baseline: Baseline, pair: LinkedPair) -> bool:
@@ -142,4 +145,4 @@ def _follows_primary(baseline: Baseline, pair: LinkedPair) -> bool:
         if pair.dependent in location.resources and reads_agent_attribute:
             return True
     promoted_neighbors = colocated(baseline, pair.dependent, least_score=1).promoted
-    return any(member in promoted_neighbors for member in baseline.cluster.members(pair.primary))
+    return any(member in promoted_neighbors for member in baseline.cluster.primitives_in(pair.primary))

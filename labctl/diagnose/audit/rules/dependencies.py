@@ -7,7 +7,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from labctl.base.text import Joined, Text
 from labctl.diagnose.audit.rules.loose_parts import late_storage, loose_parts
 from labctl.diagnose.audit.rules.relations import colocated, has_order, linked_pairs, started_before
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work, explained, may_not_work
+from labctl.diagnose.audit.rules.rule import (
+    RuleBreach,
+    RuleList,
+    cannot_work,
+    cite_pacemaker_explained,
+    may_not_work,
+)
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.why.links import Reach
@@ -17,16 +23,17 @@ from labctl.pacemaker.cib.elements import INFINITY
 RULES = RuleList()
 
 
-@RULES.rule("constraint.missing", explained("Placing Resources Relative to other Resources"))
+@RULES.rule("constraint.missing", cite_pacemaker_explained("Placing Resources Relative to other Resources"))
 def _missing(run: AuditRun) -> Iterator[RuleBreach]:
     """Report missing constraints between resources and the storage or addresses that they need."""
     baseline = run.baseline
     reported_services = set()
     for breach in _untied_path_users(baseline):
-        reported_services.add(baseline.cluster.top(breach.subject))
+        reported_services.add(baseline.cluster.outermost(breach.subject))
         yield breach
     for breach in _half_tied_services(baseline):
-        if baseline.cluster.top(breach.subject) not in reported_services:  # do not report a service twice
+        # do not report a service twice
+        if baseline.cluster.outermost(breach.subject) not in reported_services:
             yield breach
     used_storage = _storage_with_known_users(baseline)
     yield from loose_parts(run, used_storage)
@@ -42,7 +49,7 @@ def _storage_with_known_users(baseline: Baseline) -> set[str]:
             # All providers of the prefix count as used, except promotable ones: all DRBD disks have the
             # same prefix, so of those only the most likely one counts.
             candidates = providers[prefix]
-            used.update(name for name in candidates if not baseline.cluster.most_promoted(name))
+            used.update(name for name in candidates if not baseline.cluster.promoted_max(name))
             used.add(_likely_provider(baseline, user, candidates))
     return used
 
@@ -91,9 +98,9 @@ def _certain_failure(baseline: Baseline, user: str, provider: str) -> Text | Non
         return Text("{subjects} cannot work without {other}, but starts before it.", **values)
     if _is_only_mounted_below(baseline, user, provider):
         return None  # a nested mount can also start on a node without the outer one
-    is_promotable = bool(baseline.cluster.most_promoted(provider))
-    provider_nodes = baseline.side.nodes(provider, promoted=is_promotable)
-    user_nodes = baseline.side.nodes(user)
+    is_promotable = bool(baseline.cluster.promoted_max(provider))
+    provider_nodes = baseline.simulation.nodes(provider, promoted=is_promotable)
+    user_nodes = baseline.simulation.nodes(user)
     if user_nodes and provider_nodes and set(user_nodes).isdisjoint(provider_nodes):
         return Text("{subjects} cannot work without {other}, but is placed on another node.", **values)
     return None
@@ -112,7 +119,7 @@ def _is_only_mounted_below(baseline: Baseline, user: str, provider: str) -> bool
 
 def _provider_in_words(baseline: Baseline, provider: str) -> str:
     """Name a provider; if it is promotable, only its promoted instance provides anything."""
-    if baseline.cluster.most_promoted(provider):
+    if baseline.cluster.promoted_max(provider):
         return Text("the promoted instance of {name}", name=provider)
     return provider
 
@@ -121,7 +128,7 @@ def _providers_by_prefix(baseline: Baseline) -> dict[str, list[str]]:
     """Return the running primitives that make paths available, by the beginning of those paths."""
     providers: dict[str, list[str]] = {}
     for name, behavior in baseline.agents.behaviors.items():
-        if baseline.side.nodes(name):
+        if baseline.simulation.nodes(name):
             for prefix in behavior.provides:
                 providers.setdefault(prefix.replace("//", "/"), []).append(name)
     # These would match every path.
@@ -159,7 +166,7 @@ def _half_tied_services(baseline: Baseline) -> Iterator[RuleBreach]:
         # Either side may be a group. Its last member inherits the constraints of the earlier ones, so a
         # constraint between any two members also ties the last user to the first storage resource.
         user = users[-1]
-        provider = cluster.members(storage)[0]
+        provider = cluster.primitives_in(storage)[0]
         if missing := _missing_constraints(baseline, user, provider):
             breach = _missing_constraint_breach(baseline, user, provider, missing, is_provider_certain=False)
             yield may_not_work(user, breach)
@@ -171,19 +178,19 @@ def _is_local_storage(baseline: Baseline, top: str) -> bool:
     That excludes an ordinary clone, but not a promotable one, which is usable only where it is promoted.
     """
     cluster = baseline.cluster
-    members = cluster.members(top)
+    members = cluster.primitives_in(top)
     is_storage = bool(members) and all(baseline.agents.behavior(member).provides for member in members)
-    is_on_all_nodes = cluster.is_clone(top) and not cluster.most_promoted(top)
+    is_on_all_nodes = cluster.is_clone(top) and not cluster.promoted_max(top)
     return is_storage and not is_on_all_nodes
 
 
 def _storage_users(baseline: Baseline, service: str, storage: str) -> list[str]:
     """Return the members of a service that probably use a storage resource which it is linked with."""
-    members = baseline.cluster.members(service)
+    members = baseline.cluster.primitives_in(service)
     behaviors = baseline.agents.behaviors
     if any(member not in behaviors for member in members):  # only the implicit parts of a bundle have none
         return []
-    is_replicated = bool(baseline.cluster.most_promoted(storage))
+    is_replicated = bool(baseline.cluster.promoted_max(storage))
     users = []
     for member in members:
         behavior = behaviors[member]
@@ -203,15 +210,15 @@ def _missing_constraints(baseline: Baseline, user: str, provider: str) -> tuple[
     provider: the primitive that makes the storage available.
     """
     cluster = baseline.cluster
-    user_top = cluster.top(user)
-    provider_top = cluster.top(provider)
+    user_top = cluster.outermost(user)
+    provider_top = cluster.outermost(provider)
     if cluster.is_bundle(user_top):  # the paths in a container are not those of its host
         return ()
     if cluster.is_clone(user_top) and not cluster.is_clone(provider_top):
         return ()  # a colocation would confine the clone to the provider's node
     neighbors = colocated(baseline, user)
     predecessors = started_before(baseline, user)
-    is_promotable = bool(cluster.most_promoted(provider_top))
+    is_promotable = bool(cluster.promoted_max(provider_top))
     if is_promotable and user_top != provider_top:  # only the promoted instance provides the storage
         role, action = baseline.promoted_role, "promote"
         is_colocated = provider in neighbors.promoted
@@ -241,7 +248,7 @@ def _missing_constraint_breach(
     is_provider_certain: the user is known to need this very provider.
     """
     cluster = baseline.cluster
-    is_promotable = bool(cluster.most_promoted(provider))
+    is_promotable = bool(cluster.promoted_max(provider))
     lacks_colocation = any(isinstance(change, AddColocation) for change in missing)
     if lacks_colocation:
         text = Text("{subjects} cannot work without {providers}, but may be placed on another node.")
@@ -252,9 +259,9 @@ def _missing_constraint_breach(
     else:
         text = Text("{subjects} cannot work without {providers}, but may start earlier and stop later.")
     text = text.with_values(subjects=user, providers=provider)
-    if cluster.top(user) == cluster.top(provider):
+    if cluster.outermost(user) == cluster.outermost(provider):
         return RuleBreach(user, text, Text("Put {other} earlier in the group.", other=provider))
-    would_form_loop = _depends_on(baseline, cluster.top(provider), cluster.top(user))
+    would_form_loop = _depends_on(baseline, cluster.outermost(provider), cluster.outermost(user))
     # A new colocation is not safe: with it, a failure of the user would also move the provider.
     is_safe = is_provider_certain and not lacks_colocation and not would_form_loop
     advice = Joined(" ", [_advice_for(change, is_promotable=is_promotable) for change in missing])
@@ -274,6 +281,6 @@ def _advice_for(missing: CibChange, *, is_promotable: bool) -> Text:
 
 def _depends_on(baseline: Baseline, dependent: str, primary: str) -> bool:
     """Tell whether a chain of constraints leads from one top-level resource to another."""
-    reach = Reach(baseline.cluster, baseline.cluster.members(dependent))
+    reach = Reach(baseline.cluster, baseline.cluster.primitives_in(dependent))
     reach.extend(baseline.links.primaries)
-    return any(member in reach.steps for member in baseline.cluster.members(primary))
+    return any(member in reach.steps for member in baseline.cluster.primitives_in(primary))

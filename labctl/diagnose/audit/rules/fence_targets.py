@@ -7,7 +7,13 @@ from collections.abc import Collection, Iterator, Mapping
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit import advice
 from labctl.diagnose.audit.bmc import bmc_devices
-from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, explained, unreliable_device
+from labctl.diagnose.audit.rules.rule import (
+    Defect,
+    RuleBreach,
+    RuleList,
+    cite_pacemaker_explained,
+    unreliable_device,
+)
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.reasons import reason
@@ -19,7 +25,7 @@ ADDRESS_PARAMETERS = ("ip", "ipaddr", "ipport", "target", "systems_uri")
 LIST_HOSTS = Text("Name the nodes that the device can fence in pcmk_host_list or pcmk_host_map.")
 
 
-@RULES.rule("fencing.unfenceable", explained("Fencing"))
+@RULES.rule("fencing.unfenceable", cite_pacemaker_explained("Fencing"))
 def _unfenceable(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the nodes that the others cannot fence, whether or not a service runs there."""
     baseline = run.baseline
@@ -62,12 +68,14 @@ def _unfenceable_node(baseline: Baseline, node: str, attempt: FenceAttempt) -> R
     )
 
 
-@RULES.rule("fencing.wrong_target", explained("Special Instance Attributes for Fencing Resources"))
+@RULES.rule(
+    "fencing.wrong_target", cite_pacemaker_explained("Special Instance Attributes for Fencing Resources")
+)
 def _wrong_target(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the devices that switch the same machine for different nodes."""
     baseline = run.baseline
     for device_by_node in _nodes_sharing_a_machine(baseline):
-        nodes = listed([baseline.cluster.short(node) for node in device_by_node])
+        nodes = listed([baseline.cluster.short_name(node) for node in device_by_node])
         is_error = _certainly_hits_wrong_node(baseline, device_by_node)
         for name in dict.fromkeys(device_by_node.values()):
             text = Text(
@@ -153,7 +161,7 @@ def _has_address(options: Mapping[str, str]) -> bool:
     return "ip" in options or "ipaddr" in options
 
 
-@RULES.rule("fencing.no_host_list", explained("Default Check Type"))
+@RULES.rule("fencing.no_host_list", cite_pacemaker_explained("Default Check Type"))
 def _no_host_list(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the devices without a list of hosts that may not be able to fence every node."""
     baseline = run.baseline

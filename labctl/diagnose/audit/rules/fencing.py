@@ -7,7 +7,13 @@ from collections.abc import Iterator
 from labctl.base.text import Text
 from labctl.diagnose.audit import advice, remedies
 from labctl.diagnose.audit.bmc import bmc_devices, depends_on_bmc, power_loss
-from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, explained, unreliable_device
+from labctl.diagnose.audit.rules.rule import (
+    Defect,
+    RuleBreach,
+    RuleList,
+    cite_pacemaker_explained,
+    unreliable_device,
+)
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.reasons import FENCE_RACE, fencing_disabled
@@ -19,7 +25,7 @@ from labctl.pacemaker.fencer import seconds
 RULES = RuleList()
 
 
-@RULES.rule("fencing.disabled", explained("Fencing"))
+@RULES.rule("fencing.disabled", cite_pacemaker_explained("Fencing"))
 def _disabled(run: AuditRun) -> Iterator[RuleBreach]:
     """Report that fencing is off."""
     setup = run.baseline.fencer.setup
@@ -30,7 +36,7 @@ def _disabled(run: AuditRun) -> Iterator[RuleBreach]:
         yield RuleBreach("", text, advice.for_causes(causes), changes, causes)
 
 
-@RULES.rule("fencing.startup", explained("Cluster Options"))
+@RULES.rule("fencing.startup", cite_pacemaker_explained("Cluster Options"))
 def _startup(run: AuditRun) -> Iterator[RuleBreach]:
     """Report that the cluster does not fence the nodes that it has never seen."""
     fences_at_startup = is_true(run.baseline.cluster.properties.get("startup-fencing", "true"))
@@ -40,7 +46,7 @@ def _startup(run: AuditRun) -> Iterator[RuleBreach]:
         yield RuleBreach("", text, fix, (SetProperty("startup-fencing", "true"),))
 
 
-@RULES.rule("fencing.no_delay", explained("Special Instance Attributes for Fencing Resources"))
+@RULES.rule("fencing.no_delay", cite_pacemaker_explained("Special Instance Attributes for Fencing Resources"))
 def _no_delay(run: AuditRun) -> Iterator[RuleBreach]:
     """Report that no delay decides which of two nodes survives a split."""
     if run.baseline.fencer.setup.enabled and remedies.has_fence_race(run.baseline):
@@ -49,22 +55,22 @@ def _no_delay(run: AuditRun) -> Iterator[RuleBreach]:
         yield RuleBreach("", text, Text("Delay the fencing of one node."), changes, causes=(FENCE_RACE,))
 
 
-@RULES.rule("fencing.shared_power", explained("Fence Devices"))
+@RULES.rule("fencing.shared_power", cite_pacemaker_explained("Fence Devices"))
 def _shared_power(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the nodes that only their own BMC can fence."""
     cluster = run.baseline.cluster
     for node in cluster.nodes:
-        if node not in cluster.guests and depends_on_bmc(run.baseline, node):
+        if node not in cluster.guest_providers and depends_on_bmc(run.baseline, node):
             text = Text(
                 "Only a BMC can fence {subjects}. If it loses power with its node, fencing fails and the"
                 " node's services stay down.",
-                subjects=cluster.short(node),
+                subjects=cluster.short_name(node),
             )
             fix = Text("Add a second fencing level with a power switch or SBD.")
             yield RuleBreach(node, text, fix, failures=power_loss(run.baseline, node))
 
 
-@RULES.rule("fencing.unsafe_option", "fence_ipmilan(8); " + explained("Fencing Timeouts"))
+@RULES.rule("fencing.unsafe_option", "fence_ipmilan(8); " + cite_pacemaker_explained("Fencing Timeouts"))
 def _unsafe_option(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the devices that do not confirm the power state, or whose delay is too long."""
     yield from _power_cycles(run.baseline)
@@ -110,7 +116,7 @@ def _excessive_delays(baseline: Baseline) -> Iterator[RuleBreach]:
         )
 
 
-@RULES.rule("fencing.no_unfencing", explained("Unfencing"))
+@RULES.rule("fencing.no_unfencing", cite_pacemaker_explained("Unfencing"))
 def _no_unfencing(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the devices that fence through SCSI reservations, but never give a node access."""
     for name, agent in run.baseline.fencer.agents.items():
@@ -125,7 +131,7 @@ def _no_unfencing(run: AuditRun) -> Iterator[RuleBreach]:
             yield unreliable_device(run.baseline, name, breach)
 
 
-@RULES.rule("fencing.unknown_device", explained("Fencing Topologies"))
+@RULES.rule("fencing.unknown_device", cite_pacemaker_explained("Fencing Topologies"))
 def _unknown_device(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the devices that a fencing level names, although they do not exist."""
     fencer = run.baseline.fencer

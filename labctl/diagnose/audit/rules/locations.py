@@ -7,18 +7,18 @@ from collections.abc import Iterator
 from labctl.base.errors import did_you_mean
 from labctl.base.host_names import short
 from labctl.base.text import Text
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cite_pacemaker_explained
 from labctl.diagnose.audit.run import AuditRun
 from labctl.pacemaker.cib.constraints import named_nodes
 
 RULES = RuleList()
 
 
-@RULES.rule("constraint.unknown_node", explained("Deciding Which Nodes a Resource Can Run On"))
+@RULES.rule("constraint.unknown_node", cite_pacemaker_explained("Deciding Which Nodes a Resource Can Run On"))
 def _unknown_node(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the location constraints that name a node which the cluster does not have."""
     cluster = run.baseline.cluster
-    nodes = [*cluster.nodes, *cluster.guests, *run.baseline.quorum.nodes]
+    nodes = [*cluster.nodes, *cluster.guest_providers, *run.baseline.quorum.nodes]
     if not nodes:  # the audit reports a cluster without nodes elsewhere
         return
     lowercase_nodes = {node.lower() for node in nodes}  # Pacemaker ignores the case of node names

@@ -129,7 +129,7 @@ def _is_unclaimed(baseline: Baseline, storage: AuditedService, used_storage: Col
 
 def _is_lone_replica(baseline: Baseline, clone: AuditedService, used_storage: Collection[str]) -> bool:
     """Tell whether a storage clone is promoted on only one node, and no other resource is tied to it."""
-    if clone.most_promoted != 1 or clone.parts[-1] in used_storage:
+    if clone.promoted_max != 1 or clone.parts[-1] in used_storage:
         return False
     return baseline.linked([clone.id]).issubset(clone.parts)
 
@@ -149,7 +149,7 @@ def _lone_address(
     text = Text(
         "No colocation ties the address {subjects} to a service, so it can be on a node without {names}.",
         subjects=address.id,
-        names=listed(likely_owners, 3),
+        names=listed(likely_owners, most=3),
     )
     defect = Defect("resource", address.id, likely_owners=frozenset(likely_owners))
     return RuleBreach(
@@ -164,7 +164,7 @@ def _lone_replica(clone: AuditedService, owners: Sequence[AuditedService]) -> Ru
         "No constraint ties the storage {subjects} to a service, so it can be promoted on a node without"
         " {names}.",
         subjects=clone.id,
-        names=listed(names, 3),
+        names=listed(names, most=3),
     )
     fix = Text("Colocate its service with the promoted role, and order the service after the promotion.")
     return RuleBreach(
@@ -178,7 +178,7 @@ def _lone_storage(storage: AuditedService, owners: Sequence[AuditedService]) -> 
     text = Text(
         "No constraint ties the storage {subjects} to a service, so it can be on a node without {names}.",
         subjects=storage.id,
-        names=listed(names, 3),
+        names=listed(names, most=3),
     )
     fix = Text("Put the storage in a group with its service, before the service.")
     return RuleBreach(

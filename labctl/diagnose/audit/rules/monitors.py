@@ -7,7 +7,7 @@ from itertools import count
 from typing import Literal
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cite_pacemaker_explained
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.pacemaker.cib.changes import AddMonitor, CibChange
@@ -21,7 +21,7 @@ MONITOR_SECONDS, MONITOR_TIMEOUT = 30, 60
 MonitoredRole = Literal["started", "promoted"]
 
 
-@RULES.rule(NO_MONITOR, explained("Monitoring Resources for Failure"))
+@RULES.rule(NO_MONITOR, cite_pacemaker_explained("Monitoring Resources for Failure"))
 def _no_monitor(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the primitives that have a running instance without a monitor."""
     for name, roles in _unwatched_roles(run.baseline).items():
@@ -44,13 +44,13 @@ def _unwatched_roles(baseline: Baseline) -> dict[str, set[MonitoredRole]]:
         behavior = baseline.agents.behaviors.get(name)
         if not behavior or not behavior.needs_monitor or not resource.managed or resource.fences:
             continue
-        working_nodes = set(resource.nodes) & set(baseline.side.nodes(name))
+        working_nodes = set(resource.nodes) & set(baseline.simulation.nodes(name))
         for node in working_nodes:
             # The operation history has an instance of a unique clone under its numbered id, and any other
             # resource under its plain name.
             if baseline.cib.monitor_interval(node, resource.id) or baseline.cib.monitor_interval(node, name):
                 continue
-            is_promoted = node in baseline.side.nodes(name, promoted=True)
+            is_promoted = node in baseline.simulation.nodes(name, promoted=True)
             roles.setdefault(name, set()).add("promoted" if is_promoted else "started")
     return roles
 
@@ -71,7 +71,8 @@ def _new_monitors(baseline: Baseline, name: str, roles: set[MonitoredRole]) -> t
     # The new timeout is at least as long as those of the existing monitors, and as the default one. The
     # interval 0 matches no existing monitor here, and so looks up that default.
     configured_timeouts = [
-        baseline.side.timeout(name, "monitor", int(1000 * interval)) for interval in (0, *used_intervals)
+        baseline.simulation.timeout(name, "monitor", int(1000 * interval))
+        for interval in (0, *used_intervals)
     ]
     timeout = int(max(MONITOR_TIMEOUT, *configured_timeouts))
     # Each monitor of a resource needs its own interval.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, explained
+from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, cite_pacemaker_explained
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.reasons import reason
@@ -21,7 +21,7 @@ def _has_dlm(baseline: Baseline) -> bool:
     return has_agent or bool(baseline.lock_users)
 
 
-@RULES.rule("quorum.ignored", explained("Fencing and Quorum"))
+@RULES.rule("quorum.ignored", cite_pacemaker_explained("Fencing and Quorum"))
 def _ignored(run: AuditRun) -> Iterator[RuleBreach]:
     """Report that the cluster keeps acting without quorum."""
     baseline = run.baseline

@@ -34,10 +34,10 @@ def linked_pairs(baseline: Baseline, *kinds: str) -> Iterator[LinkedPair]:
     """
     cluster = baseline.cluster
     for kind, link in product(kinds, baseline.links.all):
-        if link.kind != kind or link.score <= 0 or not link.starts:
+        if link.kind != kind or link.score <= 0 or not link.is_about_start:
             continue
-        dependents = [cluster.top(name) for name in link.dependents]
-        primaries = [cluster.top(name) for name in link.primaries]
+        dependents = [cluster.outermost(name) for name in link.dependents]
+        primaries = [cluster.outermost(name) for name in link.primaries]
         for dependent, primary in product(dependents, primaries):
             are_configured = dependent in cluster.elements and primary in cluster.elements
             if dependent != primary and are_configured:
@@ -50,9 +50,9 @@ def started_before(baseline: Baseline, name: str) -> Reach:
     def ordering_steps(part: str) -> list[DependencyStep]:
         # Every kind of link except a colocation ("with") implies an order.
         steps = baseline.links.primaries(part)
-        return [step for step in steps if step.link.kind != "with" and step.link.starts]
+        return [step for step in steps if step.link.kind != "with" and step.link.is_about_start]
 
-    reach = Reach(baseline.cluster, baseline.cluster.members(name))
+    reach = Reach(baseline.cluster, baseline.cluster.primitives_in(name))
     reach.extend(ordering_steps)
     return reach
 
@@ -64,17 +64,19 @@ def colocated(baseline: Baseline, name: str, least_score: int = INFINITY) -> Nei
     includes the resource's own primitives.
     """
     cluster = baseline.cluster
-    waiting = list(cluster.members(name))
+    waiting = list(cluster.primitives_in(name))
     visited = set(waiting)
     neighbors = Neighbors(running=set(waiting), promoted=set())
     while waiting:
         for step in baseline.steps_from(waiting.pop()):
             if step.link.kind == "after" or step.link.score < least_score:
                 continue
-            members = set(cluster.members(step.target))
+            members = set(cluster.primitives_in(step.target))
             neighbors.running.update(members)
             # A link has a role for each of its ends. Take that of the end at which this step arrives.
-            target_is_promoted = step.link.promoted if step.forward else step.link.to_promote
+            target_is_promoted = (
+                step.link.needs_promoted_primary if step.forward else step.link.affects_only_promotion
+            )
             if target_is_promoted:
                 neighbors.promoted.update(members)
             # Do not search past an ordinary clone: two resources that follow it may be on different nodes.
@@ -88,8 +90,8 @@ def has_order(baseline: Baseline, first: str, then: str, action: str) -> bool:
     """Tell whether an ordering of any kind has this action of `then` wait for the start of `first`."""
     cluster = baseline.cluster
     for order in cluster.configuration.constraints("rsc_order"):
-        names_first = order.get("first") in cluster.names(first)
-        names_then = order.get("then") in cluster.names(then)
+        names_first = order.get("first") in cluster.names_with_parents(first)
+        names_then = order.get("then") in cluster.names_with_parents(then)
         actions = (order.get("first-action", "start"), order.get("then-action", "start"))
         if names_first and names_then and actions == ("start", action):
             return True

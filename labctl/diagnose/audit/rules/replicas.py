@@ -33,12 +33,14 @@ def _missing_protections(baseline: Baseline, replica: str, servers: Sequence[str
     servers: the primitives that hold the kind of data of which the replica keeps a copy in memory.
     """
     cluster = baseline.cluster
-    avoided_tops = {cluster.top(step.target) for step in baseline.steps_from(replica) if step.link.score < 0}
-    avoided_servers = [name for name in servers if cluster.top(name) in avoided_tops]
+    avoided_tops = {
+        cluster.outermost(step.target) for step in baseline.steps_from(replica) if step.link.score < 0
+    }
+    avoided_servers = [name for name in servers if cluster.outermost(name) in avoided_tops]
     # Of several servers, the one that a negative colocation keeps apart from the replica is its partner.
     server = (avoided_servers or servers)[0]
     is_server_certain = bool(avoided_servers) or len(servers) == 1
-    can_fix = is_server_certain and cluster.top(server) != cluster.top(replica)
+    can_fix = is_server_certain and cluster.outermost(server) != cluster.outermost(replica)
     values = {"replica": replica, "name": server}
     if not avoided_servers:
         text = Text(
@@ -46,7 +48,7 @@ def _missing_protections(baseline: Baseline, replica: str, servers: Sequence[str
             **values,
         )
         fix = Text("Separate them with a finite negative colocation.")
-        apart = AddColocation(cluster.top(replica), cluster.top(server), APART)
+        apart = AddColocation(cluster.outermost(replica), cluster.outermost(server), APART)
         yield may_not_work(server, RuleBreach(replica, text, fix, (apart,) if can_fix else ()))
     if not has_order(baseline, server, replica, "stop"):
         text = Text(

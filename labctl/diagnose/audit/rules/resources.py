@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.audit import advice, remedies
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cite_pacemaker_explained
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
-from labctl.diagnose.why.resource import HELD
+from labctl.diagnose.why.resource import UNMANAGED_CODES
 from labctl.diagnose.why.suspect import Suspect
-from labctl.pacemaker.cib.constraints import BY_COMMAND
+from labctl.pacemaker.cib.constraints import MOVE_AND_BAN_PREFIXES
 
 RULES = RuleList()
 
@@ -29,7 +29,7 @@ def _failback(run: AuditRun) -> Iterator[RuleBreach]:
         best, second_best = sorted(allowed_scores, reverse=True)[:2]
         linked = baseline.linked([service.id])
         # The linked resources move together, so their stickiness adds up.
-        stickiness = sum(cluster.number(name, "resource-stickiness", default=0) for name in linked)
+        stickiness = sum(cluster.numeric_meta(name, "resource-stickiness", default=0) for name in linked)
         if best - second_best > stickiness:
             text = Text(
                 "When the preferred node returns, {subjects} will move back, which is a second outage.",
@@ -47,22 +47,24 @@ def _permanent_scores(baseline: Baseline) -> dict[str, dict[str, int]]:
         if not location.scores or not baseline.is_permanent(location):
             continue
         for name in location.resources:
-            by_node = totals.setdefault(cluster.top(name), dict.fromkeys(cluster.nodes, 0))
+            by_node = totals.setdefault(cluster.outermost(name), dict.fromkeys(cluster.nodes, 0))
             for node, score in location.scores.items():
                 by_node[node] += score
     return totals
 
 
-@RULES.rule("resource.unmanaged", explained("Monitoring Resources When Administration is Disabled"))
+@RULES.rule(
+    "resource.unmanaged", cite_pacemaker_explained("Monitoring Resources When Administration is Disabled")
+)
 def _unmanaged(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the resources, the nodes or the whole cluster that Pacemaker is configured not to manage."""
     for suspect in run.baseline.suspects.all:
-        if suspect.code in HELD:
+        if suspect.code in UNMANAGED_CODES:
             names = (*suspect.resources, *suspect.nodes)
             yield _breach(run.baseline, suspect, subject=names[0] if names else "")
 
 
-@RULES.rule("resource.failed", explained("Failure Counts"))
+@RULES.rule("resource.failed", cite_pacemaker_explained("Failure Counts"))
 def _failed(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the failures that have not been cleaned up."""
     for suspect in run.baseline.suspects.all:
@@ -70,15 +72,15 @@ def _failed(run: AuditRun) -> Iterator[RuleBreach]:
             yield _breach(run.baseline, suspect, subject=suspect.resources[0])
 
 
-@RULES.rule("constraint.leftover", explained("Moving Resources Manually"))
+@RULES.rule("constraint.leftover", cite_pacemaker_explained("Moving Resources Manually"))
 def _leftover(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the constraints that `ban` and `move` have left."""
     for suspect in run.baseline.suspects.all:
-        if suspect.code in ("ban", "preference") and suspect.id.startswith(BY_COMMAND):
+        if suspect.code in ("ban", "preference") and suspect.id.startswith(MOVE_AND_BAN_PREFIXES):
             yield _breach(run.baseline, suspect, subject=suspect.id)
 
 
-@RULES.rule("node.unavailable", explained("Special node attributes"))
+@RULES.rule("node.unavailable", cite_pacemaker_explained("Special node attributes"))
 def _unavailable(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the nodes that are offline or in standby, except guest nodes."""
     fix = Text("Bring the node back when its maintenance is over, or remove it.")
@@ -86,7 +88,7 @@ def _unavailable(run: AuditRun) -> Iterator[RuleBreach]:
         if suspect.code not in ("offline", "standby"):
             continue
         for node in suspect.nodes:
-            if node not in run.baseline.cluster.guests:
+            if node not in run.baseline.cluster.guest_providers:
                 yield _breach(run.baseline, suspect, subject=node)._replace(advice=fix)
 
 

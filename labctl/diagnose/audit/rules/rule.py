@@ -90,7 +90,7 @@ def cannot_work(baseline: Baseline, primitive: str, breach: RuleBreach) -> RuleB
     It remains a warning if the status shows the real agent running, if the primitive is not started anyway,
     or if the audit has no description of this very agent.
     """
-    if primitive in baseline.seen_running or not baseline.side.nodes(primitive):
+    if primitive in baseline.seen_running or not baseline.simulation.nodes(primitive):
         return may_not_work(primitive, breach)
     if not baseline.agents.behavior(primitive).is_described:
         return may_not_work(primitive, breach)
@@ -107,6 +107,6 @@ def unreliable_device(
     )
 
 
-def explained(chapter: str) -> str:
+def cite_pacemaker_explained(chapter: str) -> str:
     """Cite a chapter of Pacemaker Explained as the source of a rule."""
     return f'Pacemaker Explained, "{chapter}"'

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained, unreliable_device
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cite_pacemaker_explained, unreliable_device
 from labctl.diagnose.audit.run import AuditRun
 from labctl.pacemaker.fence_methods import SBD_MSGWAIT_SECONDS, SBD_WATCHDOG_SECONDS, WATCHDOG
 from labctl.pacemaker.fencer import seconds
@@ -13,7 +13,7 @@ from labctl.pacemaker.fencer import seconds
 RULES = RuleList()
 
 
-@RULES.rule("sbd.watchdog_timeout", explained("Cluster Options") + "; sbd(8)")
+@RULES.rule("sbd.watchdog_timeout", cite_pacemaker_explained("Cluster Options") + "; sbd(8)")
 def _watchdog_timeout(run: AuditRun) -> Iterator[RuleBreach]:
     """Report that the cluster does not wait long enough for the watchdog of a lost node."""
     fencer = run.baseline.fencer

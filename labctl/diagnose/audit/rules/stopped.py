@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from labctl.base.text import Text
 from labctl.diagnose.audit import advice, remedies
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, Severity, explained
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, Severity, cite_pacemaker_explained
 from labctl.diagnose.audit.run import AuditRun
 from labctl.pacemaker.cib.changes import CibChange
 
@@ -14,7 +14,7 @@ RULES = RuleList()
 STOPPED = "resource.stopped"
 
 
-@RULES.rule(STOPPED, explained("Resource Meta-Attributes"))
+@RULES.rule(STOPPED, cite_pacemaker_explained("Resource Meta-Attributes"))
 def stopped_breaches(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the enabled services that do not run, or have no promoted instance."""
     for service in run.stopped:

@@ -40,7 +40,7 @@ class AgentAttributes:
         self.unknown = {name for name, promotion in self.promotions.items() if promotion.is_typical}
         # An agent in a bundle may set its attributes on the container's host, so the simulation does not
         # update them.
-        self._bundled = {name for name in behaviors if cluster.is_bundle(cluster.top(name))}
+        self._bundled = {name for name in behaviors if cluster.is_bundle(cluster.outermost(name))}
 
     def behavior(self, name: str) -> AgentBehavior:
         """Return what a resource's agent does; nothing special if it is not a configured primitive."""
@@ -143,7 +143,7 @@ class AgentAttributes:
             return
         # Prefer the node's real score in the audited CIB to a typical one. The score of a former primary
         # is only reused if the agent keeps it across a stop.
-        was_primary = node in self._cluster.now.nodes(primitive_of(resource), promoted=True)
+        was_primary = node in self._cluster.current_placement.nodes(primitive_of(resource), promoted=True)
         may_reuse_score = promotion.survives_stop or not was_primary
         real_scores = self._values_in_input(attribute, [node]) if may_reuse_score else []
         cib.set_attribute(node, attribute, real_scores[0] if real_scores else promotion.scores.started)
@@ -159,7 +159,7 @@ class AgentAttributes:
         primary_score = promotion.scores.promoted
         replica_score = promotion.scores.started
         previous_score = cib.attribute(node, attribute)
-        if self._cluster.most_promoted(primitive_of(resource)) == 1:
+        if self._cluster.promoted_max(primitive_of(resource)) == 1:
             for cluster_node in self._cluster.nodes:
                 if cib.attribute(cluster_node, attribute) == primary_score:
                     cib.set_attribute(cluster_node, attribute, replica_score)
@@ -169,7 +169,7 @@ class AgentAttributes:
 
     def _replica_nodes(self, name: str) -> list[str]:
         """Return the nodes on which the file has a primitive running, but not promoted."""
-        placement = self._cluster.now
+        placement = self._cluster.current_placement
         return [node for node in placement.nodes(name) if node not in placement.nodes(name, promoted=True)]
 
     def _values_in_input(self, attribute: str, nodes: Collection[str]) -> list[str]:
@@ -191,7 +191,7 @@ class AgentAttributes:
         The primary and the replicas each get the highest score that a node has in that role.
         """
         described_scores = promotion.scores
-        primary_nodes = self._cluster.now.nodes(name, promoted=True)
+        primary_nodes = self._cluster.current_placement.nodes(name, promoted=True)
         primary_score = self._best_score(promotion.attribute, primary_nodes) or described_scores.promoted
         replica_score = self._best_score(promotion.attribute, self._replica_nodes(name))
         if not replica_score:

@@ -23,7 +23,7 @@ from labctl.pacemaker.agents.catalog import AgentCatalog
 from labctl.pacemaker.cib.changes import promoted_role
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfiguration, CibOptions
-from labctl.pacemaker.cib.constraints import BY_COMMAND, LocationScores
+from labctl.pacemaker.cib.constraints import MOVE_AND_BAN_PREFIXES, LocationScores
 from labctl.pacemaker.cib.elements import INFINITY, STUB_PROVIDER
 from labctl.pacemaker.cib.rules import BUILT_IN_ATTRIBUTES
 from labctl.pacemaker.cib.status import ticket_states
@@ -38,25 +38,25 @@ class AuditedService:
 
     parts: its primitives that run.
     is_cloned: one node that runs all parts is enough.
-    most_promoted: its promoted-max; 0 unless an instance is promoted.
+    promoted_max: its promoted-max; 0 unless an instance is promoted.
     """
 
     id: str
     parts: tuple[str, ...]
     is_cloned: bool
-    most_promoted: int
+    promoted_max: int
 
     @property
     def is_promoted(self) -> bool:
         """Whether it is promotable, and an instance is promoted before the failure."""
-        return bool(self.most_promoted)
+        return bool(self.promoted_max)
 
 
 class Baseline:
     """The state from which every scenario starts. Run prepare() before anything else.
 
     cluster: the configuration and status after the scheduler's pending actions.
-    side: the whole cluster in that state, which says where each resource runs.
+    simulation: the whole cluster in that state, which says where each resource runs.
     seen_running: the primitives whose real agent works according to the file's status.
     Raises BadFile if corosync.conf is that of another cluster.
     """
@@ -94,7 +94,7 @@ class Baseline:
         self.protections = Protections(cluster.configuration, cluster.cib, catalog)
         self.services: list[AuditedService] = []  # prepare() finds them
         self.cib = _simulated_copy(cluster.cib)
-        self.side = self.new_side(self.cib)
+        self.simulation = self.new_side(self.cib)
 
     def prepare(self) -> Steps[None]:
         """Let the scheduler finish its pending actions, and find the services. Raises ActionFailed."""
@@ -109,7 +109,9 @@ class Baseline:
         duplicate = copy.copy(self)
         duplicate.cib = self.cib.copy()
         # With is_baseline=False, stops and demotions update the agents' attributes, as in a real failover.
-        duplicate.side = replace(self.new_side(duplicate.cib), dead=set(self.side.dead), is_baseline=False)
+        duplicate.simulation = replace(
+            self.new_side(duplicate.cib), dead=set(self.simulation.dead), is_baseline=False
+        )
         # Reset the cached property `suspects`, because it depends on those attributes.
         vars(duplicate).pop("suspects", None)
         return duplicate
@@ -123,7 +125,7 @@ class Baseline:
         standby_before = {other: self.cib.attribute(other, "standby") for other in other_nodes}
         for other in other_nodes:
             self.cib.set_attribute(other, "standby", "on")
-        yield from settle(self.side)
+        yield from settle(self.simulation)
         for other in other_nodes:
             self.cib.set_attribute(other, "standby", standby_before[other])
         yield from self._come_to_rest()
@@ -131,16 +133,18 @@ class Baseline:
 
     def _come_to_rest(self) -> Steps[None]:
         """Carry out the scheduler's actions, and adopt the resulting state. Raises ActionFailed."""
-        yield from settle(self.side)
-        transition = self.side.last_transition
+        yield from settle(self.simulation)
+        transition = self.simulation.last_transition
         # Without any online node, the scheduler is not asked, so a missing transition is no failure.
-        if transition is None and self.side.members:
+        if transition is None and self.simulation.members:
             raise ActionFailed(
                 Text("Pacemaker's scheduler failed on a modified copy of the CIB."), code="scheduler.failed"
             )
         view = transition.view if transition else self.cluster.view
         self.cluster = ExplainedCluster(self.cib.element(), view)
-        self.services = [service for name in self.tops if (service := self._running_service(name))]
+        self.services = [
+            service for name in self.top_level_resources if (service := self._running_service(name))
+        ]
 
     def new_side(self, cib: SimulatedCib) -> ClusterSide:
         """Create the simulated state of the undivided cluster: one partition ("side") of all online nodes.
@@ -168,19 +172,19 @@ class Baseline:
     def _running_service(self, name: str) -> AuditedService | None:
         """Describe a top-level resource as a service. Return None if no part of it runs."""
         cluster = self.cluster
-        members = [member for member in cluster.members(name) if member not in self.fencer.devices]
+        members = [member for member in cluster.primitives_in(name) if member not in self.fencer.devices]
         if cluster.is_bundle(name):
             # Ignore the implicit resources of a bundle, such as its containers, unless it has no primitive.
             configured = [member for member in members if member in cluster.elements]
             members = configured or members
-        running_parts = tuple(member for member in members if self.side.nodes(member))
+        running_parts = tuple(member for member in members if self.simulation.nodes(member))
         if not running_parts:
             return None
-        most_promoted = 0  # the promoted-max, but only if an instance is promoted
-        if any(self.side.nodes(part, promoted=True) for part in running_parts):
-            most_promoted = cluster.most_promoted(name) or 1
+        promoted_max = 0  # the promoted-max, but only if an instance is promoted
+        if any(self.simulation.nodes(part, promoted=True) for part in running_parts):
+            promoted_max = cluster.promoted_max(name) or 1
         is_cloned = cluster.is_clone(name) or cluster.is_bundle(name)
-        return AuditedService(name, running_parts, is_cloned, most_promoted)
+        return AuditedService(name, running_parts, is_cloned, promoted_max)
 
     def _without_probes(self) -> SimulatedCib:
         """Return the CIB without the probes that cannot change an outcome, and with probing turned off.
@@ -223,15 +227,17 @@ class Baseline:
     @property
     def members(self) -> frozenset[str]:
         """The cluster nodes that are online."""
-        return self.side.members
+        return self.simulation.members
 
     @property
-    def tops(self) -> list[str]:
+    def top_level_resources(self) -> list[str]:
         """The ids of the top-level resources, except those that consist only of fence devices."""
         resources = self.cluster.configuration.section("resources")
         names = [element.get("id", "") for element in resources if element.tag != "template"]
         devices = set(self.fencer.devices)
-        return [name for name in names if any(part not in devices for part in self.cluster.members(name))]
+        return [
+            name for name in names if any(part not in devices for part in self.cluster.primitives_in(name))
+        ]
 
     @cached_property
     def suspects(self) -> Suspects:
@@ -242,7 +248,7 @@ class Baseline:
     def has_stickiness(self) -> bool:
         """Whether any resource has a resource-stickiness."""
         cluster = self.cluster
-        return any(cluster.number(name, "resource-stickiness", default=0) for name in cluster.elements)
+        return any(cluster.numeric_meta(name, "resource-stickiness", default=0) for name in cluster.elements)
 
     @property
     def has_placement_strategy(self) -> bool:
@@ -251,11 +257,11 @@ class Baseline:
 
     def is_in_clone(self, name: str) -> bool:
         """Tell whether a resource is a clone, or part of one."""
-        return self.cluster.is_clone(self.cluster.top(name))
+        return self.cluster.is_clone(self.cluster.outermost(name))
 
     def is_in_bundle(self, name: str) -> bool:
         """Tell whether a resource is a bundle, or part of one."""
-        return self.cluster.is_bundle(self.cluster.top(name))
+        return self.cluster.is_bundle(self.cluster.outermost(name))
 
     def is_remote_node(self, name: str) -> bool:
         """Tell whether this is the name of a remote or guest node, which its connection also has."""
@@ -267,7 +273,7 @@ class Baseline:
 
     def home(self, service: AuditedService) -> tuple[str, ...]:
         """Return the nodes on which a service runs; for a promotable clone, where it is promoted."""
-        return self.side.placement.any_nodes(service.parts, promoted=service.is_promoted)
+        return self.simulation.placement.any_nodes(service.parts, promoted=service.is_promoted)
 
     def banned_nodes(self, resources: Collection[str]) -> set[str]:
         """Return the nodes from which a location constraint bans any of these resources."""
@@ -285,7 +291,7 @@ class Baseline:
         """Return the primitives of these resources, and all that constraints or groups connect with them."""
         primitives = []
         for resource in resources:
-            primitives += self.cluster.members(resource)
+            primitives += self.cluster.primitives_in(resource)
         reach = Reach(self.cluster, primitives)
         reach.extend(self.steps_from)  # follows the links transitively, in both directions
         return set(reach.steps)
@@ -298,9 +304,9 @@ class Baseline:
             steps = self.links.dependents(primitive)
             return [step for step in steps if step.link.is_needed and step.link.needs_all]
 
-        reach = Reach(self.cluster, self.cluster.members(resource))
+        reach = Reach(self.cluster, self.cluster.primitives_in(resource))
         reach.extend(mandatory_dependents)
-        return {self.cluster.top(primitive) for primitive in reach.steps}
+        return {self.cluster.outermost(primitive) for primitive in reach.steps}
 
     @cached_property
     def lock_users(self) -> dict[str, list[str]]:
@@ -339,7 +345,7 @@ class Baseline:
 
     def is_permanent(self, location: LocationScores) -> bool:
         """Tell whether a location constraint is part of the design, and its scores do not change."""
-        is_left_by_move_or_ban = location.id.startswith(BY_COMMAND)
+        is_left_by_move_or_ban = location.id.startswith(MOVE_AND_BAN_PREFIXES)
         if not location.is_certain or location.depends_on_date or is_left_by_move_or_ban:
             return False
         for attribute in location.attributes:

@@ -75,7 +75,7 @@ class InjectedFailure:
             return Text(
                 "{failure} after a failover to {node}",
                 failure=self.without_failover.clause(baseline),
-                node=baseline.cluster.short(self.failover_node),
+                node=baseline.cluster.short_name(self.failover_node),
             )
         # A split is described by both of its sides, unless it isolates one node of a larger cluster.
         if self.kind == "split" and (len(self.nodes) > 1 or len(baseline.members) == 2):
@@ -109,7 +109,7 @@ def scenario_key(failures: Failures) -> str:
 
 
 def _short_names(baseline: Baseline, nodes: Iterable[str]) -> str:
-    return ", ".join(baseline.cluster.short(node) for node in nodes)
+    return ", ".join(baseline.cluster.short_name(node) for node in nodes)
 
 
 def single_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
@@ -127,7 +127,7 @@ def membership_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
     """Yield the power loss of each online node, and then the network splits."""
     cluster = baseline.cluster
     for node in cluster.nodes.values():
-        if node.online and node.name not in cluster.guests:  # a guest fails with its resource
+        if node.online and node.name not in cluster.guest_providers:  # a guest fails with its resource
             yield InjectedFailure("node", node.name, (node.name,))
     ordered_members = [node for node in cluster.nodes if node in baseline.members]
     for nodes in _splits(ordered_members):
@@ -170,7 +170,7 @@ def _operation_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
     cluster = baseline.cluster
     for resource in cluster.view.resources:
         name = primitive_of(resource.id)
-        top = cluster.top(name)
+        top = cluster.outermost(name)
         is_orphan = top not in cluster.elements
         # Fence devices and the connections to remote nodes have their own kinds of failure.
         if resource.fences or baseline.is_remote_node(name) or is_orphan:
@@ -179,7 +179,7 @@ def _operation_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
         is_cloned = cluster.is_clone(top) or is_primitive_of_bundle
         # In the operation history, only an instance of a unique clone keeps its number.
         instance = resource.id if cluster.is_unique(top) else name
-        working_nodes = set(resource.nodes) & set(baseline.side.nodes(instance))
+        working_nodes = set(resource.nodes) & set(baseline.simulation.nodes(instance))
         for node in working_nodes:
             has_monitor = bool(baseline.cib.monitor_interval(node, instance))
             if has_monitor:
@@ -194,5 +194,5 @@ def next_failure_bans(baseline: Baseline, name: str, node: str) -> bool:
     for attribute, value in baseline.cluster.attributes(node).items():
         if attribute.startswith(f"fail-count-{name}#"):
             fail_count += score(value)
-    threshold = baseline.cluster.number(name, "migration-threshold", default=0)
+    threshold = baseline.cluster.numeric_meta(name, "migration-threshold", default=0)
     return threshold > 0 and fail_count + 1 >= threshold

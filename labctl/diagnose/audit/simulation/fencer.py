@@ -30,9 +30,9 @@ class Fencer(FencerModel):
         # A constraint on the promoted role does not decide where a device can be used.
         locations = [location for location in cluster.locations() if location.role != "promoted"]
         states = {device.id: _device_state(cluster, device.id, locations) for device in setup.devices}
-        short_names = {node: cluster.short(node) for node in cluster.nodes}
+        short_names = {node: cluster.short_name(node) for node in cluster.nodes}
         super().__init__(setup, states, short_names, cluster.properties)
-        self.fenceable_nodes = [node for node in cluster.nodes if node not in cluster.guests]
+        self.fenceable_nodes = [node for node in cluster.nodes if node not in cluster.guest_providers]
 
     @property
     def devices_without_targets(self) -> list[str]:
@@ -76,7 +76,7 @@ def _device_state(cluster: ExplainedCluster, device: str, locations: Sequence[Lo
     """Collect a device's agent, whether it is disabled, and its location scores for each node."""
     scores = []
     for location in locations:
-        applies_to_device = any(name in location.resources for name in cluster.names(device))
+        applies_to_device = any(name in location.resources for name in cluster.names_with_parents(device))
         if not applies_to_device:
             continue
         for node, score in location.scores.items():

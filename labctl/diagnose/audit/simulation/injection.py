@@ -42,8 +42,8 @@ class FailureInjector:
             keeps_quorum=self._keeps_quorum,
             agents=self._agents,
             clock=OVERHEAD,  # the time that any reaction of the cluster takes
-            dead=set(baseline.side.dead),
-            doubts=list(baseline.side.doubts),
+            dead=set(baseline.simulation.dead),
+            doubts=list(baseline.simulation.doubts),
         )
         side.cib.tick()  # the failures must be more recent than the existing history
         # A scenario may be repeated with a second guess at the promotion scores of unknown agents.
@@ -84,8 +84,8 @@ class FailureInjector:
             if baseline.agents.has_given_score(name):
                 continue
             scores = self._agents.promotions[name].scores
-            for node in baseline.side.nodes(name):
-                is_primary = node in baseline.side.nodes(name, promoted=True)
+            for node in baseline.simulation.nodes(name):
+                is_primary = node in baseline.simulation.nodes(name, promoted=True)
                 value = scores.promoted if is_primary else scores.started
                 side.cib.set_attribute(node, f"master-{name}", value)
 
@@ -106,7 +106,7 @@ class FailureInjector:
             nodes = failure.nodes
         elif self._breaks_a_resource(failure):  # the resource of a failed remote node or fence device
             resource = failure.target
-            nodes = baseline.side.nodes(resource)
+            nodes = baseline.simulation.nodes(resource)
             side.broken.add((resource, ANYWHERE))  # it cannot start again on any node
         else:
             return
@@ -129,7 +129,7 @@ class FailureInjector:
     def _fail_instance(self, side: ClusterSide, failure: InjectedFailure, name: str, node: str) -> None:
         """Record the failed start, stop or monitor of an instance, and add the time until it is noticed."""
         side.dead.add((name, node))
-        if node in self._baseline.side.nodes(name, promoted=True):
+        if node in self._baseline.simulation.nodes(name, promoted=True):
             side.failed_primaries.add((name, node))
             self._agents.fail_primary(side.cib, name, node)
         if failure.kind == "start":

@@ -100,7 +100,7 @@ class ClusterSide:
             return INFINITY
         if is_true(self.cluster.properties.get("start-failure-is-fatal", "true")):
             return 1
-        threshold = self.cluster.number(primitive_of(resource), "migration-threshold", default=0)
+        threshold = self.cluster.numeric_meta(primitive_of(resource), "migration-threshold", default=0)
         return threshold if threshold > 0 else INFINITY
 
     def _has_zero_threshold(self, resource: str) -> bool:
@@ -131,7 +131,7 @@ class ClusterSide:
     def _endless_starts(self, resource: str, node: str) -> Suspect:
         """Create the cause that says why the cluster repeats a failing start forever."""
         name = primitive_of(resource)
-        values = {"name": name, "nodes": self.cluster.short(node)}
+        values = {"name": name, "nodes": self.cluster.short_name(node)}
         if self._has_zero_threshold(resource):
             text = Text(
                 "the cluster keeps trying to start {name} on {nodes}, because migration-threshold is 0",

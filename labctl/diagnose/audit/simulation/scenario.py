@@ -155,10 +155,10 @@ class PlayedScenario:
         baseline = self.baseline
         membership_changes = self.partitions != [baseline.members]
         votes_change = membership_changes or not device_works
-        if baseline.side.is_quorate and votes_change:
+        if baseline.simulation.is_quorate and votes_change:
             return baseline.quorum.outcomes(self.partitions, baseline.members, device_works=device_works)
         # Either no vote is lost, or the cluster had no quorum to lose.
-        unchanged = tuple(baseline.side.is_quorate for _ in self.partitions)
+        unchanged = tuple(baseline.simulation.is_quorate for _ in self.partitions)
         return [unchanged]
 
     def _play_split(
@@ -215,7 +215,7 @@ class PlayedScenario:
 
         Diskless SBD resets the nodes that have had quorum and lose it (compute_status() in sbd-pacemaker.c).
         """
-        had_quorum = self.baseline.side.is_quorate
+        had_quorum = self.baseline.simulation.is_quorate
         sbd_enforces_quorum = self.baseline.fencer.is_diskless and had_quorum
         is_reset_at_once = sbd_enforces_quorum and not side.is_quorate
         if not is_reset_at_once:

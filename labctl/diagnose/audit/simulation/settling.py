@@ -20,7 +20,7 @@ T = TypeVar("T")
 Steps: TypeAlias = Generator[str, Transition | None, T]
 """A calculation that yields CIBs and is sent their transitions, so that many can share one command."""
 
-MOST_TRANSITIONS = 12  # and two more for each node, on which a start may fail
+MAX_TRANSITIONS = 12  # and two more for each node, on which a start may fail
 REPETITIONS = 3  # of one transition, after which it is assumed to be the last
 
 
@@ -31,7 +31,7 @@ def settle(side: ClusterSide) -> Steps[None]:
     Afterwards, side.unstable has the primitives that even the last transition has acted on.
     """
     plans: list[set[tuple[str, str]]] = []
-    transition_limit = MOST_TRANSITIONS + 2 * len(side.cluster.nodes)  # a start may fail on each node in turn
+    transition_limit = MAX_TRANSITIONS + 2 * len(side.cluster.nodes)  # a start may fail on each node in turn
     for _ in range(transition_limit):
         side.unstable = set()  # _carry_out() adds each primitive that it acts on
         if not side.members:

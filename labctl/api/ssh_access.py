@@ -196,4 +196,8 @@ def inventory_groups(description: LabSpec, reachable: Collection[str]) -> dict[s
             if node.name not in members:
                 members.append(node.name)
     # Hosts and groups share one namespace in Ansible, so a group with a node's name gets a suffix.
-    return {f"{name}_nodes" if name in reachable else name: hosts for name, hosts in groups.items() if hosts}
+    return {
+        f"{name}_nodes" if name in reachable else name: hosts
+        for name, members in groups.items()
+        if (hosts := [member for member in members if member in reachable])
+    }

@@ -145,3 +145,10 @@ def test_no_group_has_the_name_of_a_host():
     inventory = inventory_groups(lab, hosts)
     assert not set(inventory) & set(hosts)
     assert inventory["arbitrator_nodes"] == ["arbitrator"]
+
+
+def test_no_group_has_a_node_without_an_ssh_port():
+    lab = load_lab("x", scenario="booth")
+    reachable = [node.name for node in lab.nodes if node.name not in ("node1", "arbitrator")]
+    inventory = inventory_groups(lab, reachable)
+    assert {host for hosts in inventory.values() for host in hosts} == set(reachable)

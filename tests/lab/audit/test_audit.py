@@ -482,6 +482,19 @@ def test_a_rule_on_connectivity(audit):
     assert "network.unwatched" in ids(result)  # the rule does not match pingd=0
 
 
+@pytest.mark.parametrize(("address", "is_reported"), [("fd00:0:0:1::200", False), ("fd00:0:0:2::200", True)])
+def test_an_ipv6_address_without_a_netmask_is_watched_only_on_the_network_of_corosync(
+    audit, address, is_reported
+):
+    lab = AuditedLab(3).set("vip", "instance_attributes", ip=address)
+    entries = [
+        section("node", [("name", node), ("nodeid", number), ("ring0_addr", f"fd00:0:0:1::{number}")])
+        for number, node in enumerate(NODES[:3], start=1)
+    ]
+    lab.conf = section("totem") + section("nodelist", (), entries)
+    assert ("network.unwatched" in ids(audit(lab, "node"))) == is_reported
+
+
 def test_a_failure_that_expires_is_uncertain(audit):
     lab = only_on(AuditedLab(), NODE2).set("vip", migration_threshold=1, failure_timeout="60s")
     causes = {"constraint", "failed", "failure-timeout"}

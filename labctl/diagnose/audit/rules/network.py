@@ -79,8 +79,10 @@ def _sharing_with_corosync(baseline: Baseline, address: str) -> NetworkSharing:
         return "separate"  # corosync survives the loss of any one network
     entries = baseline.quorum.conf.nodelist
     options = baseline.parameters(address)
+    ip = options.get("ip", "")
+    usual_prefix = 64 if ":" in ip else 24
     try:
-        network = ipaddress.ip_network(f"{options.get('ip')}/{options.get('cidr_netmask', 24)}", strict=False)
+        network = ipaddress.ip_network(f"{ip}/{options.get('cidr_netmask', usual_prefix)}", strict=False)
         node_addresses = [ipaddress.ip_address(entry.addresses[0]) for entry in entries if entry.addresses]
     except ValueError:  # e.g. a host name in place of an address
         return "unknown"

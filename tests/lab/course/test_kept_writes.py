@@ -7,7 +7,8 @@ from tests.rig.driver import FQDN, Driver
 from tests.rig.fault_contract import fault, inject
 from tests.rig.small_course import EXERCISE, write_course
 
-pytestmark = pytest.mark.minutes(4)
+# A test that writes gigabytes meanwhile starts the kernel's writeback, which saves these writes too.
+pytestmark = [pytest.mark.alone, pytest.mark.minutes(4)]
 
 ABOUT_LOST_WRITES = "extra/lost"
 # Without fsync, each write is acknowledged as soon as it is in the page cache.

@@ -340,7 +340,11 @@ def test_a_configured_resource_that_the_status_omits_is_known():
     cluster = ExplainedCluster(
         cib(primitive("a"), clone("c", group("g", primitive("b")))), view_of(cib(primitive("a")))
     )
-    assert (cluster.names("b"), cluster.members("c"), cluster.runs("c")) == (("b", "g", "c"), ["b"], False)
+    assert (cluster.names_with_parents("b"), cluster.primitives_in("c"), cluster.runs("c")) == (
+        ("b", "g", "c"),
+        ["b"],
+        False,
+    )
 
 
 @pytest.mark.parametrize("is_live", [True, False])

@@ -23,7 +23,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import HOST, Exercise, ExerciseStep
 from labctl.course.step_output import StepOutput
 from labctl.course.steps import run_step
-from labctl.diagnose.checks.cluster import views
+from labctl.diagnose.checks.cluster import views_by_node
 from tests.rig.course import COURSE
 from tests.rig.mistakes import Mistake
 
@@ -63,7 +63,7 @@ def record_trial(course: Course, attempt: Mistake) -> CauseTrial:
                 _type_in(env, exercise, step)
     with (
         patch.object(grade, "explain", wraps=explain.explain) as explained,
-        patch.object(explain, "apply", wraps=explain.apply) as applied,
+        patch.object(explain, "attach_explanations", wraps=explain.attach_explanations) as applied,
     ):
         notes = course.check(proofs=False).required().notes
     _, _, observed, results = explained.call_args.args
@@ -74,7 +74,7 @@ def record_trial(course: Course, attempt: Mistake) -> CauseTrial:
         reports, proven = {}, {}
         with connected(course.lab) as env:
             work = read_work(env, observed, Vocabulary(exercise, env.variables), observed.began)
-    clusters = views(observed.lab, observed.facts).values()
+    clusters = views_by_node(observed.lab, observed.facts).values()
     return CauseTrial(
         id=attempt.id,
         exercise=exercise.word,

@@ -102,7 +102,9 @@ class CauseTrial(Frozen):
 
     def explained(self) -> list[PointResult]:
         """Return the results as the current code explains them."""
-        return explain.apply(self.evidence(), self._reports(), self.point_results(), "corpus", self.proven)
+        return explain.attach_explanations(
+            self.evidence(), self._reports(), self.point_results(), "corpus", self.proven
+        )
 
     def _reports(self) -> dict[str, Sequence[ClusterReport]]:
         return {result.check: self.reports.get(result.check, ()) for result in self.results}

@@ -72,7 +72,7 @@ def audit_saved(
     After Ctrl-C it returns the results so far, with `.interrupted`. Raises BadFile, UsageError, HostLacks.
     """
     check_options(options, file, corosync_conf)
-    source = _read(context, file, corosync_conf)
+    source = _read_cluster(context, file, corosync_conf)
     sandbox = pacemaker_sandbox(context, family, source.cib.get("crm_feature_set", ""))
     # The audit suggests a twin, a lab that reproduces its findings. That lab should run the same Pacemaker
     # as the sandbox, because another version could decide differently.
@@ -150,7 +150,9 @@ def _chosen_cluster(lab: LabHandle, running: Mapping[str, Roster], name: str | N
     return running[name]
 
 
-def _read(context: Context, file: File, corosync_conf: File | None, default_conf: str = "") -> AuditInput:
+def _read_cluster(
+    context: Context, file: File, corosync_conf: File | None, default_conf: str = ""
+) -> AuditInput:
     """Read a saved cluster. default_conf: its corosync.conf if neither file provides one."""
     source = read_saved(context, Path(file), corosync_conf, needs_nodes=False)
     source = replace(source, corosync_conf=source.corosync_conf or default_conf)
@@ -252,16 +254,16 @@ def _audit(
             runs.append(AuditRun(prepare(cluster, cluster.cib), scheduler))
         plans = [planned_scenarios(run, options, is_old=run is not runs[-1]) for run in runs]
         began = time.monotonic()
-        interrupted = _run_until_ctrl_c(partial(_examine, context, runs, plans))
+        interrupted = _run_until_ctrl_c(partial(_examine_scenarios, context, runs, plans))
         scenario_count = sum(len(plan) for plan in plans)
         seconds_per_scenario = (time.monotonic() - began) / max(1, scenario_count)
         summary = AuditSummary(sources, runs, plans, waivers, version)
         prover = FixProver(runs[-1], source.cib, partial(prepare, sources[-1]))
         if options.get("proofs", True) and not interrupted:
             interrupted = _run_until_ctrl_c(
-                partial(_prove, context, summary, prover, options, seconds_per_scenario)
+                partial(_prove_fixes, context, summary, prover, options, seconds_per_scenario)
             )
-    return _write(context, summary.result(prover.proofs, interrupted=interrupted), prover, options)
+    return _write_files(context, summary.result(prover.proofs, interrupted=interrupted), prover, options)
 
 
 def _with_old_cluster(context: Context, source: AuditInput, options: AuditOptions) -> list[AuditInput]:
@@ -270,7 +272,7 @@ def _with_old_cluster(context: Context, source: AuditInput, options: AuditOption
     against_conf = options.get("against_corosync_conf")
     if not against:
         return [source]
-    old = _read(context, against, against_conf, default_conf=source.corosync_conf)
+    old = _read_cluster(context, against, against_conf, default_conf=source.corosync_conf)
     # The audited file may be the output of --fixed-cib for the old cluster. Such a file has no corosync.conf,
     # so it borrows the old cluster's.
     has_same_nodes = CibConfiguration(old.cib).nodes().keys() == CibConfiguration(source.cib).nodes().keys()
@@ -288,14 +290,16 @@ def _run_until_ctrl_c(step: Callable[[], None]) -> bool:
     return False
 
 
-def _examine(context: Context, runs: Sequence[AuditRun], plans: Sequence[Sequence[Failures]]) -> None:
+def _examine_scenarios(
+    context: Context, runs: Sequence[AuditRun], plans: Sequence[Sequence[Failures]]
+) -> None:
     """Examine the planned scenarios of each cluster."""
     context.note(Text("Simulations to run: {count}", count=sum(map(len, plans))))
     for run, plan in zip(runs, plans, strict=True):
         run.examine(plan, context.say)
 
 
-def _prove(
+def _prove_fixes(
     context: Context,
     summary: AuditSummary,
     prover: FixProver,
@@ -314,7 +318,7 @@ def _prove(
     prover.prove(fixable, context.say)
 
 
-def _write(context: Context, result: Audit, prover: FixProver, options: AuditOptions) -> Audit:
+def _write_files(context: Context, result: Audit, prover: FixProver, options: AuditOptions) -> Audit:
     """Write the files of --fixed-cib, --junit and --html. Return the result with the fixed CIB's name."""
     if (fixed_cib_path := options.get("fixed_cib")) and not result.interrupted:
         cib = prover.fixed(prover.proven)

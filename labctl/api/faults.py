@@ -130,7 +130,7 @@ def active_faults(lab: LabHandle) -> list[FaultInfo]:
 @operation
 def list_faults(lab: LabHandle) -> FaultList:
     """List the active faults and all kinds. The lab need not exist."""
-    unsupported = _unsupported(lab) if lab.running else {}
+    unsupported = _unsupported_kinds(lab) if lab.running else {}
     has_cluster = lab_record.has_cluster(lab.paths)
     kinds = [
         FaultKind(
@@ -152,7 +152,7 @@ def inject(lab: LabHandle, kind: str, *nodes: str | Named, **options: Unpack[Fau
 
     Returns when it has taken effect. Raises UsageError, HostLacks, Busy, ActionFailed.
     """
-    fault = _specification(kind, nodes, options)
+    fault = _checked_fault(kind, nodes, options)
     lab.require_running()
     refuse_after_submission(lab)
     with lab.engine() as engine, client.fault_lock(lab.paths, engine.timeout_factor):
@@ -200,7 +200,7 @@ def _heal_if_active(lab: LabHandle, fault_id: str) -> None:
             client.ensure_healed(lab.paths, [fault_id], timeout_factor=engine.timeout_factor)
 
 
-def _specification(kind: str, nodes: Sequence[str | Named], options: FaultOptions) -> Fault:
+def _checked_fault(kind: str, nodes: Sequence[str | Named], options: FaultOptions) -> Fault:
     """Check the types of the arguments of inject(), and convert them to a Fault.
 
     Raises TypeError, and UsageError for an invalid duration.
@@ -253,7 +253,7 @@ def _require_no_drill(lab: LabHandle) -> None:
         ) from None
 
 
-def _unsupported(lab: LabHandle) -> dict[str, Unsupported]:
+def _unsupported_kinds(lab: LabHandle) -> dict[str, Unsupported]:
     """Return the kinds of fault that the lab's first running node does not support, each with the reason."""
     obstacle_by_kind = {}
     with lab.engine() as engine:

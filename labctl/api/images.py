@@ -115,7 +115,7 @@ def build(
         vm_needs.require()
     store = ImageStore(image_store())
     with staged(store, context.say) as say:
-        image = builder.build(_preferred(family), store=store, on_line=say, force=force)
+        image = builder.build(_resolved_family(family), store=store, on_line=say, force=force)
         disk = str(build_vm_image(image, store=store, on_line=say).disk) if mode == "vm" else None
     return ImageBuilt.of(
         image, image.seconds, base=image.base, rebuilt=image.rebuilt, packages=image.packages, vm_disk=disk
@@ -127,8 +127,10 @@ def save(context: Context, file: Path | str, family: str = AUTO, *, mode: Mode |
     """Write a node image to a compressed archive. mode: with "vm", include the layer for virtual machines."""
     began = time.monotonic()
     path = Path(file)
-    with _store() as store:
-        image, size = archive.save(_preferred(family), path, store, context.say, with_kernel=mode == "vm")
+    with _image_store_in_use() as store:
+        image, size = archive.save(
+            _resolved_family(family), path, store, context.say, with_kernel=mode == "vm"
+        )
     return ImageSaved.of(image, time.monotonic() - began, file=str(path.absolute()), file_size=size)
 
 
@@ -137,7 +139,7 @@ def load(context: Context, file: Path | str) -> ImageLoaded:
     """Load a node image from an archive."""
     began = time.monotonic()
     path = Path(file)
-    with _store() as store:
+    with _image_store_in_use() as store:
         image = archive.load(path, store, context.say)
     return ImageLoaded.of(image, time.monotonic() - began, file=str(path.absolute()))
 
@@ -148,8 +150,8 @@ def push(
 ) -> ImageTransferred:
     """Upload a node image to HOST/NAME or HOST/NAME:TAG. mode: with "vm", also its kernel layer."""
     began = time.monotonic()
-    with _store() as store:
-        image, name = registry.push(_preferred(family), reference, store, context.say)
+    with _image_store_in_use() as store:
+        image, name = registry.push(_resolved_family(family), reference, store, context.say)
         layer = vm_registry.push_layer(image, reference, store, context.say) if mode == "vm" else None
     return ImageTransferred.of(image, time.monotonic() - began, reference=name, vm_reference=layer)
 
@@ -158,7 +160,7 @@ def push(
 def pull(context: Context, reference: str, family: str = AUTO) -> ImageTransferred:
     """Download a node image from HOST/NAME or HOST/NAME:TAG."""
     began = time.monotonic()
-    with _store() as store:
+    with _image_store_in_use() as store:
         image, name = registry.pull(family, reference, store, context.say)
     return ImageTransferred.of(image, time.monotonic() - began, reference=name)
 
@@ -166,7 +168,7 @@ def pull(context: Context, reference: str, family: str = AUTO) -> ImageTransferr
 @operation
 def list_images(_context: Context, /) -> ImageList:
     """List the stored images, and the labs and snapshots that use them."""
-    with _store() as store:
+    with _image_store_in_use() as store:
         stored = stored_images(store, images.image_users())
     return ImageList(
         images=[image for image in stored if not image.is_unused_cache],
@@ -177,12 +179,12 @@ def list_images(_context: Context, /) -> ImageList:
 @operation
 def prune(context: Context, *, everything: bool = False, dry_run: bool = False) -> ImagesPruned:
     """Remove outdated images, or with `everything` all unused ones. Raises Busy while a lab is changing."""
-    with _store(dry_run=dry_run) as store:
+    with _image_store_in_use(dry_run=dry_run) as store:
         removed, freed = images.prune(store, context.say, everything=everything, dry_run=dry_run)
     return ImagesPruned(removed=removed, freed=freed, dry_run=dry_run)
 
 
-def _preferred(family: str) -> str:
+def _resolved_family(family: str) -> str:
     """Return the family. `auto` becomes the family that `up` would try first, if its image is stored."""
     from labctl.trials.acceptance.selection import preferred_family  # slow to import
 
@@ -190,7 +192,7 @@ def _preferred(family: str) -> str:
 
 
 @contextmanager
-def _store(*, dry_run: bool = False) -> Iterator[ImageStore]:
+def _image_store_in_use(*, dry_run: bool = False) -> Iterator[ImageStore]:
     """Yield the image store once podman is installed, and turn a full disk in the block into HostLacks.
 
     dry_run: do not install anything.

@@ -35,7 +35,7 @@ class LabList(Result):
 @operation
 def ls(_: Context) -> LabList:
     """All labs, including those with a damaged record."""
-    return LabList(labs=[_info(name) for name in labs()])
+    return LabList(labs=[_lab_info(name) for name in labs()])
 
 
 @operation
@@ -48,7 +48,7 @@ def states(_: Context) -> dict[str, bool]:
     return {name: name in running for name in labs()}
 
 
-def _info(name: str) -> LabInfo:
+def _lab_info(name: str) -> LabInfo:
     """Describe one lab for the list. A missing or unreadable record gives placeholders, and no error."""
     paths = lab_paths(name)
     try:

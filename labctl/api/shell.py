@@ -89,9 +89,9 @@ def open_shell(lab: LabHandle, node: str, size: tuple[int, int]) -> NodeShell:
 def open_module(
     _lab: LabHandle, command: Sequence[str], size: tuple[int, int], environment: Mapping[str, str]
 ) -> CommandChannel:
-    """Run a Python module on a terminal of the host, with the lab's state directory.
+    """Run a Python module on a terminal of the host.
 
-    _lab: only provides the context, and with it the state directory.
+    _lab: @operation activates its context, from which HostTerminal takes the state directory.
     command: the module's name and its arguments.
     size: the terminal's columns and rows.
     """

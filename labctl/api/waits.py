@@ -14,7 +14,7 @@ from labctl.base.errors import UsageError, did_you_mean, unknown
 from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.base.wait import NotYet
-from labctl.diagnose.checks.resource_state import find
+from labctl.diagnose.checks.resource_state import find_instances
 from labctl.diagnose.checks.roster import Roster, find_machine, roster_of
 from labctl.lab.up.observe import current_rosters
 from labctl.labfile.model import NodeSpec
@@ -69,7 +69,7 @@ def _rosters(lab: LabHandle) -> Sequence[Roster]:
         return current_rosters(engine, lab.description())
 
 
-def _machine(lab: LabHandle, name: str) -> NodeSpec:
+def _find_machine(lab: LabHandle, name: str) -> NodeSpec:
     """The machine with this name in the lab file or in its cluster. Raises UsageError."""
     description = lab.description()
     # The names from the lab file are tried first, because asking the clusters takes time.
@@ -94,8 +94,8 @@ def wait_for_resource(
     """
     _require_choice(state, get_args(ResourceState))
     lab.require_cluster()
-    wanted_node = on and _machine(lab, on).name
-    avoided_node = not_on and _machine(lab, not_on).name
+    wanted_node = on and _find_machine(lab, on).name
+    avoided_node = not_on and _find_machine(lab, not_on).name
     if (state == "stopped" and (on or not_on)) or (wanted_node and wanted_node == avoided_node):
         raise UsageError(
             Text("The wait conditions contradict each other and can never be met."), code="wait.contradiction"
@@ -104,7 +104,7 @@ def wait_for_resource(
     def attempt(current: WaitAttempt) -> list[str]:
         """Return the nodes on which the resource has the state. Raises NotYet if a condition is not met."""
         roster, view = _cluster_with(current, resource)
-        nodes = _nodes_in_state(roster, view, find(view, resource), state)
+        nodes = _nodes_in_state(roster, view, find_instances(view, resource), state)
         if (wanted_node and wanted_node not in nodes) or avoided_node in nodes:
             raise NotYet(Text("{resource} runs on {nodes}", resource=resource, nodes=", ".join(nodes)))
         return nodes
@@ -130,9 +130,9 @@ def _cluster_with(attempt: WaitAttempt, resource: str) -> tuple[Roster, ClusterV
             views.append((roster, attempt.view(roster)))
         except NotYet as error:
             unready_cluster_error = error
-    with_resource = [(roster, view) for roster, view in views if find(view, resource)]
+    with_resource = [(roster, view) for roster, view in views if find_instances(view, resource)]
     for roster, view in with_resource:
-        if any(instance.runs for instance in find(view, resource)):
+        if any(instance.runs for instance in find_instances(view, resource)):
             return roster, view
     if with_resource:
         return with_resource[0]
@@ -194,7 +194,7 @@ def wait_for_node(
 ) -> NodeWaited:
     """Wait until a node has this state. "offline" means fenced or cleanly stopped, not merely lost."""
     _require_choice(state, get_args(NodeState))
-    spec = _machine(lab, node)
+    spec = _find_machine(lab, node)
     if state != "booted":
         _require_member(lab, spec)
     what = Text("{node} to reach state {state}", node=spec.name, state=state)
@@ -222,14 +222,14 @@ def _require_node_state(attempt: WaitAttempt, node: NodeSpec, wanted: NodeState)
         if not node_facts.booted:
             raise NotYet(Text("{node} is still booting", node=node.name))
     else:
-        actual = _membership(attempt, node.name, ask_itself=must_run)
+        actual = _membership_state(attempt, node.name, ask_itself=must_run)
         if actual != wanted:
             raise NotYet(Text("{node} is {state}", node=node.name, state=actual))
     if must_run:
         await_pcsd(attempt.query.engine.node(node.name), ASK_SECONDS)
 
 
-def _membership(attempt: WaitAttempt, machine: str, *, ask_itself: bool) -> str:
+def _membership_state(attempt: WaitAttempt, machine: str, *, ask_itself: bool) -> str:
     """Return a machine's state in its cluster, such as "online"; "offline" if it is in none.
 
     ask_itself: use the member's own status, because the others may still list it as online after a reboot.

@@ -32,14 +32,14 @@ from labctl.diagnose import intent
 from labctl.diagnose.checks.duplicates import duplicates, duplicates_warning
 from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.failed_actions import failed_operations
-from labctl.diagnose.checks.kernel import limits
+from labctl.diagnose.checks.kernel import missing_kernel_features
 from labctl.diagnose.checks.node_names import ineffective_constraints
-from labctl.diagnose.checks.resource_state import find, names_of, stopped
+from labctl.diagnose.checks.resource_state import find_instances, names_of, stopped_resources_in
 from labctl.diagnose.checks.result import in_node
 from labctl.diagnose.checks.roster import Roster, find_machine, rosters
-from labctl.diagnose.checks.timeline import concerning
+from labctl.diagnose.checks.timeline import events_concerning
 from labctl.diagnose.diagnosis import Diagnostician
-from labctl.diagnose.incidents.result import Incident, ranked
+from labctl.diagnose.incidents.result import Incident, ranked_incidents
 from labctl.diagnose.why.answer import AnswerLine
 from labctl.diagnose.why.failure_lines import with_failure_causes
 from labctl.diagnose.why.limits import with_limits
@@ -171,7 +171,7 @@ def _of_resource(
     facts = examined.facts.get(reference)
     if view is None or not isinstance(facts, NodeFacts):
         return None
-    instances = find(view, name)
+    instances = find_instances(view, name)
     is_remote_node = any(
         entry.name == name and entry.kind == "remote" and entry.machine for entry in roster.entries
     )
@@ -185,7 +185,7 @@ def _of_resource(
     account = of_live(cib, view, facts.scores, name, node, standby=intended_standby)
 
     # Add why actions have failed, except for resources that cannot work in a container anyway.
-    kernel_limits = limits(roster, facts)
+    kernel_limits = missing_kernel_features(roster, facts)
     relevant_ids = account.involved.difference(*(limit.resources for limit in kernel_limits))
     operations = [operation for operation in failed_operations(view) if operation.resource in relevant_ids]
     if operations:
@@ -211,7 +211,7 @@ def _of_resource(
         lab=lab.name,
         name=name,
         kind="resource",
-        events=[ClusterEvent.of(event) for event in concerning(examined.events, name, also=ids)],
+        events=[ClusterEvent.of(event) for event in events_concerning(examined.events, name, also=ids)],
         faults=active_faults(lab),
         **fields,
     )
@@ -248,14 +248,21 @@ def overview(lab: LabHandle) -> Overview:
     return Overview(
         lab=lab.name,
         reasons=[Reason(message=warning, hint="")] if warning else [],
-        incidents=ranked([incident for cluster_review in reviews for incident in cluster_review.incidents]),
+        incidents=ranked_incidents(
+            [incident for cluster_review in reviews for incident in cluster_review.incidents]
+        ),
         other_faults=[fault for cluster_review in reviews for fault in cluster_review.faults],
         not_judged=not_judged,
         files=[file for cluster_review in reviews for file in lines_read(cluster_review.logs)],
         logs=[log for cluster_review in reviews for log in node_logs(cluster_review.logs)],
         missing=missing,
         notes=[note for cluster_review in reviews for note in cluster_review.notes],
-        stopped=[resource.id for roster in clusters if roster.view for resource in stopped(roster.view)],
+        stopped=[
+            resource.id
+            for roster in clusters
+            if roster.view
+            for resource in stopped_resources_in(roster.view)
+        ],
     )
 
 
@@ -269,7 +276,7 @@ def _recent_incidents(engine: Engine, clusters: Sequence[Roster], facts: Facts, 
         logs_only = replace(files, load=None)  # without `load`, the slow scheduler is not run
         result = review(logs_only, name)
         incidents += [incident for incident in result.incidents if not incident.intended]
-    return ranked(incidents[-MAX_RECENT:])
+    return ranked_incidents(incidents[-MAX_RECENT:])
 
 
 def _cluster_files(engine: Engine, roster: Roster, facts: Facts) -> tuple[ClusterFiles, list[MissingFile]]:

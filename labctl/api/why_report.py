@@ -64,8 +64,8 @@ def why_report(
             logs=_logs(report),
             read_input=lambda host, path: _scheduler_input(report, host, path),
             load=load,
-            cib=_cib(report),
-            corosync=_corosync(report),
+            cib=_first_readable_cib(report),
+            corosync=_first_readable_corosync_conf(report),
             zones=zones,
         )
         result = review(cluster_files, name)
@@ -181,7 +181,7 @@ def _scheduler_input(report: Report, host: str, path: str) -> NamedInput | None:
     return None
 
 
-def _cib(report: Report) -> ET.Element | None:
+def _first_readable_cib(report: Report) -> ET.Element | None:
     """Return the first readable CIB of the report's nodes, or else the newest scheduler input, or None."""
     inputs = sorted(
         (file for node in report.nodes for file in node.scheduler_inputs.values()),
@@ -193,7 +193,7 @@ def _cib(report: Report) -> ET.Element | None:
     return None
 
 
-def _corosync(report: Report) -> CorosyncConf | None:
+def _first_readable_corosync_conf(report: Report) -> CorosyncConf | None:
     """Return the first readable corosync.conf of the report's nodes, or None."""
     for file in (node.corosync_conf for node in report.nodes if node.corosync_conf):
         with contextlib.suppress(BadFile):

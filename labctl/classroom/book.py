@@ -75,10 +75,10 @@ class BookPage:
         rendered: the HTML that the Markdown parser has made of `markdown`.
         """
         whole = PLACEHOLDER.sub(lambda found: self.sheets[int(found[1])], rendered)
-        return LITERAL.sub(_copyable, whole)
+        return LITERAL.sub(_copy_button, whole)
 
 
-def _copyable(match: re.Match[str]) -> str:
+def _copy_button(match: re.Match[str]) -> str:
     """Turn inline code that LITERAL has matched into a copy button. Blocks and links stay as they are."""
     is_inline_code = bool(match["text"])
     if not is_inline_code:
@@ -187,7 +187,7 @@ class Book:
         blocks.append(self._heading(Text("Answer") if sheet.choices else Text("Hints and solution")))
         blocks += _by_family(page, sheets, self._answers)
         if sheet.links:
-            links = "".join(f"<li>{_link(target)}</li>" for target in sheet.links)
+            links = "".join(f"<li>{_manual_link(target)}</li>" for target in sheet.links)
             blocks += [self._heading(Text("Manuals")), page.placeholder(f"<ul>{links}</ul>")]
         page.markdown = "\n\n".join([*blocks, *self._next_on_path(sheet.id)])
         return page
@@ -221,11 +221,15 @@ class Book:
             return ""
         render = self._sheet_html
         folded = [
-            _folded("tip", render.text(Text("Hint {number}", number=number)), f"<p>{render.text(hint)}</p>")
+            _collapsed_block(
+                "tip", render.text(Text("Hint {number}", number=number)), f"<p>{render.text(hint)}</p>"
+            )
             for number, hint in enumerate(sheet.answers.hints, start=1)
         ]
         title = Text("Answer") if sheet.choices else Text("Reference solution")
-        folded.append(_folded("success", render.text(title), "".join(render.solution(sheet, sheet.answers))))
+        folded.append(
+            _collapsed_block("success", render.text(title), "".join(render.solution(sheet, sheet.answers)))
+        )
         return "\n".join(folded)
 
     def _from_guide(self, markdown: str, exercise: str = "") -> str:
@@ -281,7 +285,7 @@ def _by_family(page: BookPage, sheets: Mapping[str, Sheet], render: Callable[[Sh
         yield f'=== "{family}"\n\n    {page.placeholder(content)}'  # the syntax of pymdownx.tabbed
 
 
-def _link(target: str) -> str:
+def _manual_link(target: str) -> str:
     """Return the HTML for a reference to a manual. target: a URL, or a command that prints help."""
     escaped = html.escape(target)
     return (
@@ -289,7 +293,7 @@ def _link(target: str) -> str:
     )
 
 
-def _folded(style: str, summary: str, content: str) -> str:
+def _collapsed_block(style: str, summary: str, content: str) -> str:
     """Return a collapsed block. The site's search skips it, because a result would reveal the content.
 
     style: a type of the theme's admonitions.

@@ -25,15 +25,15 @@ def nodes(record: ClassRecord) -> int:
 
 def require_memory(count: int, per_lab: float, free: Sequence[int]) -> None:
     """Raise HostLacks unless `count` more labs fit into memory. free: the free bytes of each host."""
-    _require(Text("memory"), count, per_lab, HOST_MEMORY, free)
+    _require_room(Text("memory"), count, per_lab, HOST_MEMORY, free)
 
 
 def require_disk(count: int, per_lab: float, free: Sequence[int]) -> None:
     """Raise HostLacks unless `count` more labs fit on the disks. free: the free bytes of each host."""
-    _require(Text("disk space"), count, per_lab, HOST_DISK, free)
+    _require_room(Text("disk space"), count, per_lab, HOST_DISK, free)
 
 
-def _require(resource: Text, count: int, per_lab: float, reserve: float, free: Sequence[int]) -> None:
+def _require_room(resource: Text, count: int, per_lab: float, reserve: float, free: Sequence[int]) -> None:
     """Raise HostLacks unless `count` more labs fit on the hosts.
 
     resource: the name of what is measured, for the message.

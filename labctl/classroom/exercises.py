@@ -15,7 +15,7 @@ from labctl.classroom.tasks import ClassLabSpec
 
 def fits(record: ClassRecord) -> list[teaching.ExerciseFit]:
     """Return every exercise with what the class's labs lack to run it. Raises BadFile, UsageError."""
-    return teaching.unmet_needs(describe(Lab(), ClassLabSpec.of(record).settings), record.courses)
+    return teaching.exercise_fits(describe(Lab(), ClassLabSpec.of(record).settings), record.courses)
 
 
 def outline(record: ClassRecord, name: str) -> teaching.ExerciseOutline | None:

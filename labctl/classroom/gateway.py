@@ -59,10 +59,10 @@ class Gateway:
 
     def __init__(self, store: Store, context: Context) -> None:
         self._store, self._context = store, replace(context, cancel=Cancellation(), on_event=None)
-        self._pages: dict[str, Page] = {}
+        self._page_by_student: dict[str, Page] = {}
         self._closing: set[asyncio.Task[None]] = set()
-        self._connections: dict[str, set[StudentSocket]] = {}
-        self._students: dict[str, Student] = {}
+        self._connections_by_page: dict[str, set[StudentSocket]] = {}
+        self._student_by_page: dict[str, Student] = {}
         self._read_error = ""
         self._load()
         self._place = labs.place_of(store, self._record)
@@ -83,7 +83,7 @@ class Gateway:
         self._context.cancel.cancel()
         for task in background:
             task.cancel()
-        pages = [page.close() for page in self._pages.values()]
+        pages = [page.close() for page in self._page_by_student.values()]
         await asyncio.gather(self._teacher.close(), *pages, *self._closing)
 
     async def _maintain_periodically(self) -> None:
@@ -129,8 +129,8 @@ class Gateway:
         self._record = self._store.load()
         self._revision = revision
         self._read_error = ""
-        previous_students = self._students
-        self._students = {student.id: student for student in self._record.enrolled}
+        previous_students = self._student_by_page
+        self._student_by_page = {student.id: student for student in self._record.enrolled}
         self._close_outdated_pages(previous_students)
         self._revoke_invalid_connections()
 
@@ -139,25 +139,25 @@ class Gateway:
 
         previous_students: the students by id, as they were before the class's file was read again.
         """
-        for student_id, page in list(self._pages.items()):
-            student = self._students.get(student_id)
+        for student_id, page in list(self._page_by_student.items()):
+            student = self._student_by_page.get(student_id)
             previous = previous_students[student_id]
             if student is None or _instance_number(student) != _instance_number(previous):
-                del self._pages[student_id]
+                del self._page_by_student[student_id]
                 task = asyncio.create_task(page.close())
                 self._closing.add(task)  # the gateway waits for these tasks when it shuts down
                 task.add_done_callback(self._closing.discard)
 
     def _revoke_invalid_connections(self) -> None:
         """End the open WebSockets whose token no longer opens their page."""
-        for page, connections in self._connections.items():
+        for page, connections in self._connections_by_page.items():
             for connection in connections:
                 if connection.token not in self._valid_tokens(page):
                     connection.revoked.set()
 
     def _valid_tokens(self, page: str) -> tuple[str, ...]:
         """Return the tokens that open a page. page: a student's id, or TEACHER."""
-        if student := self._students.get(page):
+        if student := self._student_by_page.get(page):
             return student.token, self._record.token
         return (self._record.token,) if page == TEACHER else ()
 
@@ -183,7 +183,7 @@ class Gateway:
             return await refuse(scope, receive, send, error, 401)
         if page == TEACHER:
             return await self._teacher.router(scope, receive, send)
-        app = self._page_of(self._students[page])
+        app = self._page_of(self._student_by_page[page])
         # The routes of the student's application begin with /api, so that must not be part of its root path.
         app_scope = {**scope, "root_path": scope["root_path"].removesuffix("/api")}
         if scope["type"] == "websocket":
@@ -192,10 +192,10 @@ class Gateway:
         return await app(app_scope, receive, send)
 
     def _page_of(self, student: Student) -> Page:
-        if student.id not in self._pages:
+        if student.id not in self._page_by_student:
             with self._context.active():
-                self._pages[student.id] = self._place.page(self._record, student, self.hosts)
-        return self._pages[student.id]
+                self._page_by_student[student.id] = self._place.page(self._record, student, self.hosts)
+        return self._page_by_student[student.id]
 
     async def _serve_socket(
         self, app: ASGIApp, scope: Scope, receive: Receive, connection: StudentSocket
@@ -221,11 +221,11 @@ class Gateway:
                 await self._introduce(connection)
                 await self._announce_visitors(connection)
 
-        self._connections.setdefault(connection.page, set()).add(connection)
+        self._connections_by_page.setdefault(connection.page, set()).add(connection)
         try:
             await app(scope, receive_until_revoked, send)
         finally:
-            self._connections[connection.page].remove(connection)
+            self._connections_by_page[connection.page].remove(connection)
             revoked.cancel()
             await self._announce_visitors(connection)
 
@@ -234,7 +234,7 @@ class Gateway:
 
         Only the tab's WebSocket for events gets the message, and not those of its terminals.
         """
-        if connection.is_events and (student := self._students.get(connection.page)):
+        if connection.is_events and (student := self._student_by_page.get(connection.page)):
             if connection.token == student.token:
                 with contextlib.suppress(OSError):  # a full disk must not lock the student out
                     self._store.note_opened(student)
@@ -246,10 +246,13 @@ class Gateway:
 
         changed: the connection that has just opened or closed.
         """
-        connections = self._connections[changed.page]
+        connections = self._connections_by_page[changed.page]
         is_teacher_connected = any(connection.token == self._record.token for connection in connections)
         message = {"type": "visitors", "count": int(is_teacher_connected)}
-        is_student = changed.page in self._students and changed.token == self._students[changed.page].token
+        is_student = (
+            changed.page in self._student_by_page
+            and changed.token == self._student_by_page[changed.page].token
+        )
         # A student's own connection does not change the count, so their other tabs need no update.
         recipients = [changed] if is_student else list(connections)
         for recipient in recipients:

@@ -97,7 +97,7 @@ def listen(settings: GatewaySettings) -> socket.socket:
 
 
 @contextlib.contextmanager
-def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
+def serving_as_gateway(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
     """Make this process the class's gateway during the block, and yield its listening socket.
 
     The gateway's lock file describes this process meanwhile, so that other commands can find it.

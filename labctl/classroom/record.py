@@ -20,7 +20,7 @@ from labctl.base.paths import class_flag, state_root
 from labctl.base.stored_file import StoredFile
 from labctl.base.text import Text
 from labctl.classroom.roster import MAX_STUDENTS, RosterEntry, plain_number
-from labctl.classroom.spreadsheet import clean
+from labctl.classroom.spreadsheet import clean_text
 
 DEFAULT_PORT: Final = 8700
 LOOPBACK: Final = "127.0.0.1"
@@ -179,7 +179,7 @@ class ClassRecord(Model):
 
     def _find(self, word: str) -> Student:
         """Return the student with this id, or else with this name or number. Raises UsageError."""
-        wanted = clean(word).casefold()
+        wanted = clean_text(word).casefold()
         matches = [student for student in self.students if student.id == wanted.zfill(2)]  # 7 means 07
         if wanted and not matches:
             matches = [

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
-from labctl.classroom.spreadsheet import MAX_ROWS, Table, readings
+from labctl.classroom.spreadsheet import MAX_ROWS, Table, possible_tables
 
 MAX_STUDENTS = 999
 MAX_NAME = 100
@@ -55,7 +55,7 @@ class _Columns:
 def read(path: Path) -> list[RosterEntry]:
     """Read a roster, and return its students in the order of their rows. Raises BadFile."""
     # A file can be read as several tables, one per sheet or delimiter. The first with headings is used.
-    found = next(filter(None, map(_find_headings, readings(path))), None)
+    found = next(filter(None, map(_find_headings, possible_tables(path))), None)
     if found is None:
         raise BadFile(
             Text("The roster {path} has no column of names.", path=path),
@@ -73,7 +73,7 @@ def read(path: Path) -> list[RosterEntry]:
     rows_by_number: dict[str, int] = {}
     first_index = heading_index + 1
     for row_number, row in enumerate(table[first_index:], start=first_index + 1):  # users count rows from 1
-        entry = _entry(row, columns)
+        entry = _read_entry(row, columns)
         is_heading = row == table[heading_index]  # headings repeat on each printed page
         is_empty = not entry.name and not entry.number
         is_decoration = not entry.number and DECORATION.fullmatch(entry.name)  # such as a line of dashes
@@ -118,7 +118,7 @@ def _find_headings(table: Table) -> tuple[Table, int, _Columns] | None:
     """
     for name_headings in (NAME, PERSON):
         for index, row in enumerate(table[:MAX_TITLE_ROWS]):
-            if columns := _columns([_normalized_heading(cell) for cell in row], name_headings):
+            if columns := _find_columns([_normalized_heading(cell) for cell in row], name_headings):
                 if len(row) == 1:  # in a plain list of names, a comma is part of the name
                     table = _rejoin_cells(table, index)
                 return table, index, columns
@@ -131,7 +131,7 @@ def _rejoin_cells(table: Table, heading_index: int) -> Table:
     return [*table[: heading_index + 1], *joined_rows]
 
 
-def _columns(headings: Sequence[str], name_headings: Collection[str]) -> _Columns | None:
+def _find_columns(headings: Sequence[str], name_headings: Collection[str]) -> _Columns | None:
     """Find the columns with a student's name and number, or return None if there is none for the name.
 
     name_headings: the headings that count as the column of names.
@@ -167,7 +167,7 @@ def _normalized_heading(cell: str) -> str:
     return re.sub(r"\(.*\)|[ _.*:-]", "", cell).casefold()
 
 
-def _entry(row: Sequence[str], columns: _Columns) -> RosterEntry:
+def _read_entry(row: Sequence[str], columns: _Columns) -> RosterEntry:
     """Read a student's name and number from a row. A missing cell counts as empty."""
 
     def cell(index: int | None) -> str:

@@ -46,7 +46,7 @@ def serve(
     # Each student needs about ten descriptors, and the usual soft limit is 1024.
     _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
-    with process.claimed(store, record) as listener:
+    with process.serving_as_gateway(store, record) as listener:
         if settings != stored.gateway:
             store.change(lambda now: now.model_copy(update={"gateway": settings}))
         app = create_gateway(store, context, libraries_directory)

@@ -31,7 +31,7 @@ FORMULA = re.compile(r"\s*[=+\-@]|[\t\r\n]")
 Table = list[list[str]]
 
 
-def readings(path: Path) -> Iterator[Table]:
+def possible_tables(path: Path) -> Iterator[Table]:
     """Yield the tables that a file may contain: one per sheet, or one per possible delimiter.
 
     A table with more than MAX_ROWS rows is cut off after one extra row. Raises BadFile.
@@ -192,10 +192,10 @@ def _table(rows: Iterator[Sequence[object]]) -> Table:
 def _cell(value: object) -> str:
     if isinstance(value, float) and value.is_integer():
         value = int(value)
-    return "" if value is None else clean(str(value))
+    return "" if value is None else clean_text(str(value))
 
 
-def clean(cell: str) -> str:
+def clean_text(cell: str) -> str:
     """Return the text as one line without invisible characters, with Hangul composed (macOS splits it)."""
     words = unicodedata.normalize("NFC", cell).split()
     # The Unicode categories that begin with C include the control and format characters.

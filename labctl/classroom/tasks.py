@@ -10,7 +10,7 @@ from typing import Annotated, Any, Literal
 from pydantic import Field, JsonValue
 
 from labctl.api.common.exam_rules import in_exam
-from labctl.api.course.following import attempt_state, continues
+from labctl.api.course.following import attempt_state, continues_active_exercise
 from labctl.api.exam.session import Exam
 from labctl.api.lab import Lab
 from labctl.api.ls import states
@@ -83,7 +83,7 @@ class StartExerciseTask(ReplacingTask):
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
         """Start the exercise, and return the grading of the attempt that this ends, if there is one."""
         course = lab.course(spec.courses)
-        keeps_working = not self.restart and continues(course, self.name)
+        keeps_working = not self.restart and continues_active_exercise(course, self.name)
         last_grading = None if keeps_working else _grade_before_ending(lab, spec)
         course.start(
             self.name,

@@ -174,7 +174,7 @@ def _record_baseline(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> N
 
 
 @contextlib.contextmanager
-def resuming(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Iterator[None]:
+def await_resumable(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Iterator[None]:
     """Wait until a lab that has just booted is ready to continue the exercise. Raises LabError.
 
     The checks ignore the journal's events from that boot up to the end of the block.
@@ -256,10 +256,10 @@ def _delete_outdated(env: ExerciseEnv, snapshot: str) -> None:
 
 def is_unchanged(env: ExerciseEnv, recorded: str) -> bool:
     """Whether the lab still has the digest that finish() recorded."""
-    return bool(recorded) and recorded == _digest(env)
+    return bool(recorded) and recorded == _lab_digest(env)
 
 
-def _digest(env: ExerciseEnv) -> str:
+def _lab_digest(env: ExerciseEnv) -> str:
     return digest(gather_facts(env, env.node_names))
 
 
@@ -282,7 +282,7 @@ def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise, *, clean_up: b
         run_steps(env, exercise, exercise.cleanup, keep_going=True)
     env.control.go_to(exercise.start)
     env.disconnect()
-    lab_digest = _digest(env)
+    lab_digest = _lab_digest(env)
 
     def deactivate(known: CourseProgress) -> CourseProgress:
         ended = known.with_record(exercise.id, finished=record.now())

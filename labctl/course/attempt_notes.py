@@ -69,7 +69,7 @@ def save(paths: LabPaths, notes: AttemptNotes) -> None:
         FILE.write(paths.attempt_notes, notes.model_dump(mode="json"))
 
 
-def beginning(paths: LabPaths) -> str:
+def preparation_time(paths: LabPaths) -> str:
     """When the nodes were prepared for the lab's last attempt. This time identifies the attempt."""
     return load(paths).began or progress.of_lab(paths).attempt.started
 

@@ -90,7 +90,7 @@ class Catalog:
             for exercise in self.exercises
             if exercise.cases and without_case in (exercise.id, exercise.name)
         ]:
-            return cases.chosen(with_cases[0], case)
+            return cases.select_case(with_cases[0], case)
         matching = [exercise for exercise in self.exercises if word in (exercise.id, exercise.name)]
         if len(matching) == 1:
             return matching[0]
@@ -189,7 +189,7 @@ def read_file(
     if root is None:
         return None, None, mistakes
     if day_dirs:
-        course_dir = whole_course(course_dir, _day(root))
+        course_dir = whole_course(course_dir, _day_in_tree(root))
     # The cases of an exercise may be in files of their own.
     root, case_mistakes = cases.with_files(root, path, most=MAX_BYTES)
     is_lesson = isinstance(root.value, Mapping) and "experiment" in root.value
@@ -224,7 +224,7 @@ def whole_course(folder: Path, day: str) -> Path:
     return folder.resolve().parent if folder.resolve().name == day else folder
 
 
-def _day(root: Item) -> str:
+def _day_in_tree(root: Item) -> str:
     """Return the day in the `id` of an exercise's YAML tree, which is not validated yet; "" without an id."""
     entry = root.value.get("id") if isinstance(root.value, Mapping) else None
     return str(entry.item.value).partition("/")[0] if entry else ""

@@ -20,7 +20,7 @@ from labctl.course.records import student as students
 from labctl.course.records.gradebook import ACTIVITY, FORMAT, entries, exam_entries, export
 from labctl.course.records.progress import CourseProgress
 from labctl.course.records.record import ExerciseRecord
-from labctl.course.records.student import key, tidy
+from labctl.course.records.student import comparison_key, tidy_name
 
 MAX_BYTES: Final = 4 * 1024 * 1024  # an export has some ten KiB
 Export = dict[str, Any]
@@ -41,7 +41,7 @@ class ClassResults:
 
     def only(self, student: str) -> ClassResults:
         """Restrict the results to one student. Raises UsageError."""
-        name = next((name for name in self.exports if key(name) == key(student)), None)
+        name = next((name for name in self.exports if comparison_key(name) == comparison_key(student)), None)
         if name is None:
             raise unknown(Text("student"), student, list(self.exports), code="progress.student_not_found")
         return ClassResults({name: self.exports[name]}, self.damaged, {})
@@ -49,7 +49,7 @@ class ClassResults:
     def records(self) -> Iterator[tuple[str, CourseProgress]]:
         """Each student's merged progress, sorted by name."""
         for name, merged in sorted(self.exports.items()):
-            yield name, CourseProgress(lab=str(merged.get("lab", "")), exercises=_records(merged))
+            yield name, CourseProgress(lab=str(merged.get("lab", "")), exercises=_records_in(merged))
 
 
 def merge(folder: Path) -> ClassResults:
@@ -65,15 +65,15 @@ def merge(folder: Path) -> ClassResults:
     damaged: list[str] = []
     for path in _files_below(folder, damaged):
         try:
-            export = _read(path)
+            export = _read_export(path)
         except (OSError, ValueError, LabError) as error:
-            damaged.append(_skipped(path, _reason(error)))
+            damaged.append(_skipped(path, _reason_for_skipping(error)))
             continue
-        exports_by_student.setdefault(key(export["student"]), []).append(export)
+        exports_by_student.setdefault(comparison_key(export["student"]), []).append(export)
     merged_exports: dict[str, Export] = {}
     hosts_if_several: dict[str, list[str]] = {}
     for student_exports in exports_by_student.values():
-        merged = _merged(student_exports)
+        merged = _merged_export(student_exports)
         merged_exports[merged["student"]] = merged
         hosts = _hosts(student_exports)
         if len(hosts) > 1:
@@ -104,7 +104,7 @@ def _files_below(folder: Path, damaged: list[str]) -> Iterator[Path]:
     """
 
     def report_unreadable(error: OSError) -> None:
-        damaged.append(_skipped(Path(error.filename), _reason(error)))
+        damaged.append(_skipped(Path(error.filename), _reason_for_skipping(error)))
 
     for parent, subdirectories, names in os.walk(folder, onerror=report_unreadable):
         # os.walk() descends only into the directories that remain in this list.
@@ -114,7 +114,7 @@ def _files_below(folder: Path, damaged: list[str]) -> Iterator[Path]:
                 yield Path(parent, name)
 
 
-def _read(path: Path) -> Export:
+def _read_export(path: Path) -> Export:
     """Read and normalize an export. Raises OSError, ValueError or LabError if the file is not one."""
     if not stat.S_ISREG(path.stat().st_mode):  # reading a FIFO would block
         raise ValueError(Text("it is not a regular file"))
@@ -129,26 +129,26 @@ def _normalized(export: Export) -> Export:
     """Return an export with only the known keys. Raises KeyError, TypeError or ValueError for other files."""
     return {
         "format": export["format"],
-        "student": tidy(export["student"]),
+        "student": tidy_name(export["student"]),
         **({"host": str(export["host"])} if export.get("host") else {}),
         "lab": str(export.get("lab", "")),
         "exported": str(export["exported"]),
-        **entries(_records(export)),
-        **exam_entries(_exams(export)),
+        **entries(_records_in(export)),
+        **exam_entries(_sittings_in(export)),
     }
 
 
 EXPORT_FILE: Final = StoredFile(_normalized, newest=FORMAT)
 
 
-def _exams(document: Export) -> list[exam_record.Sitting]:
+def _sittings_in(document: Export) -> list[exam_record.Sitting]:
     """Parse the sittings of an export. Keys that a later version has added are ignored."""
     return [
         exam_record.Sitting.model_validate(sitting, extra="ignore") for sitting in document.get("exams", ())
     ]
 
 
-def _records(export: Export) -> dict[str, ExerciseRecord]:
+def _records_in(export: Export) -> dict[str, ExerciseRecord]:
     """Parse an export's records, whose fields are divided between its keys `exercises` and `activity`."""
 
     def parse_record(name: str, entry: dict[str, Any]) -> ExerciseRecord:
@@ -164,7 +164,7 @@ def _skipped(path: Path, reason: str) -> Text:
     return Text("Skipped {path}, which is not a progress export: {reason}", path=path, reason=reason)
 
 
-def _reason(error: Exception) -> str:
+def _reason_for_skipping(error: Exception) -> str:
     """A short reason for skipping a file."""
     if isinstance(error, NewerFile):
         return Text(
@@ -172,7 +172,7 @@ def _reason(error: Exception) -> str:
             format=error.format,
         )
     if isinstance(error, DamagedFile):
-        return _reason(error.reason)
+        return _reason_for_skipping(error.reason)
     if isinstance(error, LabError):
         return summary(error)
     if isinstance(error, OSError):
@@ -193,7 +193,7 @@ def _hosts(exports: Iterable[Export]) -> list[str]:
     return sorted({str(export["host"]) for export in exports if export.get("host")})
 
 
-def _merged(exports: Iterable[Export]) -> Export:
+def _merged_export(exports: Iterable[Export]) -> Export:
     """Merge one student's exports, which may be from several labs.
 
     The result is the newest export, with the best record of each exercise, and with all exams.
@@ -201,14 +201,14 @@ def _merged(exports: Iterable[Export]) -> Export:
     oldest_first = sorted(exports, key=lambda export: str(export["exported"]))
     best: dict[str, ExerciseRecord] = {}
     for document in oldest_first:
-        for name, record in _records(document).items():
-            if name not in best or _rank(record) >= _rank(best[name]):
+        for name, record in _records_in(document).items():
+            if name not in best or _progress_rank(record) >= _progress_rank(best[name]):
                 best[name] = record
     newest = oldest_first[-1]
-    all_exams = exam_record.merged(*map(_exams, oldest_first))
+    all_exams = exam_record.merged(*map(_sittings_in, oldest_first))
     return {**newest, **entries(best), **exam_entries(all_exams)}
 
 
-def _rank(record: ExerciseRecord) -> int:
+def _progress_rank(record: ExerciseRecord) -> int:
     """Passed ranks above started, and started above neither."""
     return 2 if record.passed else 1 if record.started else 0

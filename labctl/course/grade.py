@@ -16,7 +16,7 @@ from labctl.course.causes.explain import explain
 from labctl.course.checks.evaluate import evaluate
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, skipped
 from labctl.course.checks.observe import observe
-from labctl.course.checks.quiescence import too_slow, unsettled, wait_while
+from labctl.course.checks.quiescence import too_slow, wait_while, why_unsettled
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import Check, Proof
 from labctl.course.files.exercise import Exercise
@@ -193,7 +193,7 @@ def _evaluate_until_stable(
         failing = [check for check in checks if check.id in failed_ids]
         if not failing or any(check.final for check in failing):  # waiting cannot fix a final check
             return ""
-        reason = unsettled(observed, failing)
+        reason = why_unsettled(observed, failing)
         if not reason and retries < SLOW_RETRIES and (slow_nodes := too_slow(observed)):
             retries += 1
             return Text("slow response from {node}", node=", ".join(slow_nodes))

@@ -28,7 +28,7 @@ def migrate(paths: LabPaths) -> None:
     Unless the caller has named a student, the same is done for the caller's other labs whose names labctl has
     suggested. A lab with any other name may belong to a classmate who shares the login.
     """
-    named_student = students.named()
+    named_student = students.named_student_name()
     _migrate(paths, named_student)
     if named_student:
         return
@@ -74,7 +74,7 @@ def before_removal(paths: LabPaths, *, use_named: bool) -> Iterator[None]:
     if old is None or old.format == progress.FORMAT:
         yield
         return
-    named_student = students.named() if use_named else ""
+    named_student = students.named_student_name() if use_named else ""
     student = named_student or _creator(paths)
     is_saved = False
     with suppress_full_disk():

@@ -41,7 +41,7 @@ Labs = Mapping[str, LabSpec | None]
 NO_LABS: Labs = MappingProxyType({})
 
 
-def unmet(exercise: Exercise, lab: LabSpec) -> str:
+def unmet_needs(exercise: Exercise, lab: LabSpec) -> str:
     """Name, for a message, all that the lab lacks to run this exercise; "" if it lacks nothing."""
     if not lab.cluster.enabled:
         return Text("a Pacemaker cluster")
@@ -154,7 +154,7 @@ def other_lab(
         if candidate not in taken:
             return True
         existing_lab = taken[candidate]
-        return existing_lab is not None and not unmet(exercise, existing_lab)
+        return existing_lab is not None and not unmet_needs(exercise, existing_lab)
 
     # There is one more candidate than there are labs, so at least one is free.
     candidates = [suggested, *(f"{suggested}-{number}" for number in range(2, len(taken) + 2))]
@@ -185,7 +185,7 @@ def require(exercise: Exercise, lab: LabSpec, plan: OtherLab | None = None, fore
     plan: the second lab; by default other_lab() plans it.
     forecast: a sentence for the error about the resources that the second lab's virtual machines would use.
     """
-    if lacking := unmet(exercise, lab):
+    if lacking := unmet_needs(exercise, lab):
         offer = Text(
             "The command below runs it in a second lab, and so does the option --yes. Lab {lab} is not"
             " changed, and your progress counts in both.",
@@ -273,7 +273,7 @@ def _missing_nodes(exercise: Exercise, lab: LabSpec) -> list[str]:
 
 def _used_nodes(exercise: Exercise) -> list[str]:
     """List all nodes that an exercise uses: its key `nodes`, and any that a variable, step or check names."""
-    named = [variable.partition(".")[0] for variable in _variables(exercise)]  # as in node1.hostname
+    named = [variable.partition(".")[0] for variable in _used_variables(exercise)]  # as in node1.hostname
     named += [name for step in (*exercise.prepare, *exercise.solution) for name in step.on]
     named += [name for check in exercise.checks for name in texts_with_role(check, Role.NODE, Role.LAB_NODE)]
     return list(dict.fromkeys([*exercise.nodes, *sorted(filter(NUMBERED_NODE.fullmatch, named))]))
@@ -292,7 +292,7 @@ def _missing_cluster(exercise: Exercise, lab: LabSpec) -> str:
     return Text("a cluster with {nodes}", nodes=", ".join(sorted(wanted)))
 
 
-def _variables(exercise: Exercise) -> set[str]:
+def _used_variables(exercise: Exercise) -> set[str]:
     """Return the variables that a learner's run of the exercise uses, which leaves out its test cases."""
     names = set(used(exercise.model_dump_json(exclude={"also_right", "near_miss"})))
     return names | shop.VARIABLES if exercise.experiment else names
@@ -306,7 +306,7 @@ def _undefined_variables(exercise: Exercise, lab: LabSpec) -> list[str]:
     defined = {*of_lab(lab, family={}), *(f"disk.{disk.name}" for disk in lab.storage.disks)}
     counted_prefixes = {"vip", "subnet", "prefix", "interface", "disk", *(node.name for node in lab.nodes)}
     return sorted(
-        name for name in _variables(exercise) - defined if name.partition(".")[0] in counted_prefixes
+        name for name in _used_variables(exercise) - defined if name.partition(".")[0] in counted_prefixes
     )
 
 

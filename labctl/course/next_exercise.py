@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from labctl.course.catalog import PATH, Catalog
 from labctl.course.files.exercise import Exercise
-from labctl.course.needs import unmet
+from labctl.course.needs import unmet_needs
 from labctl.course.records.progress import CourseProgress
 from labctl.labfile.model import LabSpec
 
@@ -80,7 +80,7 @@ def instead_of(course: Catalog, known: CourseProgress, lab: LabSpec, declined: E
     return of_day(course.of_day(day), known, lab).exercise
 
 
-def following(course: Catalog, known: CourseProgress, lab: LabSpec, chosen: Exercise) -> str:
+def suggestion_after(course: Catalog, known: CourseProgress, lab: LabSpec, chosen: Exercise) -> str:
     """Return the suggestion after the exercise `chosen`: a day, PATH (the beginners' path), or "" for none.
 
     A learner who chose an exercise of the path stays on the path, unless they are working through its day.
@@ -116,4 +116,4 @@ def _follows_order(
 
 
 def _fits(exercise: Exercise, lab: LabSpec) -> bool:
-    return not unmet(exercise, lab)
+    return not unmet_needs(exercise, lab)

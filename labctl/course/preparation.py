@@ -81,7 +81,7 @@ def record_start(paths: LabPaths) -> None:
 
     A restore replaces only the content, so is_replaced() can compare the two.
     """
-    attempt = attempt_notes.beginning(paths)
+    attempt = attempt_notes.preparation_time(paths)
     save(paths, PreparationState(attempt=attempt))
     files.write(paths.prepared, attempt)
 
@@ -96,7 +96,7 @@ def is_replaced(paths: LabPaths, exercise: Exercise) -> bool:
     about_snapshots = any(step.on == (HOST,) for step in (*exercise.prepare, *exercise.solution))
     if not exercise.prepare or about_snapshots or exercise.experiment:
         return False
-    attempt = attempt_notes.beginning(paths)
+    attempt = attempt_notes.preparation_time(paths)
     # The attempt was noted in two places. A restore keeps the note in the logs, but replaces the other one.
     is_noted_in_logs = files.read(paths.prepared) == attempt
     return is_noted_in_logs and _stored(paths, attempt) is None
@@ -104,7 +104,7 @@ def is_replaced(paths: LabPaths, exercise: Exercise) -> bool:
 
 def load(paths: LabPaths) -> PreparationState:
     """The state of the current attempt. Raises BadFile for a newer format."""
-    attempt = attempt_notes.beginning(paths)
+    attempt = attempt_notes.preparation_time(paths)
     return _stored(paths, attempt) or PreparationState(attempt=attempt)
 
 
@@ -156,7 +156,7 @@ def steps_to_repeat(exercise: Exercise, nodes: Collection[str], solved: Collecti
     return steps
 
 
-def loss(paths: LabPaths, exercise: Exercise) -> NotJudged | None:
+def why_lost(paths: LabPaths, exercise: Exercise) -> NotJudged | None:
     """Why the attempt cannot be graded any more; None if it can."""
     if not load(paths).lost:
         return None

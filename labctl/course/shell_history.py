@@ -23,7 +23,7 @@ IGNORED = frozenset({"cd", "clear", "exit", "history", "less", "ll", "logout", "
 
 def start_recording(env: ExerciseEnv) -> None:
     """Make new shells write each command to their history immediately, with a timestamp."""
-    _everywhere(env, ENABLE)
+    _output_on_each_node(env, ENABLE)
 
 
 def read(env: ExerciseEnv, since: str) -> dict[str, list[str]]:
@@ -33,7 +33,9 @@ def read(env: ExerciseEnv, since: str) -> dict[str, list[str]]:
     """
     began = epoch(since) if since else 0.0
     return {
-        name: typed for name, history in _everywhere(env, READ).items() if (typed := commands(history, began))
+        name: typed
+        for name, history in _output_on_each_node(env, READ).items()
+        if (typed := commands(history, began))
     }
 
 
@@ -53,7 +55,7 @@ def commands(history: str, began: float = 0.0) -> list[str]:
     return kept
 
 
-def _everywhere(env: ExerciseEnv, script: str) -> dict[str, str]:
+def _output_on_each_node(env: ExerciseEnv, script: str) -> dict[str, str]:
     """The output of a script on each node; "" where it could not be run."""
 
     def output_on(name: str) -> str:

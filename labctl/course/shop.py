@@ -244,7 +244,7 @@ def _periods(receipts: Sequence[Receipt], orders: Collection[int], opened: float
 
 def save_view(paths: LabPaths, view: ShopView) -> None:
     """Keep the view for the lab's web pages. A full disk does not end the experiment."""
-    stored = StoredShopView(attempt=attempt_notes.beginning(paths), view=view)
+    stored = StoredShopView(attempt=attempt_notes.preparation_time(paths), view=view)
     with suppress_full_disk():
         files.write(paths.logs / VIEW_FILE, stored.model_dump_json())
 
@@ -255,4 +255,4 @@ def load_view(paths: LabPaths) -> ShopView | None:
         stored = StoredShopView.model_validate_json(files.read(paths.logs / VIEW_FILE))
     except ValidationError:  # no experiment has run yet
         return None
-    return stored.view if stored.attempt == attempt_notes.beginning(paths) else None
+    return stored.view if stored.attempt == attempt_notes.preparation_time(paths) else None

@@ -31,9 +31,9 @@ from labctl.diagnose.checks.obstacles import (
     PlacementDiagnosis,
     PlacementReason,
     not_examined,
-    stuck,
+    why_maybe_active,
 )
-from labctl.diagnose.checks.resource_state import find, where
+from labctl.diagnose.checks.resource_state import active_nodes_of, find_instances
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.facts import Facts, NodeFacts
@@ -85,7 +85,7 @@ class Diagnostician:
         causes: dict[FailedOperation, FailureCause | None] = {}
         service_operations: list[FailedOperation] = []
         for operation in failed_operations(view):
-            instances = find(view, operation.resource)
+            instances = find_instances(view, operation.resource)
             if not instances or not operation.needs_repair or operation.resource in remote_connections:
                 continue
             if operation.of_fence_device:
@@ -147,7 +147,9 @@ class Diagnostician:
         from labctl.diagnose.mount_causes import device_cause
 
         responding = [name for name, answer in self._facts.items() if isinstance(answer, NodeFacts)]
-        active_machines = {self._roster.machine_of(node) or node for node in where(view, operation.resource)}
+        active_machines = {
+            self._roster.machine_of(node) or node for node in active_nodes_of(view, operation.resource)
+        }
         runners = {name: self._runner(name) for name in responding}
         return device_cause(parameters, machine, runners, active_machines)
 
@@ -158,7 +160,7 @@ class Diagnostician:
             return FailureCause(from_json(remembered["text"]), machine, tuple(remembered["argv"]))
         from labctl.diagnose.failure_causes import logged_cause  # slow to import
 
-        agent = find(view, failure.resource)[0].agent
+        agent = find_instances(view, failure.resource)[0].agent
         configuration = CibConfiguration(parse_xml(self._reference_facts.configuration_xml))
         cause = logged_cause(self._runner(machine), machine, failure, agent, configuration)
         if cause.text:  # an empty result is not cached, because the journal may still receive the lines
@@ -172,7 +174,9 @@ class Diagnostician:
         view = self._reference_facts.cluster
         if view is None:
             return []
-        return [gap for gap in placement_gaps(view, self._policy) if not stuck(view, gap.resources[0])]
+        return [
+            gap for gap in placement_gaps(view, self._policy) if not why_maybe_active(view, gap.resources[0])
+        ]
 
     def placements(self, intent: Intent) -> Diagnoses:
         """Ask the scheduler why resources do not run as they should, and return a diagnosis for each gap.

@@ -56,7 +56,7 @@ def gather(
     surroundings: identifies the state of the lab outside of its nodes. With it, the monitors also reuse
     successful connection tests, as long as neither that state nor any node changes.
     machines: the result of engine.observe(), if the caller has just called it.
-    options: select the optional tests of the probe; they are passed on to request().
+    options: select the optional tests of the probe; they are passed on to probe_request().
     """
     wanted = [node for node in lab.nodes if nodes is None or node.name in nodes]
     try:
@@ -78,7 +78,7 @@ def gather(
             return ProbeFailure(node.name, state.value, NOT_ON[state])
         # The probe also contacts the other nodes, so a container needs the timeouts of the lab's slowest VM.
         argument = {
-            **request(lab, node, running_nodes, **options),
+            **probe_request(lab, node, running_nodes, **options),
             "lab": lab_version,
             "pace": engine.timeout_factor,
         }
@@ -88,7 +88,7 @@ def gather(
     return dict(zip((node.name for node in wanted), in_parallel(probe, wanted, at_once), strict=True))
 
 
-def request(
+def probe_request(
     lab: LabSpec,
     node: NodeSpec,
     on: list[NodeSpec],

@@ -65,7 +65,7 @@ def from_fault(gap: Gap, fault_at: float) -> Gap:
     return Gap(fault_at, gap.end) if is_immediate else gap
 
 
-def lost(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
+def lost_requests(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
     """Return the numbers of the requests that the service has acknowledged, but that are not on its disk.
 
     runs: the ranges of consecutive numbers that are on the disk.
@@ -76,7 +76,7 @@ def lost(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
     return sorted({answer.number for answer in answers} - numbers_on_disk)
 
 
-def interleaved(runs: Sequence[Run]) -> list[Run]:
+def interleaved_runs(runs: Sequence[Run]) -> list[Run]:
     """Return the runs that a service instance wrote after another one had taken over, so both were active.
 
     runs: the ranges of records in their order on the disk. A run's `life` is the id of its writer.

@@ -8,7 +8,7 @@ from labctl.base import internal_failures
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.bubble.start import Bubble
-from labctl.diagnose.checks.causes import linked
+from labctl.diagnose.checks.causes import with_root_causes
 from labctl.diagnose.checks.result import CheckResult, after_internal_failure
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
@@ -34,7 +34,7 @@ def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
             examined = examine(engine, known, active_tests=True)
         login_results = Logins(known.lab, paths, bubble, engine, examined.facts).check()
         # Give each failure that merely follows from another one a link to its root cause.
-        results = linked([*examined.results, *login_results])
+        results = with_root_causes([*examined.results, *login_results])
     return after_internal_failure(results, watch.failure())
 
 

@@ -102,5 +102,5 @@ def graded(paper, sitting, failing, fill=lambda text: text):
         for check in paper.as_exercise().checks
     ]
     lost = list(scoring.losses(paper, results))
-    outcome = scoring.graded(sitting, paper, lost, time.time())
+    outcome = scoring.graded_sitting(sitting, paper, lost, time.time())
     return outcome, scoring.review(outcome, paper, lost, fill)

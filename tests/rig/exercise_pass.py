@@ -40,7 +40,7 @@ NEAR_MISS_SAMPLE_SIZE = int(os.environ.get("LABCTL_TEST_NEAR_MISSES", "4"))
 
 
 def make_room(lab: Lab) -> None:
-    with free_memory.made(lab, free_memory.Room((lab.name,)), 0):
+    with free_memory.room_made(lab, free_memory.Room((lab.name,)), 0):
         assert not lab.running
     assert lab.course().start(power_off=True).resumed
 

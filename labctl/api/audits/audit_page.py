@@ -73,7 +73,7 @@ class _AuditPage:
             yield self._tag("p", Joined(" ", [result.not_judged.message, result.not_judged.fix]))
         yield self._tag("p", Joined(" · ", [report.summary(result), report.caveat(result)]), "facts")
         yield self._verdicts()
-        if findings := report.leading(result):
+        if findings := report.leading_findings(result):
             yield self._tag("h2", Text("Findings")) + '<ul class="findings">'
             yield from map(self._finding, findings)
             yield "</ul>"
@@ -90,7 +90,7 @@ class _AuditPage:
             self._tag("th", listed(names, most=12))
             + self._tag("td", service.message, style=service.verdict)
             + self._tag("td", service.failover)
-            + self._tag("td", report.outage(service.outage))
+            + self._tag("td", report.outage_text(service.outage))
             for names, service in report.verdict_rows(self._result, MAX_VERDICTS)
         ]
         return self._table([Text("services"), Text("verdict"), Text("failover"), Text("outage")], rows)
@@ -105,7 +105,7 @@ class _AuditPage:
             parts.append(self._tag("p", Joined(" ", ["→", report.advice(finding)])))
             parts.append(_commands(finding.commands))
         waiver_reason = finding.waived
-        facts = (report.ids(self._result, finding), finding.source, waiver_reason)
+        facts = (report.finding_ids(self._result, finding), finding.source, waiver_reason)
         parts.append(self._tag("p", Joined(" · ", filter(None, facts)), "facts"))
         if finding.failures or finding.reproduce:
             parts.append(self._failure_details(finding))
@@ -135,8 +135,8 @@ class _AuditPage:
                     self._tag("td", description if index == 0 else ""),
                     self._tag("td", ", ".join(names)),
                     self._tag("td", service.message, style=service.outcome),
-                    self._tag("td", report.outage(service.outage)),
+                    self._tag("td", report.outage_text(service.outage)),
                 ]
                 rows.append("".join(cells))
         table = self._table([Text("failure"), Text("services"), Text("outcome"), Text("outage")], rows)
-        return table + self._tag("p", report.harmless(self._result), "facts")
+        return table + self._tag("p", report.harmless_failures_text(self._result), "facts")

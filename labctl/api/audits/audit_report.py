@@ -46,16 +46,18 @@ def caveat(result: Audit) -> str:
     )
 
 
-def outage(span: OutageRange | None) -> str:
+def outage_text(span: OutageRange | None) -> str:
     """Describe the expected and the longest outage; empty if there is none."""
     if span is None:
         return ""
     return Text(
-        "about {expected}, at worst {most}", expected=_duration(span.expected), most=_duration(span.max)
+        "about {expected}, at worst {most}",
+        expected=_duration_text(span.expected),
+        most=_duration_text(span.max),
     )
 
 
-def _duration(seconds: float) -> str:
+def _duration_text(seconds: float) -> str:
     """Write a duration in seconds, or from three minutes on in whole minutes."""
     if seconds < 180:
         return Text("{count} s", count=int(seconds))
@@ -75,7 +77,7 @@ def verdict_rows(result: Audit, most: int) -> list[tuple[list[str], ServiceSumma
     alike: dict[tuple[str, str], list[ServiceSummary]] = {}
     for service in services:
         alike.setdefault((service.message, service.failover), []).append(service)
-    return [_row(group) for group in alike.values()]
+    return [_table_row(group) for group in alike.values()]
 
 
 def scenario_rows(result: Audit) -> dict[str, list[tuple[list[str], ServicePrediction]]]:
@@ -90,17 +92,17 @@ def scenario_rows(result: Audit) -> dict[str, list[tuple[list[str], ServicePredi
             if service.outcome != "unaffected":
                 alike.setdefault(service.message, []).append(service)
         if alike:
-            rows.setdefault(scenario.description, [_row(group) for group in alike.values()])
+            rows.setdefault(scenario.description, [_table_row(group) for group in alike.values()])
     return rows
 
 
-def _row(services: Sequence[Row]) -> tuple[list[str], Row]:
+def _table_row(services: Sequence[Row]) -> tuple[list[str], Row]:
     """Return the ids of services that share a row, and the one with the longest outage to stand for all."""
     slowest = max(services, key=lambda service: service.outage.max if service.outage else 0)
     return [service.id for service in services], slowest
 
 
-def harmless(result: Audit, most: int | None = None) -> str:
+def harmless_failures_text(result: Audit, most: int | None = None) -> str:
     """Return a sentence that lists the failures that affect no service; empty if there are none.
 
     most: the number of failures to name; by default all.
@@ -129,12 +131,12 @@ def harmless(result: Audit, most: int | None = None) -> str:
     return Text("No service is affected if {failures}.", failures=_first_clauses(descriptions, most))
 
 
-def leading(result: Audit) -> list[AuditFinding]:
+def leading_findings(result: Audit) -> list[AuditFinding]:
     """Return one finding for each cause: those that are not part of another."""
     return [finding for finding in result.findings if finding.part_of is None]
 
 
-def decisive(findings: Sequence[AuditFinding]) -> list[AuditFinding]:
+def decisive_findings(findings: Sequence[AuditFinding]) -> list[AuditFinding]:
     """Select the findings that matter most: the errors, or else the warnings that lower a verdict."""
     if errors := [finding for finding in findings if finding.fails]:
         return errors
@@ -151,7 +153,7 @@ def _parts(result: Audit, finding: AuditFinding) -> list[AuditFinding]:
     ]
 
 
-def ids(result: Audit, finding: AuditFinding) -> str:
+def finding_ids(result: Audit, finding: AuditFinding) -> str:
     """List the id of a finding, and those of the findings that are part of it."""
     return ", ".join(dict.fromkeys(part.id for part in (finding, *_parts(result, finding))))
 
@@ -230,10 +232,12 @@ def summary(result: Audit) -> str:
             count=result.planned,
         )
     if result.against:
-        changes = Counter(finding.change for finding in leading(result))
+        changes = Counter(finding.change for finding in leading_findings(result))
         values = {"path": result.against, "worse": changes["worse"], "better": changes["better"]}
         return Text("Findings compared with {path}: {worse} worse, {better} better", **values)
-    counts = Counter(finding.severity if finding.waived is None else "waived" for finding in leading(result))
+    counts = Counter(
+        finding.severity if finding.waived is None else "waived" for finding in leading_findings(result)
+    )
     return Text(
         "Simulations: {count}, services: {services}, errors: {errors}, warnings: {warnings},"
         " waived: {waived}",

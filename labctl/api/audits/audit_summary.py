@@ -16,7 +16,7 @@ from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.audit import advice
 from labctl.diagnose.audit.assumptions import assumptions
 from labctl.diagnose.audit.comparison import Direction, changes
-from labctl.diagnose.audit.findings import CauseGroup, grouped
+from labctl.diagnose.audit.findings import CauseGroup, group_into_findings
 from labctl.diagnose.audit.proofs import FixProof
 from labctl.diagnose.audit.reproduce import FaultLab
 from labctl.diagnose.audit.rules.stopped import STOPPED
@@ -107,7 +107,7 @@ class AuditSummary:
             self._reported = list(changes(self._old, self._run, is_complete=self._is_complete))
         else:
             self._reported = [(None, weakness) for weakness in self._weaknesses]
-        self.findings = grouped(self._reported, self._old.baseline, self._run.baseline, waivers)
+        self.findings = group_into_findings(self._reported, self._old.baseline, self._run.baseline, waivers)
 
     def result(self, proofs: Mapping[CauseGroup, FixProof], *, interrupted: bool) -> Audit:
         """Build the audit's result, with the commands of the fixes that these proofs accept."""

@@ -8,7 +8,7 @@ from pydantic import Field
 
 from labctl.api.common.result import Message, Result
 from labctl.base.times import timestamp
-from labctl.diagnose.checks.timeline import sentence
+from labctl.diagnose.checks.timeline import event_sentence
 from labctl.pacemaker.log_events import LogEvent
 
 HISTORY_SECONDS = 6 * 3600.0  # half a day of a course
@@ -30,5 +30,5 @@ class ClusterEvent(Result):
             kind=event.kind,
             about=event.about,
             node=event.node or None,
-            message=sentence(event),
+            message=event_sentence(event),
         )

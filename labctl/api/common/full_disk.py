@@ -47,11 +47,11 @@ def warn_if_full(paths: LabPaths, warn: ProgressCallback) -> None:
     """Warn if the lab's disk is full, for a command that still works but would show only the symptoms."""
     if not is_disk_full(paths.root):
         return
-    if error_with_advice := explained(disk_full_error(paths), paths):
+    if error_with_advice := as_full_disk_error(disk_full_error(paths), paths):
         warn(error_with_advice.text)
 
 
-def explained(error: LabError | OSError, paths: LabPaths) -> LabError | None:
+def as_full_disk_error(error: LabError | OSError, paths: LabPaths) -> LabError | None:
     """If a full disk has caused the error, return an error that says so and what to delete; else None."""
     if isinstance(error, OSError):
         disk_error = from_os(error) if is_full(error) else None

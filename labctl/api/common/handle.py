@@ -70,7 +70,7 @@ def _for_full_disk(error: LabError | OSError, subject: object) -> LabError | Non
     from labctl.api.common import full_disk
 
     with lab.context.active():
-        return full_disk.explained(error, lab.paths)
+        return full_disk.as_full_disk_error(error, lab.paths)
 
 
 def unprivileged_operation(

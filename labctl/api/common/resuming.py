@@ -62,7 +62,7 @@ def after_boot(lab: LabHandle, exercise: Exercise | None = None) -> None:
             exercise = _active_exercise(lab)
         if exercise is not None:
             with connected(lab) as env:
-                _continue(lab, env, exercise, boot.unsaved)
+                _continue_after_boot(lab, env, exercise, boot.unsaved)
         paths.boot.unlink(missing_ok=True)
 
 
@@ -78,12 +78,14 @@ def _active_exercise(lab: LabHandle) -> Exercise | None:
     return course.find_started(record.active, record, lab.description())
 
 
-def _continue(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Collection[str]) -> None:
+def _continue_after_boot(
+    lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Collection[str]
+) -> None:
     """Resume an exercise or exam after a boot, and tell the student what they may have to do again.
 
     unsaved: the nodes whose volatile state was not saved before they lost power.
     """
-    with attempt.resuming(env, exercise, lab.context.say):
+    with attempt.await_resumable(env, exercise, lab.context.say):
         # An exam is graded after a reboot anyway, so it does not depend on state that a boot undoes.
         if not lab.paths.exam.exists():
             _restore_preparation(lab, env, exercise, unsaved)
@@ -132,14 +134,14 @@ def _restore_preparation(
         has_unrepeated_steps = bool(preparation.suspected_steps(exercise))
     if undone_nodes and not state.lost:
         steps = preparation.steps_to_repeat(exercise, undone_nodes, state.solved)
-        is_repeated = _repeat(lab, env, exercise, steps)
+        is_repeated = _repeat_steps(lab, env, exercise, steps)
         is_lost = not is_repeated or (has_unrepeated_steps and solved_by_boot())
         preparation.save(lab.paths, state.model_copy(update={"lost": is_lost}))
-    if loss := preparation.loss(lab.paths, exercise):
+    if loss := preparation.why_lost(lab.paths, exercise):
         lab.context.warn(Text("{reason} To start again: `{command}`", reason=loss.message, command=loss.fix))
 
 
-def _repeat(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, steps: Sequence[PrepareStep]) -> bool:
+def _repeat_steps(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, steps: Sequence[PrepareStep]) -> bool:
     """Run steps of the preparation again, and return whether all have succeeded."""
     try:
         results = [result for step in steps for result in run_step(env, exercise, step)]

@@ -43,7 +43,7 @@ def restart_from_copy(context: Context, arguments: Sequence[str]) -> None:
     if code.PACKAGE.is_relative_to(copies.resolve()):
         return
     try:
-        copy = _reserve(copies)
+        copy = _provide_copy(copies)
     except (OSError, CommandFailed, TimedOut) as error:
         reason = error.strerror if isinstance(error, OSError) else error.details or error.message
         context.warn(_without_copy(copies, str(reason).splitlines()[-1]))
@@ -69,7 +69,7 @@ def _without_copy(copies: Path, reason: str) -> Text:
     )
 
 
-def _reserve(copies: Path) -> Path:
+def _provide_copy(copies: Path) -> Path:
     """Return the directory with a copy of this labctl, after making it if necessary.
 
     The copy stays locked until this process ends. Other copies that no server uses are removed.
@@ -78,12 +78,12 @@ def _reserve(copies: Path) -> Path:
     with files.locked(copies, Text("exclusive access to {path}", path=copies), timeout=2 * code.COPY_SECONDS):
         # These are the files in which a copy records its commit and its origin, by name.
         stamps = {revision.STAMP: revision.commit(), origin.STAMP: origin.public_url()}
-        copy = copies / _fingerprint(repr(stamps))
+        copy = copies / _copy_name(repr(stamps))
         for other in list(copies.iterdir()):
             if other != copy and COPY_NAME.fullmatch(other.name):
                 _remove_if_unused(other)
         if not copy.exists():
-            _create(copy, stamps)
+            _create_copy(copy, stamps)
         # The descriptor is never closed, and survives the exec of restart_from_copy().
         lock = os.open(copy, os.O_RDONLY)
         fcntl.flock(lock, fcntl.LOCK_SH)
@@ -91,7 +91,7 @@ def _reserve(copies: Path) -> Path:
     return copy
 
 
-def _fingerprint(stamps: str) -> str:
+def _copy_name(stamps: str) -> str:
     """Return the name for a copy. It differs for another installation, and after any change of its files.
 
     It also differs after a reboot, because a crash may have left a copy with empty files.
@@ -106,7 +106,7 @@ def _fingerprint(stamps: str) -> str:
     return digest.hexdigest()[:12]
 
 
-def _create(copy: Path, stamps: dict[str, str | None]) -> None:
+def _create_copy(copy: Path, stamps: dict[str, str | None]) -> None:
     """Copy this labctl to a new directory, which appears complete or not at all.
 
     stamps: the names and contents of the files in which a wheel records its commit and origin.

@@ -50,7 +50,7 @@ def exercise_list(
             state="done" if history.passed else "open" if record.active == exercise.id else "todo",
             hints=history.hints,
             solved=history.solved,
-            needs=needs.unmet(exercise, description) if description else "",
+            needs=needs.unmet_needs(exercise, description) if description else "",
             unsupported=needs.beyond_host(exercise) or None,
             saved=True if can_be_continued else None,  # None leaves the key out of the JSON document
             machines=needs.needs_vms(exercise),
@@ -200,7 +200,7 @@ def unavailable(
         second_lab = needs.other_lab(exercise, home.lab, existing, course=course, is_auto=home.is_family_auto)
         return results.Unavailable(
             id=exercise.id,
-            needs=needs.unmet(exercise, home.lab),
+            needs=needs.unmet_needs(exercise, home.lab),
             lab=second_lab.name,
             command=second_lab.command(exercise),
             unsupported=needs.beyond_host(exercise) or None,

@@ -75,10 +75,10 @@ def _with_output(
     if step.running and output:
         fields["nodes"] = list(output)
     look = convert.fill_after_translation(step.look.text, variables) if step.look else None
-    return results.DemonstratedStep(**fields, output=_joined(output), look=look, fails=step.fails)
+    return results.DemonstratedStep(**fields, output=_joined_output(output), look=look, fails=step.fails)
 
 
-def _joined(output: Mapping[str, str]) -> str:
+def _joined_output(output: Mapping[str, str]) -> str:
     """Join the nodes' outputs into one text. If they differ, each line is prefixed with its node."""
     if len(set(output.values())) <= 1:
         return next(iter(output.values()), "")
@@ -100,7 +100,7 @@ def run(lab: LabHandle, exercise: Exercise, name: str, *, record: bool) -> None:
         attempt.await_pcsd_everywhere(env)
         run_steps(env, example_exercise, example.prepare)
         steps = tuple(
-            RecordedStep(run=step.run, output=_output(env, example_exercise, step))
+            RecordedStep(run=step.run, output=_terminal_output(env, example_exercise, step))
             for step in example.all_steps
         )
     if record:
@@ -109,7 +109,7 @@ def run(lab: LabHandle, exercise: Exercise, name: str, *, record: bool) -> None:
         output_file.write(file.recording_path, RECORDING_FILE.encode(recording.model_dump()).decode())
 
 
-def _output(env: ExerciseEnv, exercise: Exercise, step: ExampleStep) -> dict[str, str]:
+def _terminal_output(env: ExerciseEnv, exercise: Exercise, step: ExampleStep) -> dict[str, str]:
     """Run a step, and return what a terminal would show on each node.
 
     Raises LabError if the step's result is unexpected, or its output lacks the pattern `step.shows`.

@@ -27,7 +27,7 @@ from labctl.course.files.experiment import OBSERVED_FILE, Experiment, LessonObse
 from labctl.course.records.exam_record import StoredText
 from labctl.course.shop import ShopRecords
 from labctl.course.steps import run_steps
-from labctl.diagnose.checks.timeline import sentence
+from labctl.diagnose.checks.timeline import event_sentence
 from labctl.lab import lock
 from labctl.nodes import fault_history
 from labctl.nodes.fault_history import MeasuredOutage
@@ -43,7 +43,7 @@ STATES: Final = {
 
 
 @contextlib.contextmanager
-def exclusive(lab: LabHandle) -> Iterator[None]:
+def lesson_locked(lab: LabHandle) -> Iterator[None]:
     """Hold the lesson's lock during the block. Raises Busy.
 
     Without the lock, a second `labctl exercise predict` would mistake the running experiment for an
@@ -262,7 +262,7 @@ def _cluster_steps(
         is_fencing = event.kind in ("fenced", "not-fenced")
         is_shop_action = event.kind != "logged" and event.about == shop.RESOURCE
         if is_fencing or is_shop_action:
-            yield round(event.at - fault_time, 1), sentence(event)
+            yield round(event.at - fault_time, 1), event_sentence(event)
 
 
 def _first_answers(records: ShopRecords, fault_time: float) -> Iterator[tuple[float, str]]:

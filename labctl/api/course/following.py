@@ -87,7 +87,7 @@ def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
 
 
 @operation
-def continues(course: Course, name: str) -> bool:
+def continues_active_exercise(course: Course, name: str) -> bool:
     """Whether starting this exercise, day or path would only continue the active exercise."""
     refuse_during_exam(course.lab)
     choice = starting.choose(course.lab, course.directories, name, reset=False)

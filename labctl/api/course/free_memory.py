@@ -152,7 +152,7 @@ def _running_labs(home: LabHandle, student: str, *, but: str) -> list[LabHandle]
 
 
 @contextlib.contextmanager
-def made(home: LabHandle, room: Room, lock_timeout: float) -> Iterator[None]:
+def room_made(home: LabHandle, room: Room, lock_timeout: float) -> Iterator[None]:
     """Make room for the block to start a lab, by powering off the labs in `room.power_off`.
 
     If the block fails, those labs are started again, unless it was cancelled.

@@ -92,7 +92,7 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
 
 def _refusal_if_preparation_lost(lab: LabHandle, exercise: Exercise) -> Grade | None:
     """Return a grade without a verdict if the nodes have lost the exercise's preparation; else None."""
-    loss = preparation.loss(lab.paths, exercise)
+    loss = preparation.why_lost(lab.paths, exercise)
     return convert.grade(lab.name, exercise.id, [not_judged("preparation", None, loss)]) if loss else None
 
 
@@ -111,7 +111,7 @@ def _remaining_work_fields(history: ExerciseRecord, checks: Sequence[PointResult
     skipped = {point.id for point in checks if point.status is CheckStatus.SKIPPED}
     is_judged = not any(point.not_judged for point in checks)
     return {
-        "failing": record.failing(history, failed, skipped),
+        "failing": record.failing_checks(history, failed, skipped),
         "ready": is_judged and not failed and record.is_unfinished(history),
     }
 

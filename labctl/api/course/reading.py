@@ -19,7 +19,7 @@ from labctl.course import catalog, guide, next_exercise
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files import cases, sizes
 from labctl.course.files.exercise import Exercise
-from labctl.course.needs import absent_from, unmet
+from labctl.course.needs import absent_from, unmet_needs
 from labctl.labfile.family import AUTO, auto_families, fallback_family, load_family
 from labctl.labfile.load import load_lab
 
@@ -125,7 +125,7 @@ def first_briefing(lab: LabHandle, name: str, directories: Sequence[Path]) -> re
         exercise = next_exercise.of_day(candidates, record, env.lab).exercise
     else:
         exercise = course.find(name)
-    if exercise is None or unmet(exercise, env.lab):
+    if exercise is None or unmet_needs(exercise, env.lab):
         return None
     # Adapt the exercise to the lab's nodes, and choose its case, as the start will do.
     fitted = sizes.fitted(exercise, env.lab)

@@ -243,7 +243,7 @@ class Course:
                 fix=f"labctl exercise {exercise.id}{self.lab.flag}",
                 code="lesson.invalid_choice",
             )
-        with experiment.exclusive(lab):
+        with experiment.lesson_locked(lab):
             notes = attempt_notes.load(lab.paths)
             if notes.observation is None:
                 if notes.prediction:  # a prediction without an observation: the experiment was interrupted
@@ -314,7 +314,7 @@ class Course:
             )
         with connected(lab) as env:
             commands_by_node = (
-                shell_history.read(env, attempt_notes.beginning(lab.paths)) if is_active else {}
+                shell_history.read(env, attempt_notes.preparation_time(lab.paths)) if is_active else {}
             )
         return results.Debrief(
             lab=lab.name,
@@ -348,7 +348,7 @@ class Course:
         next_of_day = next_exercise.of_day(course.of_day(exercise.day), record, resolved_home.lab)
         is_day_complete = next_of_day.exercise is None
         flags = home.flag + "".join(f" --course {shlex.quote(folder)}" for folder in record.folders)
-        next_day_or_path = next_exercise.following(course, record, resolved_home.lab, exercise)
+        next_day_or_path = next_exercise.suggestion_after(course, record, resolved_home.lab, exercise)
         existing_labs = other_labs.candidates(home, record.student)
         skipped = next_of_day.skipped if is_day_complete else ()
         return results.NextSteps(

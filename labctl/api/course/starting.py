@@ -53,7 +53,7 @@ class Choice:
         """
         possible = (exercise for exercise in self.skipped if not needs.beyond_host(exercise))
         exercise = self.exercise or next(possible, None)
-        return exercise if exercise and needs.unmet(exercise, self.lab.description()) else None
+        return exercise if exercise and needs.unmet_needs(exercise, self.lab.description()) else None
 
     @cached_property
     def course(self) -> catalog.Catalog:
@@ -112,7 +112,9 @@ def _with_next_of_day(choice: Choice, course: catalog.Catalog, record: CoursePro
     if mirror_error:
         without_mirror = [candidate for candidate in candidates if not candidate.needs_mirror]
         next_up = next_exercise.of_day(without_mirror, record, description)
-    need_second_lab = tuple(candidate for candidate in choice.day if needs.unmet(candidate, description))
+    need_second_lab = tuple(
+        candidate for candidate in choice.day if needs.unmet_needs(candidate, description)
+    )
     if next_up.skipped and need_second_lab == choice.day:
         # The lab can run nothing of this day. Choose an exercise anyway, so that a second lab is offered.
         return replace(choice, exercise=next_up.skipped[0])
@@ -155,10 +157,10 @@ def _offer(choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: b
     lab = LabHandle(plan.name, choice.home.context)
     return results.LabOffer(
         exercise=exercise.id,
-        needs=needs.unmet(exercise, choice.lab.description()),
+        needs=needs.unmet_needs(exercise, choice.lab.description()),
         lab=plan.name,
         exists=not plan.options,  # only a lab that must be created has options for `up`
-        resumes=_resumes(lab, exercise, reset=reset),
+        resumes=_only_resumes(lab, exercise, reset=reset),
         machines=plan.options.get("mode") == "vm",
         forecast=room.forecast,
         up=plan.up,
@@ -167,7 +169,7 @@ def _offer(choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: b
     )
 
 
-def _resumes(lab: LabHandle, exercise: Exercise, *, reset: bool) -> bool:
+def _only_resumes(lab: LabHandle, exercise: Exercise, *, reset: bool) -> bool:
     """Whether starting the exercise would only take up its active attempt, and replace nothing."""
     return not reset and lab.exists and cases.is_active(exercise, selection.load_record(lab))
 
@@ -198,11 +200,11 @@ def _provide_lab(
             raise rooms.refusal(home, exercise, plan, room)
         room = rooms.Room()  # the memory need of containers is only an estimate, so try without making room
     try:
-        with rooms.made(home, room, lock_timeout):
+        with rooms.room_made(home, room, lock_timeout):
             if must_create:
                 _announce_creation(choice, report, exercise, plan)
                 return other_labs.create(home, exercise, plan, lock_timeout)
-            if _resumes(lab, exercise, reset=options.reset):
+            if _only_resumes(lab, exercise, reset=options.reset):
                 fitted = sizes.fitted(exercise, lab.description())
                 active = cases.last_started(fitted, selection.load_record(lab))
                 report.announce(environment_of(lab), active, ["boot"])
@@ -272,7 +274,7 @@ def work_at_risk(
     if second_lab_exercise := choice.elsewhere:
         lab = LabHandle(choice.plan(second_lab_exercise, other_lab).name, choice.home.context)
         exercise = second_lab_exercise
-    if exercise is None or _resumes(lab, exercise, reset=reset):
+    if exercise is None or _only_resumes(lab, exercise, reset=reset):
         return None
     continued = saved_work(choice, other_lab) if resume else None
     return saving.work_at_risk(lab, continued.snapshot if continued else "")
@@ -346,25 +348,25 @@ def _enter_exercise(
 
     Returns fields for the result Started. is_new: the lab was just created for this exercise.
     """
-    if _resumes(lab, exercise, reset=options.reset):
-        return _resume(choice, lab, exercise)
+    if _only_resumes(lab, exercise, reset=options.reset):
+        return _resume_attempt(choice, lab, exercise)
     from labctl.api.course import saving  # slow to import
     from labctl.api.course.unfinished import to_continue
 
     with saving.locked(lab, f"labctl exercise {exercise.id}{lab.flag}", options.lock_timeout):
         refuse_during_exam(lab)
         # Test again: another command may have started the exercise while this one waited for the lock.
-        if _resumes(lab, exercise, reset=options.reset):
-            fields = _resume(choice, lab, exercise)
+        if _only_resumes(lab, exercise, reset=options.reset):
+            fields = _resume_attempt(choice, lab, exercise)
         elif options.resume and (work := to_continue(lab, exercise, choice.student)):
             report.announce(environment_of(lab), _in_saved_case(lab, exercise, work), ["reset", "boot"])
-            fields = _continue(choice, lab, exercise, work.snapshot, options.save)
+            fields = _continue_saved_work(choice, lab, exercise, work.snapshot, options.save)
         else:
-            fields = _begin(choice, lab, exercise, options, report, is_new=is_new)
+            fields = _begin_attempt(choice, lab, exercise, options, report, is_new=is_new)
     return fields
 
 
-def _resume(choice: Choice, lab: LabHandle, exercise: Exercise) -> dict[str, object]:
+def _resume_attempt(choice: Choice, lab: LabHandle, exercise: Exercise) -> dict[str, object]:
     """Take up the active exercise without a reset, and return fields for the result Started."""
     lab.require_running()
     record = selection.load_record(lab)
@@ -395,7 +397,7 @@ def _in_saved_case(lab: LabHandle, exercise: Exercise, work: results.SavedWork) 
     return exercise.in_case(case) if case in exercise.cases else exercise
 
 
-def _continue(
+def _continue_saved_work(
     choice: Choice, lab: LabHandle, exercise: Exercise, snapshot: str, save: bool | None
 ) -> dict[str, object]:
     """Restore the snapshot with the student's saved work, and return fields for the result Started.
@@ -407,10 +409,10 @@ def _continue(
 
     stages = UpProgress(say=lab.context.say)
     _, saved = saving.restore_in_course(lab, snapshot, stages, save=save, discard_first=True)
-    return _resume(choice, lab, exercise) | {"resumed": False, "continued": snapshot, "saved": saved}
+    return _resume_attempt(choice, lab, exercise) | {"resumed": False, "continued": snapshot, "saved": saved}
 
 
-def _begin(
+def _begin_attempt(
     choice: Choice,
     lab: LabHandle,
     exercise: Exercise,
@@ -445,7 +447,7 @@ def _begin(
             is_new=is_new,
             student=choice.student,
             # `assigned` records that the student was named explicitly, and is not just the logged-in user.
-            lab_state=lab_state | ({"assigned": True} if students.named() else {}),
+            lab_state=lab_state | ({"assigned": True} if students.named_student_name() else {}),
             say=lab.context.say,
         )
         refresh_advice(env)

@@ -55,7 +55,7 @@ def merge(_context: Context, name: str, dumped: bytes, *, is_source: bool) -> No
     is_source: True if the student works on the other host, whose entry then wins if both changed in the same
     second. False if they work on this host, whose labs are then updated with the hints and solutions used.
     """
-    other_record = student.received(dumped)
+    other_record = student.parse_received(dumped)
     student.change(
         student.valid_name(name), lambda current: current.synchronized(other_record, other_wins=is_source)
     )

@@ -16,7 +16,7 @@ from labctl.base.text import Text
 from labctl.course import catalog, timetable
 from labctl.course.files import sizes
 from labctl.course.files.exercise import Exercise, ExplainedStep
-from labctl.course.needs import NEED_SCENARIO, needs_vms, scenario_of, unmet
+from labctl.course.needs import NEED_SCENARIO, needs_vms, scenario_of, unmet_needs
 from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec
 
@@ -144,7 +144,7 @@ def handout_of(
     return Handout(
         family=family,
         sheets=[
-            _sheet(
+            _printable_sheet(
                 exercise,
                 variables_by_scenario[scenario_of(exercise)],
                 answers=answers,
@@ -155,10 +155,10 @@ def handout_of(
     )
 
 
-def unmet_needs(lab: LabSpec, courses: Iterable[Path | str] = ()) -> list[ExerciseFit]:
+def exercise_fits(lab: LabSpec, courses: Iterable[Path | str] = ()) -> list[ExerciseFit]:
     """List every exercise in the order of the timetable, with what such a lab lacks for it."""
     return [
-        ExerciseFit(id=exercise.id, core=core, needs=unmet(exercise, lab))
+        ExerciseFit(id=exercise.id, core=core, needs=unmet_needs(exercise, lab))
         for day in timetable.days(load_catalog(current(), [*map(Path, courses)]))
         for core, exercises in ((True, day.core), (False, day.optional))
         for exercise in exercises
@@ -175,7 +175,7 @@ def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> Exer
         return None
     exercise = course.find(name)
     # Use the version of the exercise that fits the lab's nodes, or the smallest if the lab cannot run it.
-    exercise = sizes.smallest(exercise) if unmet(exercise, lab) else sizes.fitted(exercise, lab)
+    exercise = sizes.smallest(exercise) if unmet_needs(exercise, lab) else sizes.fitted(exercise, lab)
     variables = _with_cases(exercise, described_variables(lab))
     points: dict[str, str] = {
         check.id: convert.fill_after_translation(check.point.text, variables) for check in exercise.checks
@@ -190,7 +190,7 @@ def require_known(name: str, courses: Iterable[Path | str] = ()) -> None:
         course.find(name)
 
 
-def _needs(exercise: Exercise) -> str:
+def _extra_needs_text(exercise: Exercise) -> str:
     """Name what the exercise needs beyond the default lab of containers, or return ""."""
     if needs_vms(exercise):
         return Text("virtual machines")
@@ -209,7 +209,9 @@ def _with_cases(exercise: Exercise, variables: Mapping[str, str]) -> dict[str, s
     return {**variables, "case.name": "CASE", "case.names": ", ".join(sorted(exercise.cases))}
 
 
-def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool, with_examples: bool) -> Sheet:
+def _printable_sheet(
+    exercise: Exercise, variables: Mapping[str, str], *, answers: bool, with_examples: bool
+) -> Sheet:
     """Return an exercise for printing, with these variables inserted into its texts and commands."""
     variables = {**_with_cases(exercise, variables), "cluster.size": str(len(exercise.nodes))}
 
@@ -238,7 +240,7 @@ def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool, w
         notes=[text(note.text.text) for note in exercise.notes if note.mode in note_modes],
         choices=[text(choice.text) for choice in exercise.experiment.choices] if exercise.experiment else [],
         question=debrief.question if debrief else None,
-        needs=_needs(exercise),
+        needs=_extra_needs_text(exercise),
         links=list(exercise.links),
         has_example=bool(exercise.worked_example),
         example=examples.of_exercise(exercise, variables) if with_examples else None,

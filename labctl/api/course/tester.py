@@ -95,7 +95,7 @@ class ExerciseTester:
         # The record is among the lab's logs, so it survives a restore and is removed with the lab.
         self._lab = lab.with_context(student=STUDENT, students_dir=lab.paths.logs / "students")
         self._temporary = TemporaryLab(self._lab)
-        self._baselines: dict[str, Fingerprint] = {}
+        self._fingerprint_by_start: dict[str, Fingerprint] = {}
         self._examples_run: set[str] = set()
 
     def __enter__(self) -> Self:
@@ -118,7 +118,7 @@ class ExerciseTester:
                 error.fix = ""
             raise
         if is_new:
-            self._baselines.clear()
+            self._fingerprint_by_start.clear()
             progress.update(self._lab.paths, owner=STUDENT)  # a lab with an owner gets no backup snapshot
             if options.get("mode") == "vm" and (storage := self._choice.storage) in ("userspace", "none"):
                 note = Text("The virtual machines use --storage auto instead of {storage}.", storage=storage)
@@ -129,7 +129,7 @@ class ExerciseTester:
         """Test an exercise in one of its variants. An error of the exercise or the lab is in the result."""
 
         def clauses(fitted: Exercise) -> list[Clause]:
-            contract = Contract(Course(self._lab, self._directories), fitted, self._baselines)
+            contract = Contract(Course(self._lab, self._directories), fitted, self._fingerprint_by_start)
             return [*self._example_clauses(fitted, record=False), *contract.clauses(depth)]
 
         return self._run(exercise, clauses)
@@ -165,7 +165,7 @@ class ExerciseTester:
         seconds = round(sum(step.seconds for step in steps), 1)
         journal = self._save_journals(exercise)
         result = result.model_copy(update={"steps": steps, "seconds": seconds, "journal": journal})
-        return result if error is None else _failed(result, error)
+        return result if error is None else _as_failed(result, error)
 
     def _example_clauses(self, exercise: Exercise, *, record: bool) -> list[Clause]:
         """Return the step that runs the exercise's worked example, or no step if it has none.
@@ -216,7 +216,7 @@ class ExerciseTester:
         return str(path)
 
 
-def _failed(result: TestedExercise, error: LabError) -> TestedExercise:
+def _as_failed(result: TestedExercise, error: LabError) -> TestedExercise:
     """Return the result as failed in its last step, with this error."""
     step = result.steps[-1]
     # Only the fix for a lab that did not start is useful. Others name the temporary lab, which will be gone.

@@ -70,7 +70,7 @@ def saved_exercises(home: LabHandle, exercises: Iterable[Exercise], description:
 
     saved = saved_in(home)
     need_second_lab = {
-        exercise.id for exercise in exercises if description and needs.unmet(exercise, description)
+        exercise.id for exercise in exercises if description and needs.unmet_needs(exercise, description)
     }
     for other, state in other_labs.states(home):
         if state.belongs_to(student):
@@ -93,7 +93,7 @@ def surplus_saves(lab: LabHandle, *, restored: str, upcoming: WorkLabel | None =
 
 
 def _belongs_to(label: WorkLabel, student: str) -> bool:
-    return students.key(label.student) == students.key(student)
+    return students.comparison_key(label.student) == students.comparison_key(student)
 
 
 def _unpassed_saves(lab: LabHandle) -> dict[str, WorkLabel]:

@@ -125,7 +125,7 @@ def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
                 fix=f"labctl up{lab.flag} && {command}",
                 code="exam.not_judged",
             )
-        result = scoring.graded(exam.sitting, paper, losses, submission_time)
+        result = scoring.graded_sitting(exam.sitting, paper, losses, submission_time)
         open_exam.close(lab.paths, exam.student, result, scoring.review(result, paper, losses, env.fill_text))
     with contextlib.suppress(LabError):  # a snapshot that is left over only takes up space
         env.control.delete_snapshot(exam.snapshot)
@@ -185,7 +185,7 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
     for results in judge_and_repair(env, paper_as_built, judge):
         store_losses(results)
     all_losses.extend(scoring.losses(paper, judge(paper_as_built.as_exercise(at_boot=False))))
-    return scoring.charged(paper, all_losses)
+    return scoring.final_losses(paper, all_losses)
 
 
 def _power_off(lab: LabHandle, env: ExerciseEnv, paper: Exam, *, clean: bool = True) -> None:

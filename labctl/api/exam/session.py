@@ -250,7 +250,7 @@ class LabExam:
         self.lab.require_cluster()
         resolved = self.lab.resolved()
         paper = draw.draw(exam, seed, resolved.lab).without_solution()
-        if lacks := needs.unmet(paper.as_exercise(), resolved.lab):
+        if lacks := needs.unmet_needs(paper.as_exercise(), resolved.lab):
             other = needs.other_lab(paper.as_exercise(), resolved.lab, is_auto=resolved.is_family_auto)
             raise UsageError(
                 Text("The exam needs {what}, which lab {lab} lacks.", what=lacks, lab=self.lab.name),
@@ -286,7 +286,7 @@ class LabExam:
                 refresh_advice(env)
         # The exam's lab stands alone: it has neither second labs nor a home lab.
         other_labs.release(lab, keep=lab.name)
-        is_named_explicitly = record.assigned or bool(students.named())
+        is_named_explicitly = record.assigned or bool(students.named_student_name())
         progress.update(lab.paths, owner=student, assigned=is_named_explicitly, home="")
 
     @contextlib.contextmanager

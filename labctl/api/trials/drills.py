@@ -61,7 +61,7 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
     Ctrl-C ends it early, with `interrupted` set. Raises UsageError, Busy or ActionFailed if it cannot start.
     """
     refuse_after_submission(lab)
-    _validate(name, options)
+    _check_options(name, options)
     resource = options.get("resource")
     probe = _probe_argv(options.get("probe"), resource)
     if junit := options.get("junit"):
@@ -93,13 +93,15 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
                 FaultMeasured(summary, DrillFault.of(measured, warnings))
             ),
         )  # fmt: skip
-        outcome = drill.run(lambda actions: _steps(name, actions, seed or 0, options))
+        outcome = drill.run(lambda actions: _drill_steps(name, actions, seed or 0, options))
     if junit:
         write_junit(verdict(outcome), Path(junit), f"labctl drill {name}")
     return DrillResult.of_outcome(outcome, drill=name, seed=seed, warnings=warnings)
 
 
-def _steps(name: str, actions: ClusterActions, seed: int, options: DrillOptions) -> Iterable[plan.DrillStep]:
+def _drill_steps(
+    name: str, actions: ClusterActions, seed: int, options: DrillOptions
+) -> Iterable[plan.DrillStep]:
     """Return the faults that a drill injects, in order. They end early when its time limit has passed."""
     minutes = options.get("minutes")
     steps: Iterable[plan.DrillStep]
@@ -115,7 +117,7 @@ def _steps(name: str, actions: ClusterActions, seed: int, options: DrillOptions)
     return takewhile(lambda _: not deadline.expired, steps)
 
 
-def _validate(name: str, options: DrillOptions) -> None:
+def _check_options(name: str, options: DrillOptions) -> None:
     """Refuse an unknown drill, an option that this drill does not have, and a number that is not positive."""
     if name not in SEQUENCE_OPTIONS:
         raise unknown(Text("drill"), name, SEQUENCE_OPTIONS, code="drill.unknown")

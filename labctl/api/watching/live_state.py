@@ -31,33 +31,35 @@ MIB = 1024 * 1024
 def live_state(name: str, seen: WatchedLab) -> results.LiveState:
     """Convert an observation of the lab with this name to the state that the web page shows."""
     lab = seen.known.lab if seen.known else None
-    clusters = [_cluster(roster, sides, seen, _cluster_name(roster, seen)) for roster, sides in seen.clusters]
-    nodes = [_node(node, seen) for node in lab.nodes] if lab else []
+    clusters = [
+        _live_cluster(roster, sides, seen, _cluster_name(roster, seen)) for roster, sides in seen.clusters
+    ]
+    nodes = [_live_node(node, seen) for node in lab.nodes] if lab else []
     return results.LiveState(
         lab=name,
         phase="running" if seen.running else "stopped" if seen.exists else "absent",
         busy=results.LockHolder(command=seen.holder.what, since=seen.holder.since) if seen.holder else None,
-        health=_health(seen),
+        health=_lab_health(seen),
         family=lab.family if lab else "",
         problem=seen.problem,
         intended_standby=sorted(seen.intended.standby),
         intended_maintenance=sorted(seen.intended.maintenance),
         snapshots=list(seen.snapshots),
         nodes=nodes,
-        networks=_networks(lab, seen) if lab else [],
+        networks=_live_networks(lab, seen) if lab else [],
         has_cluster=lab is None or lab.cluster.enabled,
         clusters=clusters,
-        storage=_storage(lab, seen) if lab and lab.storage.driver != NONE else None,
-        faults=[_fault(fault) for fault in seen.faults],
+        storage=_live_storage(lab, seen) if lab and lab.storage.driver != NONE else None,
+        faults=[_live_fault(fault) for fault in seen.faults],
     )
 
 
-def _health(seen: WatchedLab) -> LabState:
+def _lab_health(seen: WatchedLab) -> LabState:
     """Return the lab's overall state, from its nodes' power, their reports and its clusters."""
     if seen.known is None:  # `up` has not stored a record of the lab
         return "absent"
     lab = seen.known.lab
-    power_states = {_power(node, seen) for node in lab.nodes}
+    power_states = {_power_state(node, seen) for node in lab.nodes}
     return lab_state(lab, power_states, seen.reports, [roster for roster, _ in seen.clusters])
 
 
@@ -67,11 +69,11 @@ def _cluster_name(roster: Roster, seen: WatchedLab) -> str:
     return roster.name if len(namesakes) == 1 else f"{roster.name} ({roster.lab.nodes[0].name})"
 
 
-def _power(node: NodeSpec, seen: WatchedLab) -> State:
+def _power_state(node: NodeSpec, seen: WatchedLab) -> State:
     return machine_state(seen.machines, node.name) if seen.running else State.OFF
 
 
-def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
+def _live_node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
     """Return a machine's current state: its power, its place in a cluster, and which daemons respond."""
     roster = next((cluster for cluster, _ in seen.clusters if cluster.entry(node.name)), None)
     entry = roster.entry(node.name) if roster else None
@@ -81,7 +83,7 @@ def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
         hostname=node.hostname,
         mode=node.mode,
         role=node.role,
-        power=_power(node, seen).value,
+        power=_power_state(node, seen).value,
         responding=report is not None,
         addresses={nic.network: str(nic.address) for nic in node.interfaces},
         cluster=_cluster_name(roster, seen) if roster else None,
@@ -92,7 +94,7 @@ def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
     )
 
 
-def _networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
+def _live_networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
     """List the lab's networks, each with the state of every node's interface in it."""
 
     def state(node: NodeSpec, interface: str) -> Literal["up", "down", "unknown"]:
@@ -100,7 +102,7 @@ def _networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
         if report := seen.reports.get(node.name):
             nic = report.nics.get(interface)
             return "up" if nic and nic.carrier and nic.addresses else "down"
-        return "unknown" if _power(node, seen) in (State.ON, State.FROZEN) else "down"
+        return "unknown" if _power_state(node, seen) in (State.ON, State.FROZEN) else "down"
 
     return [
         results.LiveNetwork(
@@ -117,7 +119,9 @@ def _networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
     ]
 
 
-def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name: str) -> results.LiveCluster:
+def _live_cluster(
+    roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name: str
+) -> results.LiveCluster:
     """Return a cluster's current state, with the lab's node names in place of Pacemaker's.
 
     sides: the cluster's partitions, of which there are several in a split brain.
@@ -128,8 +132,8 @@ def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name:
         name=name,
         configured=roster.found,  # a machine has its corosync.conf
         nodes=list(roster.machines),
-        links=_links(roster, seen.reports),
-        sides=[_side(roster, side, seen.reports[side.reference], causes) for side in sides],
+        links=_corosync_links(roster, seen.reports),
+        sides=[_live_partition(roster, side, seen.reports[side.reference], causes) for side in sides],
         duplicates=[
             duplicate.model_copy(
                 update={"nodes": [roster.machine_of(node) or node for node in duplicate.nodes]}
@@ -139,7 +143,7 @@ def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name:
     )
 
 
-def _links(roster: Roster, reports: Mapping[str, NodeFacts]) -> list[results.Link]:
+def _corosync_links(roster: Roster, reports: Mapping[str, NodeFacts]) -> list[results.Link]:
     """Return corosync's links. Each lists the pairs of a machine and a peer that it cannot reach there."""
     machine_by_id = {entry.id: entry.machine or entry.name for entry in roster.members}
     network_by_link: dict[int, str | None] = {}
@@ -170,7 +174,9 @@ def _network_of(lab: LabSpec, address: str) -> str | None:
         return None
 
 
-def _side(roster: Roster, side: Partition, report: NodeFacts, causes: FailureCauses) -> results.Side:
+def _live_partition(
+    roster: Roster, side: Partition, report: NodeFacts, causes: FailureCauses
+) -> results.Side:
     """Convert one partition's view of the cluster, with the lab's node names in place of Pacemaker's.
 
     report: the facts of the node whose view counts for this partition.
@@ -237,7 +243,7 @@ def _votes(corosync: Corosync) -> results.Votes:
     )
 
 
-def _storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
+def _live_storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
     """Return the state of the target, and for each shared disk, the nodes that see it and their mounts."""
     disks = []
     for disk in lab.storage.disks:
@@ -258,7 +264,7 @@ def _storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
     )
 
 
-def _fault(active: ActiveFault) -> results.LiveFault:
+def _live_fault(active: ActiveFault) -> results.LiveFault:
     """Convert an active fault.
 
     It gets its end time instead of a countdown, which would change all the time.

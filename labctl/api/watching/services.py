@@ -164,7 +164,7 @@ class ServiceClient:
             # A cluster's IP address moves between nodes. The MAC address shows which node has answered.
             mac_address = forward.neighbour(bubble, destination.address)
             node = _node_with(mac_address, resolved.lab)
-            answer = _exchange(connection, destination, form, cookie, Deadline(ANSWER_SECONDS, resolved))
+            answer = _send_request(connection, destination, form, cookie, Deadline(ANSWER_SECONDS, resolved))
         return answer.model_copy(update={"node": node})
 
     def _running_lab(self) -> tuple[Bubble, ResolvedLab]:
@@ -188,7 +188,7 @@ def _node_with(hardware_address: str | None, lab: LabSpec) -> str | None:
     return owners.get(hardware_address or "")
 
 
-def _exchange(
+def _send_request(
     connection: socket.socket, destination: _Destination, form: str | None, cookie: str, deadline: Deadline
 ) -> ServiceAnswer:
     """Send one HTTP request over an open connection, and return the response or the kind of failure."""
@@ -214,7 +214,7 @@ def _exchange(
             body = None if form is None else form.encode()
             client.request("GET" if form is None else "POST", destination.target, body, headers)
             with client.getresponse() as response:
-                answer = _answer(response)
+                answer = _read_response(response)
     except (http.client.IncompleteRead, OSError):
         answer = ServiceAnswer(failure="closed")
     except (http.client.HTTPException, ValueError):
@@ -224,7 +224,7 @@ def _exchange(
     return ServiceAnswer(failure="timeout") if deadline.expired else answer
 
 
-def _answer(response: http.client.HTTPResponse) -> ServiceAnswer:
+def _read_response(response: http.client.HTTPResponse) -> ServiceAnswer:
     """Read a response. Raises IncompleteRead if the connection ends before the announced length."""
     body = response.read(MAX_BODY_BYTES + 1)
     fits = len(body) <= MAX_BODY_BYTES

@@ -138,7 +138,7 @@ class InstanceAgent:
         async def send(message: Message) -> None:
             sent.append(message)
 
-        await self._page(_scope("http", request), receive, send)
+        await self._page(_asgi_scope("http", request), receive, send)
         # In ASGI, the first message has the status, and the others have the body.
         body = b"".join(message["body"] for message in sent[1:]).decode()
         await stream.send(
@@ -165,10 +165,10 @@ class InstanceAgent:
             elif message["type"] == "websocket.close":
                 stream.close(message.get("code", NORMAL))
 
-        await self._page(_scope("websocket", PageRequest.model_validate_json(payload)), receive, send)
+        await self._page(_asgi_scope("websocket", PageRequest.model_validate_json(payload)), receive, send)
 
 
-def _scope(kind: str, request: PageRequest) -> Scope:
+def _asgi_scope(kind: str, request: PageRequest) -> Scope:
     """Return the ASGI scope for a request to the student's page. kind: "http" or "websocket"."""
     return {
         "type": kind,

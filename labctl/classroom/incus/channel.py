@@ -134,7 +134,7 @@ class Multiplexer:
 
     def __init__(self, reader: asyncio.StreamReader, transport: asyncio.WriteTransport) -> None:
         self._reader, self._transport = reader, transport
-        self._streams: dict[int, Stream] = {}
+        self._stream_by_number: dict[int, Stream] = {}
         self._numbers = itertools.count(1)
         self.before_text: Callable[[], object] = lambda: None
         self.closed = False
@@ -149,14 +149,14 @@ class Multiplexer:
 
     def accept(self, number: int) -> Stream:
         """Register a stream under this number. On a closed channel, it is closed at once."""
-        self._streams[number] = stream = Stream(self, number)
+        self._stream_by_number[number] = stream = Stream(self, number)
         if self.closed:
             stream.close(LOST)
         return stream
 
     def forget(self, number: int) -> None:
         """Remove a stream that has ended. Its unread messages no longer count against the channel's limit."""
-        self.queued -= self._streams.pop(number).queued
+        self.queued -= self._stream_by_number.pop(number).queued
 
     def write(self, kind: FrameKind, stream: int, payload: bytes) -> None:
         """Write a frame. If the other end has left too much unread, the channel is closed instead."""
@@ -199,8 +199,8 @@ class Multiplexer:
                 if length > MAX_FRAME:
                     raise ValueError(f"a frame has {length} bytes")
                 kind, payload = FrameKind(kind_number), await self._reader.readexactly(length)
-            if _is_for_open_stream(kind) and stream in self._streams:
-                self._streams[stream].deliver(kind, payload)
+            if _is_for_open_stream(kind) and stream in self._stream_by_number:
+                self._stream_by_number[stream].deliver(kind, payload)
         except (EOFError, ConnectionError):
             return None
         except (OSError, ValueError, struct.error) as error:  # TimeoutError is an OSError
@@ -212,7 +212,7 @@ class Multiplexer:
         if not self.closed:
             self.closed = True
             self._transport.abort()
-            for stream in self._streams.values():
+            for stream in self._stream_by_number.values():
                 stream.close(LOST)
 
     async def _ping(self) -> None:

@@ -39,8 +39,8 @@ class OnIncus(ClassBackend):
         super().__init__(store)
         self._incus = Incus(settings)
         self._instances = Instances(self._incus, record)
-        self._creating = threading.Lock()
-        self._failed_copies: dict[str, float] = {}
+        self._creation_lock = threading.Lock()
+        self._copy_failed_at: dict[str, float] = {}  # by student: when their standby copy last failed
 
     def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
         members = self._incus.members()
@@ -230,7 +230,7 @@ class OnIncus(ClassBackend):
             if instance is None or _needs_image(observed):
                 instance = StudentInstance(number=self._instances.next_number(stored_student))
                 name = self._instances.name(stored_student, instance.number)
-                with self._creating:
+                with self._creation_lock:
                     self._instances.create(self.store.load(), name, self._class_image.fingerprint)
             elif observed.state == "lost" and (copy := instance.latest_copy):
                 copies.restore(self._instances, stored_student, copy)
@@ -310,7 +310,7 @@ class OnIncus(ClassBackend):
             return None
 
     def _remove_leftovers(self, student: Student, instances: Mapping[int, ListedInstance]) -> None:
-        for leftover in _leftovers(student, instances):
+        for leftover in _leftover_instances(student, instances):
             self._instances.remove(leftover)
 
     def _clean_up(self, *, copy: bool) -> None:
@@ -326,9 +326,9 @@ class OnIncus(ClassBackend):
             """Handle one student. A failure is logged, and postpones their next copy by a period."""
             instances = self._instances.of(student, class_instances)
             observed = _observation(student, instances, members={})
-            last_copy_attempt = max(observed.copied or 0, self._failed_copies.get(student.id, 0))
+            last_copy_attempt = max(observed.copied or 0, self._copy_failed_at.get(student.id, 0))
             try:
-                if _leftovers(student, instances):  # take the lock only if there seems to be work
+                if _leftover_instances(student, instances):  # take the lock only if there seems to be work
                     with self._locked_instances(student) as (stored_student, current_instances):
                         self._remove_leftovers(stored_student, current_instances)
                 is_due = observed.state == "running" and time.time() > last_copy_attempt + copy_period
@@ -337,7 +337,7 @@ class OnIncus(ClassBackend):
             except Cancelled:
                 raise
             except LabError as error:
-                self._failed_copies[student.id] = time.time()
+                self._copy_failed_at[student.id] = time.time()
                 log.error("student %s: %s", student.id, error)
 
         with ThreadPool(len(online_members)) as pool:
@@ -370,7 +370,7 @@ def _is_reachable(instances: Mapping[int, ListedInstance], number: int) -> bool:
     return number in instances and instances[number].state != "silent"
 
 
-def _leftovers(student: Student, instances: Mapping[int, ListedInstance]) -> list[ListedInstance]:
+def _leftover_instances(student: Student, instances: Mapping[int, ListedInstance]) -> list[ListedInstance]:
     """Return a student's reachable instances that are neither their current one nor its copy."""
     numbers_in_use: set[int] = set()
     if student.instance:

@@ -36,12 +36,12 @@ class AuditPrinter:
     def print(self, result: Audit) -> None:
         if self._early is None:
             self._body(result)
-        for finding in report.leading(result) if self._early else ():
+        for finding in report.leading_findings(result) if self._early else ():
             if self._early and finding not in self._early.findings:
                 console.heading(_shown(f"[{finding.id}] {console.translate(listed(finding.subjects))}"))
                 self._fix(finding)
         if result.fixed_cib:
-            count = sum(bool(finding.commands) for finding in report.leading(result))
+            count = sum(bool(finding.commands) for finding in report.leading_findings(result))
             console.prose(
                 _shown(
                     Text("Wrote {path}; verified fixes in it: {count}.", path=result.fixed_cib, count=count)
@@ -52,9 +52,9 @@ class AuditPrinter:
     def _body(self, result: Audit) -> None:
         """Print the findings that decide the result, the verdicts, and then the other findings."""
         console.heading(_shown(report.headline(result)))
-        findings = report.leading(result)
+        findings = report.leading_findings(result)
         listed_findings, shown = findings[: self._most(MAX_FINDINGS)], set[str]()
-        decisive = report.decisive(listed_findings)
+        decisive = report.decisive_findings(listed_findings)
         for finding in decisive:
             self._finding(result, finding, shown)
         if decisive:
@@ -81,7 +81,9 @@ class AuditPrinter:
                 mark, style = DOUBTFUL
             words = Joined(": ", [listed(names, self._most(MAX_NAMES)), service.message])
             console.labelled(mark, _shown(words), style=style)
-            outage = Text("Outage: {time}.", time=report.outage(service.outage)) if service.outage else ""
+            outage = (
+                Text("Outage: {time}.", time=report.outage_text(service.outage)) if service.outage else ""
+            )
             if details := Joined(" ", filter(None, (service.failover, outage))):
                 console.labelled("  ", _shown(details))
 
@@ -108,16 +110,16 @@ class AuditPrinter:
         for description, predictions in rows[: self._most(MAX_SCENARIOS)]:
             console.heading(_shown(description))
             for names, service in predictions:
-                outcome = Joined("; ", filter(None, (service.message, report.outage(service.outage))))
+                outcome = Joined("; ", filter(None, (service.message, report.outage_text(service.outage))))
                 console.labelled("  ", _shown(Joined(": ", [listed(names, self._most(MAX_NAMES)), outcome])))
         self._omitted(len(rows), MAX_SCENARIOS)
-        if harmless := report.harmless(result, self._most(MAX_NAMES)):
+        if harmless := report.harmless_failures_text(result, self._most(MAX_NAMES)):
             console.prose(_shown(harmless))
 
     def _finding(self, result: Audit, finding: AuditFinding, shown: set[str]) -> None:
         """shown: the commands that create the twin are printed once."""
         style = STYLES[finding.severity] if finding.is_open else "green"
-        words = f"{_shown(finding.message)} [{report.ids(result, finding)}]"
+        words = f"{_shown(finding.message)} [{report.finding_ids(result, finding)}]"
         console.labelled(f"{_shown(report.label(finding))}: ", words, style=style)
         if finding.is_open:
             self._fix(finding)

@@ -26,13 +26,13 @@ from labctl.course.causes.work import StudentWork, read_work
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise
-from labctl.diagnose.checks.cluster import views
+from labctl.diagnose.checks.cluster import views_by_node
 from labctl.diagnose.checks.result import CheckStatus
 
 # The most reliable source comes first, because a check shows only its first lead.
 SOURCES: Final[Mapping[str, Callable[[CheckEvidence], Iterable[Lead]]]] = {
     "near match": near_matches.leads,
-    "overridden": in_effect.overridden,
+    "overridden": in_effect.overriding_definition,
     "argument order": argument_order.leads,
     "value": values.leads,
     "power loss": power_losses.leads,
@@ -70,7 +70,7 @@ def explain(
     finder = CauseFinder(env, observed, fresh=fresh, work=work)
     # The advice is added first, because a check that has advice needs no circumstantial lead.
     failures = failed_checks(exercise, list(map(finder.with_advice, results)))
-    clusters = views(observed.lab, observed.facts).values()
+    clusters = views_by_node(observed.lab, observed.facts).values()
     evidence = CheckEvidence(
         vocabulary,
         failures,
@@ -84,10 +84,13 @@ def explain(
         failure.id: finder.of_failure(failure, vocabulary, thorough=not is_live) for failure in failures
     }
     proven = failures_due_to_other_tasks(env, observed, evidence)
-    return [finder.with_advice(result) for result in apply(evidence, reports, results, env.lab.name, proven)]
+    return [
+        finder.with_advice(result)
+        for result in attach_explanations(evidence, reports, results, env.lab.name, proven)
+    ]
 
 
-def apply(
+def attach_explanations(
     evidence: CheckEvidence,
     reports: Mapping[str, Sequence[ClusterReport]],
     results: Sequence[PointResult],
@@ -148,9 +151,13 @@ def lead_to_show(failure: FailedCheck, leads: Iterable[Lead]) -> Lead | None:
     """Choose the lead for a check, or none if its finding already shows what the best lead is about.
 
     The next lead is no substitute then: the cause is known, so another one could only mislead.
+    leads: those of all checks, the best first.
     """
     best = next((lead for lead in leads if lead.check == failure.id), None)
-    return None if best is None or best.quoted in failure.found_words else best
+    if best is None:
+        return None
+    finding_has_the_wrong_word = best.quoted in failure.found_words
+    return None if finding_has_the_wrong_word else best
 
 
 def failed_checks(exercise: Exercise, results: Sequence[PointResult]) -> list[FailedCheck]:

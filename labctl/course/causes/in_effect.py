@@ -17,7 +17,7 @@ INHERITING = ("group", "clone", "rsc_defaults")  # a resource's own setting repl
 PROGRAM = re.compile(r"/etc/(?:default/|sysconfig/)?([a-z0-9]{4,})")
 
 
-def overridden(evidence: CheckEvidence) -> Iterator[Lead]:
+def overriding_definition(evidence: CheckEvidence) -> Iterator[Lead]:
     """Name the other file or resource that defines a setting, if a failed check has met that definition."""
     yield from _in_files(evidence)
     yield from _in_cib(evidence)

@@ -28,8 +28,8 @@ def of_failed_services(evidence: CheckEvidence, failure: FailedCheck) -> list[Cl
         for unit, log in work.unit_logs.items():
             if node not in failure.passed_on and unit.removesuffix(".service") in needed:
                 # Of equally telling lines, the latest one still holds, so it comes first.
-                errors += [(node, line) for line in reversed(_errors(log))]
-    return [_quote(errors)] if errors else []
+                errors += [(node, line) for line in reversed(_error_lines(log))]
+    return [_quote_most_telling(errors)] if errors else []
 
 
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
@@ -44,16 +44,18 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
             # If the check has passed nowhere, the server may be on any node.
             if node in failure.nodes or not failure.passed_on:
                 errors += [
-                    (node, line) for line in _errors(work.journal) if _is_involved(evidence, failure, line)
+                    (node, line)
+                    for line in _error_lines(work.journal)
+                    if _is_involved(evidence, failure, line)
                 ]
         if failure.check.starts_services:  # many services warn at every start
             errors = [(node, line) for node, line in errors if weight(line.message) >= ERROR]
         if errors:
-            quote = _quote(errors)
+            quote = _quote_most_telling(errors)
             yield Lead(failure.id, quote.clauses[0], command=quote.command)
 
 
-def _quote(errors: Sequence[tuple[str, LogLine]]) -> ClusterReport:
+def _quote_most_telling(errors: Sequence[tuple[str, LogLine]]) -> ClusterReport:
     """Quote the most telling of these lines, each of which comes with its node."""
     node, line = max(errors, key=lambda error: weight(error[1].message))
     message = unknown_error(line.program, line.message).words  # without the prefixes of the log's format
@@ -63,7 +65,7 @@ def _quote(errors: Sequence[tuple[str, LogLine]]) -> ClusterReport:
     return ClusterReport([MappedText(text, printable)], command)
 
 
-def _errors(journal: Sequence[str]) -> list[LogLine]:
+def _error_lines(journal: Sequence[str]) -> list[LogLine]:
     """Parse a journal, and return the lines that report a problem."""
     lines = filter(None, map(parse_line, journal))
     return [line for line in lines if is_warning(line.message) and weight(line.message)]

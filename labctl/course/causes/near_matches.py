@@ -82,11 +82,11 @@ class _Matcher:
         self._required = (self._vocabulary.stated_names & wanted) | set(evidence.hostnames.values())
         # The student's words in each file or CIB element, and on each node as a whole.
         self._in_place: dict[tuple[str, str], set[str]] = {}
-        self._on_node: dict[str, set[str]] = {}
+        self._names_by_node: dict[str, set[str]] = {}
         for edit in work.edits:
             if edit.kind != "command":
                 self._in_place.setdefault((edit.node, edit.place), set()).update(words(edit.text))
-                self._on_node.setdefault(edit.node, set()).update(words(edit.text))
+                self._names_by_node.setdefault(edit.node, set()).update(words(edit.text))
         self._closest: dict[str, str] = {}  # the cache of _near_name()
 
     def matches(self, edit: StudentEdit) -> Iterator[NearMatch]:
@@ -178,7 +178,7 @@ class _Matcher:
         if edit.kind == "path":
             if name.startswith("/"):
                 return name in self._work.nodes[edit.node].missing
-            return name not in self._on_node[edit.node] and len(name) > SHORTEST
+            return name not in self._names_by_node[edit.node] and len(name) > SHORTEST
         follows_same_word = any(
             name in (value, *parts(value)) for value in self._vocabulary.solution_successors.get(previous, ())
         )
@@ -195,7 +195,7 @@ class _Matcher:
             return False  # some programs, such as MariaDB, accept both
         if is_required:  # it must be in this very file or element; another name may be anywhere on the node
             return name not in self._in_place[edit.node, edit.place]
-        return name not in self._on_node[edit.node]
+        return name not in self._names_by_node[edit.node]
 
 
 def _differ_in_digits(first: str, second: str) -> bool:

@@ -26,13 +26,13 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
     for failure in evidence.failures:
         if failure.is_specific:
             continue
-        for node in _suspects(evidence, failure):
+        for node in _suspect_nodes(evidence, failure):
             if differences := list(_differences(evidence, failure, node)):
                 yield max(differences, key=lambda lead: _relevance(evidence, failure, lead.quoted))
                 break
 
 
-def _suspects(evidence: CheckEvidence, failure: FailedCheck) -> list[str]:
+def _suspect_nodes(evidence: CheckEvidence, failure: FailedCheck) -> list[str]:
     """Return the nodes whose files may have failed the check."""
     nodes = evidence.work.nodes
     if failure.passed_on:
@@ -60,7 +60,9 @@ def _differences(evidence: CheckEvidence, failure: FailedCheck, node: str) -> It
         if not is_agreed and not _is_needed_on_both(evidence, path, node, peers_with_file):
             continue
         others = [nodes[peer].files[path] for peer in peers_with_file]
-        if text := _describe(node, nodes[node].files.get(path), others, ", ".join(peers_with_file)):
+        if text := _describe_difference(
+            node, nodes[node].files.get(path), others, ", ".join(peers_with_file)
+        ):
             yield Lead(failure.id, text, path)
 
 
@@ -90,7 +92,7 @@ def _relevance(evidence: CheckEvidence, failure: FailedCheck, path: str) -> int:
     return sum(evidence.vocabulary.is_about(failure.check, component) for component in components)
 
 
-def _describe(node: str, file: FileChange | None, others: Sequence[FileChange], peers: str) -> str:
+def _describe_difference(node: str, file: FileChange | None, others: Sequence[FileChange], peers: str) -> str:
     """Say how a node's file differs from what the other nodes have in common; "" if it does not.
 
     file: None if the node has not changed it.  others: the same file on those nodes, which `peers` names.

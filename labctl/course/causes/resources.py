@@ -24,7 +24,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.diagnose import intent
 from labctl.diagnose.checks.failed_actions import FailedOperation, failed_operations
 from labctl.diagnose.checks.obstacles import Diagnoses
-from labctl.diagnose.checks.resource_state import find, names_of, where
+from labctl.diagnose.checks.resource_state import active_nodes_of, find_instances, names_of
 from labctl.diagnose.checks.resources import LeftOverConstraint, left_over
 from labctl.diagnose.checks.resources_running import describe_gap
 from labctl.diagnose.checks.result import in_node
@@ -55,8 +55,8 @@ class CauseFinder:
     ) -> None:
         self._env, self._observed, self._is_fresh = env, observed, fresh
         self._work = work or StudentWork()
-        self._placements: dict[str, Diagnoses] = {}
-        self._absences: dict[tuple[str, str], str] = {}
+        self._diagnoses_by_cluster: dict[str, Diagnoses] = {}
+        self._reason_by_resource_and_node: dict[tuple[str, str], str] = {}
         self._is_exam = lab_paths(env.lab.name).exam.exists()
 
     @classmethod
@@ -106,7 +106,7 @@ class CauseFinder:
         causes: list[ClusterReport] = []
         for roster, view in self._clusters:
             needed = self._resources_named(roster, view, mentioned)
-            stopped = [resource for resource in needed if not where(view, resource)]
+            stopped = [resource for resource in needed if not active_nodes_of(view, resource)]
             # A failed action that keeps a resource down is the best explanation, so nothing else is reported.
             if (stopped or failure.is_symptom) and self._of_down_resources:
                 return self._of_down_resources[:MAX_CAUSES]
@@ -220,10 +220,10 @@ class CauseFinder:
 
         thorough: if no ban explains it, also ask the scheduler, which is slow.
         """
-        running_on = where(view, primitive)
+        running_on = active_nodes_of(view, primitive)
         if not running_on or not nodes:
             return []
-        if bans := list(self._bans(roster, names_of(find(view, primitive)[0]), nodes)):
+        if bans := list(self._bans(roster, names_of(find_instances(view, primitive)[0]), nodes)):
             return bans
         members = [node.name for node in view.nodes if roster.machine_of(node.name) in nodes]
         # Before the student has changed a setting or caused a failure, the reason would give the task away.
@@ -231,9 +231,11 @@ class CauseFinder:
         if not thorough or not has_begun or len(members) != 1 or members[0] in running_on:
             return []
         member = members[0]
-        if (primitive, member) not in self._absences:
-            self._absences[primitive, member] = self._diagnostician(roster).absence(primitive, member)
-        reason = self._absences[primitive, member]
+        if (primitive, member) not in self._reason_by_resource_and_node:
+            self._reason_by_resource_and_node[primitive, member] = self._diagnostician(roster).absence(
+                primitive, member
+            )
+        reason = self._reason_by_resource_and_node[primitive, member]
         text = Text(
             "{resource} does not run on {node}: {reason}", resource=primitive, node=nodes[0], reason=reason
         )
@@ -243,9 +245,11 @@ class CauseFinder:
         self, roster: Roster, view: ClusterView, primitives: list[str]
     ) -> Iterator[ClusterReport]:
         """Report why these resources are stopped: they are disabled, or the scheduler cannot place them."""
-        instances = [instance for name in primitives for instance in find(view, name)]
+        instances = [instance for name in primitives for instance in find_instances(view, name)]
         if tops := [instance.top for instance in instances if instance.disabled]:
-            disabled = dict.fromkeys(part.id for top in tops for part in find(view, top) if part.disabled)
+            disabled = dict.fromkeys(
+                part.id for top in tops for part in find_instances(view, top) if part.disabled
+            )
             yield ClusterReport(
                 [Text("{name} is disabled (target-role=Stopped)", name=name) for name in disabled]
             )
@@ -253,12 +257,12 @@ class CauseFinder:
         diagnostician = self._diagnostician(roster)
         # A gap is a resource that lacks running instances.
         gaps = [gap for gap in diagnostician.gaps() if not set(gap.names).isdisjoint(primitives)]
-        if gaps and roster.name not in self._placements:
-            self._placements[roster.name] = diagnostician.placements(
+        if gaps and roster.name not in self._diagnoses_by_cluster:
+            self._diagnoses_by_cluster[roster.name] = diagnostician.placements(
                 intent.load(lab_paths(self._env.lab.name))
             )
         for gap in gaps:
-            diagnosis = self._placements[roster.name].get(gap.key)
+            diagnosis = self._diagnoses_by_cluster[roster.name].get(gap.key)
             codes = {reason.code for reason in diagnosis.reasons} if diagnosis else set()
             if diagnosis and codes - {"busy"}:  # a cluster that is still at work is no cause
                 is_constrained = bool(codes & {"ban", "constraint"})

@@ -48,13 +48,13 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
         if setting.value in reported:
             continue
         missing = _missing_values(evidence, setting, settings)
-        failures = (_failure(evidence, setting, value) for value in missing)
+        failures = (_failure_about_value(evidence, setting, value) for value in missing)
         if failure := next(filter(None, failures), None):
             reported.add(setting.value)
             place = describe_place(setting.edit, _nodes_with(setting, settings))
             text = Text("{place} has `{setting}`", place=place, setting=setting.written)
             # A finding may well have a plain word, such as a resource's id, without being about this setting.
-            quoted = setting.value if _shape(setting.value) else setting.name
+            quoted = setting.value if _kind_of_value(setting.value) else setting.name
             subject = frozenset(evidence.work.context(setting.edit))
             yield Lead(failure.id, text, quoted, is_mistake=True, subject=subject)
 
@@ -74,8 +74,8 @@ def _is_setting(edit: StudentEdit, name: str, value: str, written: re.Match[str]
     """Whether two adjacent words are a name and its value, and not merely two arguments of a command."""
     if "=" in written["separator"]:
         return True
-    shape = _shape(value)
-    if name == "in" or shape == _shape(name):  # a list, as in a shell's loop
+    shape = _kind_of_value(value)
+    if name == "in" or shape == _kind_of_value(name):  # a list, as in a shell's loop
         return False
     if value.isdecimal() and edit.kind == "command":  # `--count 3` is a setting, but `sleep 3` is not
         return bool(written["dashes"]) or ":" in written["separator"]
@@ -89,8 +89,8 @@ def _missing_values(
     expected = sorted(evidence.vocabulary.solution_values[setting.name])
     if any(_is_same(setting.value, value) for value in expected):
         return []
-    edit, shape = setting.edit, _shape(setting.value)
-    comparable = [value for value in expected if _shape(value) == shape]
+    edit, shape = setting.edit, _kind_of_value(setting.value)
+    comparable = [value for value in expected if _kind_of_value(value) == shape]
     if edit.kind == "command" and shape in ("address", "node"):
         # Many commands name these, so only the same command counts: with the node elsewhere, or typed again.
         absent = [value for value in comparable if value not in tokens(edit.text)]
@@ -110,21 +110,21 @@ def _nodes_with(setting: GivenValue, settings: Sequence[GivenValue]) -> list[str
     ]
 
 
-def _failure(evidence: CheckEvidence, setting: GivenValue, expected: str) -> FailedCheck | None:
+def _failure_about_value(evidence: CheckEvidence, setting: GivenValue, expected: str) -> FailedCheck | None:
     """Return the failed check of a task that states the expected value, or else one that tests the option."""
     edit, name = setting.edit, setting.name
     task_names = evidence.vocabulary.task_names
     if stating_tasks := [task for task, names in task_names.items() if _is_stated(expected, names)]:
         failure = evidence.failure_for(evidence.work.context(edit), name, stating_tasks)
         # A later task may use a node or address without stating it again.
-        if edit.kind == "command" and _shape(expected) in ("address", "node"):
+        if edit.kind == "command" and _kind_of_value(expected) in ("address", "node"):
             return failure or evidence.failure_for(evidence.work.context(edit))
         # Another task's check counts only if it has the name of an option, which cannot occur by chance.
         if failure and (failure.check.task in stating_tasks or OPTION_NAME.fullmatch(name)):
             return failure
         return None
     # If no task states a word, another one may work as well, as `yes` does for `true`.
-    if OPTION_NAME.fullmatch(name) and _shape(expected):
+    if OPTION_NAME.fullmatch(name) and _kind_of_value(expected):
         return next((failure for failure in evidence.failures if evidence.mentions(failure, name)), None)
     return None
 
@@ -132,7 +132,7 @@ def _failure(evidence: CheckEvidence, setting: GivenValue, expected: str) -> Fai
 def _is_stated(value: str, names: set[str]) -> bool:
     if amount := AMOUNT.fullmatch(value):  # a task may give seconds for a setting in milliseconds
         return not names.isdisjoint({value, amount[1], amount[1].removesuffix("000")})
-    shape = _shape(value)
+    shape = _kind_of_value(value)
     if shape == "node":
         return short(value) in names or value in names
     return (parts(value)[0] if shape == "address" else value) in names
@@ -142,12 +142,12 @@ def _is_same(first: str, second: str) -> bool:
     """Whether two values are equal, or are spellings of one node or one duration."""
     if first.lower() == second.lower():
         return True
-    if _shape(first) == _shape(second) == "node":
+    if _kind_of_value(first) == _kind_of_value(second) == "node":
         return short(first) == short(second)
     duration = milliseconds(first) if AMOUNT.fullmatch(first) and AMOUNT.fullmatch(second) else None
     return duration is not None and duration == milliseconds(second)
 
 
-def _shape(value: str) -> str:
+def _kind_of_value(value: str) -> str:
     """Return the kind of a value, as a key of SHAPES; "" for any other word."""
     return next((name for name, pattern in SHAPES.items() if pattern.fullmatch(value)), "")

@@ -170,14 +170,16 @@ def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
     """Record the nodes' files. A node that does not answer merely gives no evidence later."""
     paths = Vocabulary(exercise, env.variables).paths
     request = {"record": True, "paths": paths, "background": env.is_slow}  # emulated nodes need seconds
-    in_parallel(lambda name: _run(env.node(name), request), env.node_names)
+    in_parallel(lambda name: _run_node_script(env.node(name), request), env.node_names)
 
 
 def first_change(env: ExerciseEnv) -> str:
     """Describe one change on any node since record_start(), for the log. Returns "" if there is none."""
 
     def change_on(name: str) -> str:
-        change = _run(env.node(name), {"first_change": True}).get("first_change", "it does not answer")
+        change = _run_node_script(env.node(name), {"first_change": True}).get(
+            "first_change", "it does not answer"
+        )
         return f"{name}: {change}" if change else ""
 
     return next(filter(None, in_parallel(change_on, env.node_names)), "")
@@ -199,7 +201,7 @@ def read_work(
             least_clock_offset = answered[name].clock[0]  # negative if its clock is behind the host's
             request["since"] = logs_since + min(least_clock_offset, 0.0)
             request["units"] = answered[name].failed_units[:MAX_FAILED_UNITS]
-        return _run(MonitorRunner(env.node(name)), request)
+        return _run_node_script(MonitorRunner(env.node(name)), request)
 
     answers = dict(zip(answered, in_parallel(ask, list(answered)), strict=True))
     nodes = {name: node_work(answer) for name, answer in answers.items()}
@@ -229,7 +231,7 @@ def node_work(answer: Mapping[str, Any]) -> NodeWork:
     )
 
 
-def _run(node: CommandRunner, request: Mapping[str, Any]) -> dict[str, Any]:
+def _run_node_script(node: CommandRunner, request: Mapping[str, Any]) -> dict[str, Any]:
     """Run the nodes' script. Its answer is empty after an error, because a verdict never depends on it."""
     argv = ["python3", "-I", "-S", "-c", scripts.source("student_work.py")]
     with contextlib.suppress(LabError, ValueError):

@@ -18,7 +18,7 @@ from labctl.course.files.check_types import (
     FencingCheck,
     QuorumCheck,
 )
-from labctl.diagnose.checks.cluster import abnormal_states_of, most_reliable_view, views
+from labctl.diagnose.checks.cluster import abnormal_states_of, most_reliable_view, views_by_node
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.status import ClusterView
 
@@ -36,7 +36,7 @@ def _membership_problems(observed: ExerciseFacts, check: ClusterCheck) -> Iterat
     for name in check.members:
         if no_answer := no_answer_finding(observed, name):
             yield no_answer
-    all_views = views(observed.lab, observed.facts)
+    all_views = views_by_node(observed.lab, observed.facts)
     member_views = {name: view for name, view in all_views.items() if name in check.members}
     best_view = most_reliable_view(observed.lab, member_views)
     if best_view is None:
@@ -102,7 +102,7 @@ def quorum(observed: ExerciseFacts, check: QuorumCheck) -> Iterator[str]:
 def fencing(observed: ExerciseFacts, check: FencingCheck) -> Iterator[str]:
     """Report unsafe cluster options. Every node's view counts, because there may be several clusters."""
     nodes = observed.targets(check)
-    node_views = [view for name, view in views(observed.lab, observed.facts).items() if name in nodes]
+    node_views = [view for name, view in views_by_node(observed.lab, observed.facts).items() if name in nodes]
     if not node_views:
         yield no_cluster(nodes)
     if not check.allow_disabled and not all(view.stonith for view in node_views):

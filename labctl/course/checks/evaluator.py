@@ -14,7 +14,7 @@ from labctl.base.text import Text
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, check_result, no_answer_finding
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.base_check import BaseCheck
-from labctl.diagnose.checks.cluster import views
+from labctl.diagnose.checks.cluster import views_by_node
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.facts import NodeFacts
 
@@ -73,7 +73,7 @@ def by_query(
 
 def cluster_nodes(observed: ExerciseFacts, check: BaseCheck) -> list[str]:
     """Return those of the check's nodes on which a cluster is running."""
-    return [name for name in views(observed.lab, observed.facts) if name in observed.targets(check)]
+    return [name for name in views_by_node(observed.lab, observed.facts) if name in observed.targets(check)]
 
 
 def no_cluster(nodes: Iterable[str]) -> str:

@@ -16,14 +16,14 @@ from labctl.course.checks.fact_checks import (
     ExerciseFacts,
     PointResult,
     check_result,
+    command_error_finding,
     no_answer_finding,
-    unanswered,
 )
 from labctl.course.checks.journal import ExerciseEvent
 from labctl.course.checks.resource_names import primitives_of
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import EventPattern, EventsCheck
-from labctl.diagnose.checks.timeline import sentence
+from labctl.diagnose.checks.timeline import event_sentence
 
 MAX_SIMILAR = 2  # how many events of the missing kind a failure names
 Resolver = Callable[[str], frozenset[str]]  # from an exercise's name of a resource to the ids in the journal
@@ -49,12 +49,14 @@ def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> 
                 (name, programs), lambda: journal.lines_of(env, name, programs)
             )
         except LabError as error:
-            return unanswered(name, error)
+            return command_error_finding(name, error)
         return ""
 
     read_errors = list(filter(None, in_parallel(read_journal, observed.targets(check))))
     records = journal.records(journals, {name: _node_names(observed, name) for name in journals}, programs)
-    mismatches = list(differences(records, check.happened, check.never, _resolver(env, observed, check)))
+    mismatches = list(
+        differences(records, check.happened, check.never, _primitive_resolver(env, observed, check))
+    )
     if not mismatches and not check.never:
         # The readable journals have all required events. An unread one could only hide a forbidden event.
         return []
@@ -76,7 +78,7 @@ def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
     return from_lab | from_corosync
 
 
-def _resolver(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> Resolver:
+def _primitive_resolver(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> Resolver:
     """Return a function that maps a resource's name in the check to the ids of its primitives.
 
     The name is looked up in the live CIB. If it is not found there, it is assumed to be an id.
@@ -106,10 +108,10 @@ def differences(
     position = 0  # each event must come after the one that has matched the pattern before it
     for number, pattern in enumerate(happened):
         later = range(position, len(records))
-        index = next((index for index in later if _fits(records[index], pattern, resolve)), None)
+        index = next((index for index in later if _matches_pattern(records[index], pattern, resolve)), None)
         if index is None:
             previous = happened[number - 1] if number > 0 else None
-            yield _missing(records[position:], pattern, previous, resolve)
+            yield _describe_missing_event(records[position:], pattern, previous, resolve)
             return
         position = index + 1
     # Search backwards for the latest occurrence of the whole sequence. Forbidden events count only from its
@@ -117,14 +119,16 @@ def differences(
     sequence_start = len(records) if happened else 0
     for pattern in reversed(happened):
         sequence_start = max(
-            index for index in range(sequence_start) if _fits(records[index], pattern, resolve)
+            index for index in range(sequence_start) if _matches_pattern(records[index], pattern, resolve)
         )
     for pattern in never:
-        if forbidden := [record for record in records[sequence_start:] if _fits(record, pattern, resolve)]:
-            yield _sentence(forbidden[0])
+        if forbidden := [
+            record for record in records[sequence_start:] if _matches_pattern(record, pattern, resolve)
+        ]:
+            yield _describe_event(forbidden[0])
 
 
-def _fits(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bool:
+def _matches_pattern(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bool:
     """Whether an event meets all conditions of a pattern."""
     return (
         _same_kind(record, pattern, resolve)
@@ -144,7 +148,7 @@ def _same_kind(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) 
     )
 
 
-def _missing(
+def _describe_missing_event(
     records: Sequence[ExerciseEvent], pattern: EventPattern, previous: EventPattern | None, resolve: Resolver
 ) -> str:
     """Say that an event is missing, and name the latest similar ones, such as a start on another node.
@@ -154,20 +158,24 @@ def _missing(
     records: the events since that preceding one.
     """
     text = (
-        Text("no {event} after the {previous}", event=_noun(pattern), previous=_noun(previous))
+        Text(
+            "no {event} after the {previous}",
+            event=_describe_pattern(pattern),
+            previous=_describe_pattern(previous),
+        )
         if previous
-        else Text("no {event} since the exercise started", event=_noun(pattern))
+        else Text("no {event} since the exercise started", event=_describe_pattern(pattern))
     )
     if pattern.event == "logged":  # the program's other messages would explain nothing
         return text
     similar = [record for record in records if _same_kind(record, pattern, resolve)]
     if not similar:
         return text
-    sentences = Joined(", ", dict.fromkeys(map(_sentence, similar[-MAX_SIMILAR:])))
+    sentences = Joined(", ", dict.fromkeys(map(_describe_event, similar[-MAX_SIMILAR:])))
     return Text("{missing} (only: {events})", missing=text, events=sentences)
 
 
-def _noun(pattern: EventPattern) -> str:
+def _describe_pattern(pattern: EventPattern) -> str:
     """Describe a pattern as a noun phrase, such as "start of web on node2"."""
     nodes = "/".join(pattern.node)
     words = {"resource": pattern.resource or Text("a resource"), "node": nodes or Text("a node")}
@@ -193,11 +201,11 @@ def _noun(pattern: EventPattern) -> str:
     return text
 
 
-def _sentence(record: ExerciseEvent) -> str:
+def _describe_event(record: ExerciseEvent) -> str:
     """Describe an event that has happened, for a finding."""
     event = record.event
     if event.kind != "logged":
-        return sentence(event)
+        return event_sentence(event)
     return Text(
         "{program} on {node} logged: {line}", program=event.about, node=record.node, line=event.reason
     )

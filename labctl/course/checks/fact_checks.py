@@ -130,7 +130,7 @@ def skipped(check: BaseCheck, reason: str) -> PointResult:
     )
 
 
-def unanswered(node: str, error: LabError) -> str:
+def command_error_finding(node: str, error: LabError) -> str:
     """Return the finding for a command that could not run."""
     return Text("{node} does not answer: {reason}", node=node, reason=error.message)
 

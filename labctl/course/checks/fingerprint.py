@@ -28,7 +28,7 @@ def _of_node(facts: NodeFacts) -> dict[str, Any]:
     view, corosync = facts.cluster, facts.corosync
     return {
         "hostname": facts.hostname,
-        **{f"unit {name}": _unit(facts, name, unit) for name, unit in sorted(facts.units.items())},
+        **{f"unit {name}": _unit_state(facts, name, unit) for name, unit in sorted(facts.units.items())},
         "failed": sorted(facts.failed_units),
         "legs": {name: (nic.up, sorted(nic.addresses)) for name, nic in sorted(facts.nics.items())},
         "gateway": facts.gateway,
@@ -49,7 +49,7 @@ def _of_node(facts: NodeFacts) -> dict[str, Any]:
     }
 
 
-def _unit(fact: NodeFacts, name: str, unit: Unit) -> str:
+def _unit_state(fact: NodeFacts, name: str, unit: Unit) -> str:
     """Return a unit's state and enablement as one string.
 
     A unit that starts late counts as active while it is starting, so that callers need not wait for it.

@@ -20,7 +20,7 @@ from labctl.course.checks.quiescence import await_stable
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import IntactCheck
 from labctl.course.files.exercise import Exercise
-from labctl.diagnose.checks.cluster import views
+from labctl.diagnose.checks.cluster import views_by_node
 from labctl.diagnose.checks.roster import rosters
 from labctl.pacemaker.cib.configuration import CibConfiguration
 
@@ -78,13 +78,13 @@ def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> 
     # An attempt that an older labctl has started has no recorded guarantees.
     before = attempt_notes.load(lab_paths(env.lab.name)).guarantees or ASSUMED
     were_online = [held.name for held in before if held.aspect == "online" and _is_judged(held, check)]
-    is_any_cluster_running = bool(views(observed.lab, observed.facts))
+    is_any_cluster_running = bool(views_by_node(observed.lab, observed.facts))
     if were_online and not is_any_cluster_running:
         return [no_cluster(were_online)]
     try:
         # Several checks share one assessment, which is cached under the key None.
         now = observed.guarantees.get(None, lambda: assess(env, observed))
-        return losses(before, now, check)
+        return lost_guarantees(before, now, check)
     except LabError as error:
         return [Text("the nodes cannot be examined: {found}", found=error.message)]
 
@@ -96,7 +96,9 @@ def has_stranded_resource(observed: ExerciseFacts) -> bool:
     return any(problem for guarantee, problem in assessed.items() if guarantee.aspect == "movable")
 
 
-def losses(before: Collection[Guarantee], now: Mapping[Guarantee, str], check: IntactCheck) -> list[str]:
+def lost_guarantees(
+    before: Collection[Guarantee], now: Mapping[Guarantee, str], check: IntactCheck
+) -> list[str]:
     """Return a finding for each node or resource that has lost a guarantee.
 
     Only its first loss in the order of ASPECTS is reported, because the later ones often follow from it.

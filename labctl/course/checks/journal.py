@@ -66,13 +66,13 @@ class ExerciseEvent:
 def mark_start(env: ExerciseEnv, exercise: Exercise) -> None:
     """Exclude everything so far from the exercise's events, and make later ones survive a power loss."""
     if _needs_events(exercise):
-        _write(env, exercise, f"Exercise {exercise.id} started", script=SYNC_EVERY_SECOND + WRITE)
+        _write_to_journals(env, exercise, f"Exercise {exercise.id} started", script=SYNC_EVERY_SECOND + WRITE)
 
 
 @contextlib.contextmanager
 def excluded(env: ExerciseEnv, exercise: Exercise) -> Iterator[None]:
     """Keep later gradings from taking the events during the block, e.g. a proof's, for the learner's."""
-    began = _now(env, exercise) if _needs_events(exercise) else ""
+    began = _time_on_nodes(env, exercise) if _needs_events(exercise) else ""
     try:
         yield
     finally:
@@ -90,14 +90,14 @@ def exclude_boot(env: ExerciseEnv, exercise: Exercise) -> None:
 
 def _exclude_since(env: ExerciseEnv, exercise: Exercise, began: str) -> None:
     """Log that the events from `began` until now are labctl's. records() then skips them."""
-    _write(env, exercise, f"Tests of the exercise ran since {began}")
+    _write_to_journals(env, exercise, f"Tests of the exercise ran since {began}")
 
 
 def _needs_events(exercise: Exercise) -> bool:
     return any(check.needs_events for check in exercise.checks)
 
 
-def _now(env: ExerciseEnv, exercise: Exercise) -> str:
+def _time_on_nodes(env: ExerciseEnv, exercise: Exercise) -> str:
     """Return the time by the nodes' clock, which in VMs is not the host's, or "" if no node responds."""
     for name in exercise.nodes:
         with contextlib.suppress(LabError):
@@ -105,7 +105,7 @@ def _now(env: ExerciseEnv, exercise: Exercise) -> str:
     return ""
 
 
-def _write(env: ExerciseEnv, exercise: Exercise, line: str, *, script: str = WRITE) -> None:
+def _write_to_journals(env: ExerciseEnv, exercise: Exercise, line: str, *, script: str = WRITE) -> None:
     """Write a line to the journal of each of the exercise's nodes that responds.
 
     script: the shell code that writes it, which gets the line as $0.
@@ -157,11 +157,11 @@ def records(
         return at > start and not any(begin <= at <= end for begin, end in proof_periods)
 
     # Several nodes may log the same event. merged() keeps its first report, and sorts by time.
-    all_records = (_record(event, reporter) for event, reporter in merged(reports))
+    all_records = (_exercise_event(event, reporter) for event, reporter in merged(reports))
     return [record for record in _with_running(all_records) if counts(record.event.at)]
 
 
-def _record(event: LogEvent, reporter: str) -> ExerciseEvent:
+def _exercise_event(event: LogEvent, reporter: str) -> ExerciseEvent:
     """Pair an event with the lab's name of the node that it is about. reporter: the node that logged it."""
     if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
         return ExerciseEvent(replace(event, about=reporter), reporter)

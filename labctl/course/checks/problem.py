@@ -11,7 +11,7 @@ PROBLEM = 'problem() { printf "\\036%s\\037%s\\036\\n" "$1" "${2:-$1}" >&2; exit
 MESSAGE = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
 
 
-def reported(stderr: str) -> str:
+def problem_message(stderr: str) -> str:
     """Return the message that a script has passed to the shell function `problem`, or "" if there is none."""
     match = MESSAGE.search(stderr)
     if match is None:
@@ -20,6 +20,6 @@ def reported(stderr: str) -> str:
     return InlineTranslation(english, ko=korean)
 
 
-def reason(stderr: str) -> str:
+def failure_message(stderr: str) -> str:
     """Return the message that a command has passed to `problem`, or else the end of its stderr."""
-    return reported(stderr) or stderr.strip()[-300:]
+    return problem_message(stderr) or stderr.strip()[-300:]

@@ -17,11 +17,11 @@ from labctl.course.checks.fact_checks import (
     ExerciseFacts,
     PointResult,
     check_result,
+    command_error_finding,
     no_answer_finding,
-    unanswered,
 )
 from labctl.course.checks.port_check import try_port
-from labctl.course.checks.problem import PROBLEM, reported
+from labctl.course.checks.problem import PROBLEM, problem_message
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.base_check import BaseCheck
 from labctl.course.files.check_types import (
@@ -151,7 +151,7 @@ def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandChe
         # answer came too late, so the host is overloaded.
         if isinstance(error, TimedOut):
             observed.late.add(node)
-        return failed(unanswered(node, error))
+        return failed(command_error_finding(node, error))
     if answer.timed_out:
         seconds = f"{scaled(check.timeout, observed):.0f}"
         # A timeout never passes, whatever exit code the check expects.
@@ -161,7 +161,7 @@ def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandChe
             seconds=seconds,
         )
         return failed(timeout_message, is_symptom=True)
-    if problem := reported(answer.stderr):
+    if problem := problem_message(answer.stderr):
         return failed(problem)
     if check.rc is not None and answer.rc != check.rc:
         output = answer.stderr.strip() or answer.stdout
@@ -252,7 +252,7 @@ def _password_problems(env: ExerciseEnv, check: PasswordCheck, node: str) -> lis
     try:
         verdict = run_script(env.node(node), argv, ASK_SECONDS, check.password).strip()
     except LabError as error:
-        return [unanswered(node, error)]
+        return [command_error_finding(node, error)]
     if verdict == "no-user":
         return [Text("user {user} does not exist", user=user)]
     return [] if verdict == "match" else [Text("{user} has a different password, or none", user=user)]
@@ -268,7 +268,7 @@ def _login_problems(env: ExerciseEnv, observed: ExerciseFacts, check: LoginCheck
         try:
             answer = env.node(check.source).run(argv, timeout=ASK_SECONDS, check=False)
         except LabError as error:
-            return [unanswered(check.source, error)]
+            return [command_error_finding(check.source, error)]
         if not answer.ok:
             if problem := _missing_key_problem(env, check, host):
                 return [problem]

@@ -17,7 +17,7 @@ from labctl.course.checks.observe import observe
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import Check, Proof
 from labctl.course.files.exercise import Exercise
-from labctl.diagnose.checks.cluster import best_view, views
+from labctl.diagnose.checks.cluster import best_view, views_by_node
 from labctl.nodes.facts import TIMED_OUT, NodeFacts
 from labctl.pacemaker.idle import is_busy_state
 from labctl.pacemaker.status import ClusterView
@@ -67,13 +67,13 @@ def await_stable(env: ExerciseEnv, exercise: Exercise) -> ExerciseFacts:
     def busy() -> str:
         nonlocal observed
         observed = observe(env, exercise)
-        return unsettled(observed, wrong=()) or ", ".join(too_slow(observed))
+        return why_unsettled(observed, wrong=()) or ", ".join(too_slow(observed))
 
     wait_while(env, Text("the lab to become stable"), busy, lambda _: None, limit=SETTLE_SECONDS, every=1)
     return observed
 
 
-def recovered(
+def await_recovery(
     env: ExerciseEnv, exercise: Exercise, before: ExerciseFacts, proof: Proof, say: ProgressCallback
 ) -> bool:
     """Wait until the lab has recovered from the previous proof. Returns whether it has.
@@ -97,9 +97,9 @@ def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> s
     """
     to_be_rebooted = (proof.on or ()) if proof.reboot else ()
     not_awaited = [name for name in to_be_rebooted if _stays_out(observed, name)]
-    if missing := [name for name in away(before, observed) if name not in not_awaited]:
+    if missing := [name for name in departed_nodes(before, observed) if name not in not_awaited]:
         return Text("{node} has not finished rebooting", node=", ".join(missing))
-    return unsettled(observed, wrong=(), out=not_awaited)
+    return why_unsettled(observed, wrong=(), out=not_awaited)
 
 
 def _stays_out(observed: ExerciseFacts, name: str) -> bool:
@@ -111,22 +111,22 @@ def _stays_out(observed: ExerciseFacts, name: str) -> bool:
     return daemon is not None and daemon.active in ("inactive", "failed")
 
 
-def away(before: ExerciseFacts, observed: ExerciseFacts) -> list[str]:
+def departed_nodes(before: ExerciseFacts, observed: ExerciseFacts) -> list[str]:
     """Return the nodes that have stopped responding or gone offline since `before`."""
 
     def has_left(name: str) -> bool:
-        if _answers(before, name) and not _answers(observed, name):
+        if _responds(before, name) and not _responds(observed, name):
             return True
-        return _online(before, name) and not _online(observed, name)
+        return _is_online(before, name) and not _is_online(observed, name)
 
     return [node.name for node in before.lab.nodes if has_left(node.name)]
 
 
-def _answers(observed: ExerciseFacts, name: str) -> bool:
+def _responds(observed: ExerciseFacts, name: str) -> bool:
     return name in observed.facts_by_responding_node
 
 
-def _online(observed: ExerciseFacts, name: str) -> bool:
+def _is_online(observed: ExerciseFacts, name: str) -> bool:
     """Whether the node is online in its cluster and not about to be fenced."""
     node = observed.lab.node(name)
     view = best_view(observed.lab.cluster_of(node), observed.facts)
@@ -162,7 +162,9 @@ def coming_back(observed: ExerciseFacts) -> list[str]:
     clock_offset = max((fact.clock[0] for fact in observed.facts_by_responding_node.values()), default=0.0)
     now_on_nodes = time.time() + clock_offset
     max_return_seconds = scaled(RETURN_SECONDS, observed)
-    history = [event for view in views(observed.lab, observed.facts).values() for event in view.fencings]
+    history = [
+        event for view in views_by_node(observed.lab, observed.facts).values() for event in view.fencings
+    ]
     latest_fencing = {event.target: event for event in sorted(history, key=lambda event: event.at)}
 
     def was_just_rebooted(hostname: str) -> bool:
@@ -175,7 +177,7 @@ def coming_back(observed: ExerciseFacts) -> list[str]:
     return [node.name for node in unresponsive if was_just_rebooted(node.hostname)]
 
 
-def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
+def why_unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[str] = ()) -> str:
     """Return why the lab is still changing, or "" if it is stable.
 
     wrong: the failed checks, which tell whether chronyd is worth waiting for.
@@ -185,9 +187,9 @@ def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[
         return Text("{node} is booting after being fenced", node=", ".join(fenced))
     if booting := still_booting(observed):
         return Text("{node} is still booting", node=", ".join(booting))
-    cluster_views = views(observed.lab, observed.facts)
+    cluster_views = views_by_node(observed.lab, observed.facts)
     is_joining = any(
-        _joining(observed, fact)
+        _is_joining(observed, fact)
         for name, fact in observed.facts_by_responding_node.items()
         if name not in out
     )
@@ -219,7 +221,7 @@ def _is_synchronising(observed: ExerciseFacts, failed_checks: Sequence[Check]) -
     return False
 
 
-def _joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
+def _is_joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
     """Whether the node's Pacemaker has just started or is about to, and is not online yet."""
     daemon = fact.unit("pacemaker")
     lacks_crm_mon = os.strerror(errno.ENOENT) in fact.silent.get("crm_mon", "")  # the probe's error for it

@@ -135,7 +135,9 @@ class _Evaluation:
             all_conditions = [*node_loss, *conditions]
             options = [*(f"--node-down={self._cluster_names[name]}" for name in lost_nodes), *failure_options]
             if check.moved is None:
-                yield from _prefixed(all_conditions, self._differences(simulate(self._node, cib, options)))
+                yield from _with_conditions(
+                    all_conditions, self._differences(simulate(self._node, cib, options))
+                )
             else:
                 yield from self._problems_on_each_node(check.moved, all_conditions, options)
 
@@ -156,7 +158,7 @@ class _Evaluation:
             if simulation.where.get(resource):
                 runs_somewhere = True
                 placement = Text("with {resource} on {node}", resource=moved, node=name)
-                yield from _prefixed([*conditions, placement], self._differences(simulation))
+                yield from _with_conditions([*conditions, placement], self._differences(simulation))
         if not runs_somewhere:
             yield Text("{resource} would run nowhere", resource=moved)
 
@@ -289,7 +291,7 @@ class _Evaluation:
                 yield Text("{resource} would run on {found}, and {right} would not", **words, right=expected)
 
 
-def _prefixed(conditions: list[str], problems: Iterable[str]) -> Iterator[str]:
+def _with_conditions(conditions: list[str], problems: Iterable[str]) -> Iterator[str]:
     """Put the simulated conditions, such as "without node1", before each problem."""
     for problem in problems:
         yield Joined(": ", [Joined(", ", conditions), problem]) if conditions else problem

@@ -37,13 +37,13 @@ class ExerciseTrees:
             for folder in (*folders, catalog.BUILT_IN_DIRECTORY)
             for path in catalog.files(folder)
         ]
-        self._trees: dict[str, Item | None] = {}
+        self._tree_by_exercise: dict[str, Item | None] = {}
         self.mistakes: list[Mistake] = []
 
     def get(self, name: str) -> Item | None:
-        if name not in self._trees:
-            self._trees[name] = self._read(name)
-        return self._trees[name]
+        if name not in self._tree_by_exercise:
+            self._tree_by_exercise[name] = self._read(name)
+        return self._tree_by_exercise[name]
 
     def unknown(self, name: str) -> Text:
         known = [f"{path.parent.name}/{path.stem}" for path, _ in self._files]
@@ -129,7 +129,7 @@ class _Borrower:
             return []
         borrowed = []
         for source in sources:
-            entries = _copied(source, use.where, {**inherited, **item_substitutions}).value
+            entries = _substituted_copy(source, use.where, {**inherited, **item_substitutions}).value
             if isinstance(entries, Mapping):
                 kept = {name: entry for name, entry in entries.items() if name not in NOT_BORROWED}
                 borrowed.append(replace(item, value=kept | overrides))
@@ -181,17 +181,17 @@ def _substitutions(owner: Entries) -> dict[str, str]:
     return {old: new.item.value for old, new in given.items() if old and isinstance(new.item.value, str)}
 
 
-def _copied(item: Item, where: Where, substitutions: Mapping[str, str]) -> Item:
+def _substituted_copy(item: Item, where: Where, substitutions: Mapping[str, str]) -> Item:
     """Copy a YAML tree, with substitutions in its strings, and `where` as the position of every part.
 
     substitutions: the new text for each old one. If two old texts match at one place, the longer one wins.
     """
     value = item.value
     if isinstance(value, tuple):
-        value = tuple(_copied(child, where, substitutions) for child in value)
+        value = tuple(_substituted_copy(child, where, substitutions) for child in value)
     elif isinstance(value, Mapping):
         value = {
-            key: MappingEntry(where, _copied(entry.item, where, substitutions))
+            key: MappingEntry(where, _substituted_copy(entry.item, where, substitutions))
             for key, entry in value.items()
         }
     elif isinstance(value, str) and substitutions:

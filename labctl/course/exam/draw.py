@@ -43,7 +43,7 @@ def draw(exam: Exam, seed: int, lab: LabSpec) -> Exam:
             )
         return addresses
 
-    return _paper(exam, pick, {name: options_of(name, value) for name, value in exam.values.items()})
+    return _make_paper(exam, pick, {name: options_of(name, value) for name, value in exam.values.items()})
 
 
 def samples(exam: Exam) -> Iterator[Exam]:
@@ -56,15 +56,15 @@ def samples(exam: Exam) -> Iterator[Exam]:
     word_counts = [min(len(value.one_of), MAX_SAMPLES) for value in exam.values.values()]
     alternative_counts = [len(alternatives) for alternatives in exam.choices]
     for index in range(max([*word_counts, *alternative_counts])):
-        yield _paper(exam, _picking_nth(index), options)
+        yield _make_paper(exam, _picking_nth(index), options)
 
 
 def _picking_nth(index: int) -> Callable[[str, Sequence[str]], str]:
-    """Return a `pick` function for _paper() that takes the option at this index, wrapping around."""
+    """Return a `pick` function for _make_paper() that takes the option at this index, wrapping around."""
     return lambda _, options: options[index % len(options)]
 
 
-def _paper(
+def _make_paper(
     exam: Exam, pick: Callable[[str, Sequence[str]], str], options: Mapping[str, Sequence[str]]
 ) -> Exam:
     """Make a paper from an exam: choose each value and one of each task's alternatives, and fill them in.

@@ -50,7 +50,7 @@ def as_built(env: ExerciseEnv, paper: Exam) -> Exam:
         expected = env.fill(value.expected, shell=False)
         candidates: list[str] = []
         for node in paper.nodes:
-            candidates = _candidates(env, node, value, earlier=values)
+            candidates = _candidate_words(env, node, value, earlier=values)
             if candidates:
                 break
         values[name] = closest(expected, candidates)
@@ -66,7 +66,7 @@ def closest(expected: str, candidates: Iterable[str]) -> str:
     )
 
 
-def _candidates(env: ExerciseEnv, node: str, value: ActualValue, earlier: dict[str, str]) -> list[str]:
+def _candidate_words(env: ExerciseEnv, node: str, value: ActualValue, earlier: dict[str, str]) -> list[str]:
     """Ask a node which words the student may have used for a value. A node that fails gives none.
 
     value: has the query, which is either a command (`run`) or an XPath for the CIB.
@@ -104,12 +104,12 @@ def judge_and_repair(
         verdicts = [result for result in results if result.id == repair.check]
         yield verdicts
         if any(verdict.failed for verdict in verdicts):
-            may_have_changed_lab = _repair(env, paper, repair)
+            may_have_changed_lab = _run_repair(env, paper, repair)
             if may_have_changed_lab:
                 results = ()  # the next round judges again
 
 
-def _repair(env: ExerciseEnv, paper: Exam, repair: ExamRepair) -> bool:
+def _run_repair(env: ExerciseEnv, paper: Exam, repair: ExamRepair) -> bool:
     """Run the steps of a repair, and return whether they may have changed anything.
 
     The repair ends early at a step that fails, or that every node skips.

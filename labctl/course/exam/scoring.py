@@ -54,7 +54,7 @@ def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[CheckLoss]:
             )
 
 
-def charged(paper: Exam, lost: Iterable[CheckLoss]) -> list[CheckLoss]:
+def final_losses(paper: Exam, lost: Iterable[CheckLoss]) -> list[CheckLoss]:
     """Return the final list of losses, with one per check, and with each task's `counts_for` applied.
 
     `counts_for` maps a check without points to a check that pays for its failure. The loss is then listed
@@ -71,7 +71,7 @@ def charged(paper: Exam, lost: Iterable[CheckLoss]) -> list[CheckLoss]:
     return list(by_check.values())
 
 
-def graded(sitting: Sitting, paper: Exam, lost: Sequence[CheckLoss], submitted: float) -> Sitting:
+def graded_sitting(sitting: Sitting, paper: Exam, lost: Sequence[CheckLoss], submitted: float) -> Sitting:
     """Return the sitting with its points and its verdict. submitted: seconds since the epoch."""
     failed = {loss.check for loss in lost}
     earned = {

@@ -75,19 +75,19 @@ def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
     return (KEY, case, key, index - common_count, *rest[1:])
 
 
-def order(exercise: Exercise) -> list[str]:
+def case_names(exercise: Exercise) -> list[str]:
     """The case names in the order in which learners get them."""
     return sorted(
         exercise.cases, key=lambda name: hashlib.sha256(f"{exercise.id}/{name}".encode()).hexdigest()
     )
 
 
-def chosen(exercise: Exercise, word: str) -> Exercise:
+def select_case(exercise: Exercise, word: str) -> Exercise:
     """Return the exercise in the case that `word` selects, by its name or its number. Raises UsageError.
 
     Numbers start at 1, and wrap around.
     """
-    names = order(exercise)
+    names = case_names(exercise)
     if word.isdecimal() and int(word) > 0:
         return exercise.in_case(names[(int(word) - 1) % len(names)])
     if word not in names:
@@ -122,7 +122,7 @@ def to_start(exercise: Exercise, known: CourseProgress) -> Exercise:
         return exercise
     if exercise.case:
         return exercise.in_case(exercise.case)
-    names = order(exercise)
+    names = case_names(exercise)
     last_case = known.cases.get(exercise.id, "")
     if last_case not in names:
         return exercise.in_case(names[0])

@@ -102,7 +102,9 @@ def _problems_in_experiment(experiment: Experiment, variables: frozenset[str]) -
             yield ("experiment", "explanation", number), "variable", problem
 
 
-def _unknown(where: KeyPath, code: str, name: str, known: Collection[str], text: Text) -> Iterator[Problem]:
+def _unknown_name_problems(
+    where: KeyPath, code: str, name: str, known: Collection[str], text: Text
+) -> Iterator[Problem]:
     """Report a name that is not among the known ones. text: a template with {name} and {near}."""
     if name not in known:
         yield where, code, text.with_values(name=name, near=did_you_mean(name, known))
@@ -116,7 +118,7 @@ def _problems_in_preparation(exercise: Exercise) -> Iterator[Problem]:
     for number, step in enumerate(exercise.prepare):
         if step.breaks:
             text = Text("at_start has no check named {name!r}{near}")
-            yield from _unknown(
+            yield from _unknown_name_problems(
                 ("prepare", number, "breaks"), "reference", step.breaks, exercise.at_start, text
             )
         if step.volatile and step.on == (HOST,):
@@ -142,7 +144,7 @@ def _problems_in_ids(exercise: Exercise, check_strings: Sequence[CheckString]) -
         is_requirement_of_proof = key == "requires" and ids[number] in proofs
         if name not in earlier_ids:
             text = Text("no check named {name!r} is defined before this check{near}")
-            yield from _unknown(where, "reference", name, earlier_ids, text)
+            yield from _unknown_name_problems(where, "reference", name, earlier_ids, text)
         elif name in proofs and not is_requirement_of_proof:
             text = Text(
                 "{name!r} is an `again` check, which runs last; it can only be named in `requires` of"
@@ -162,7 +164,7 @@ def _dangling_references(exercise: Exercise) -> Iterator[Problem]:
     no_check = Text("there is no check {name!r}{near}")
     for number, hint in enumerate(exercise.hints):
         for name in hint.checks:
-            yield from _unknown(("hints", number, "checks"), "reference", name, ids, no_check)
+            yield from _unknown_name_problems(("hints", number, "checks"), "reference", name, ids, no_check)
         if max(hint.tasks, default=0) > len(exercise.tasks):
             text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
             yield ("hints", number, "tasks"), "reference", text
@@ -171,9 +173,11 @@ def _dangling_references(exercise: Exercise) -> Iterator[Problem]:
         if max(task.builds_on, default=0) > number:
             yield ("tasks", number, "builds_on"), "reference", Text("a task can only build on earlier tasks")
     for number, name in enumerate(exercise.at_start):
-        yield from _unknown(("at_start", number), "reference", name, ids, no_check)
+        yield from _unknown_name_problems(("at_start", number), "reference", name, ids, no_check)
     for number, near_miss in enumerate(exercise.near_miss):
-        yield from _unknown(("near_miss", number, "fails"), "reference", near_miss.fails, ids, no_check)
+        yield from _unknown_name_problems(
+            ("near_miss", number, "fails"), "reference", near_miss.fails, ids, no_check
+        )
 
 
 def _unknown_in_lab(
@@ -186,17 +190,19 @@ def _unknown_in_lab(
     units = [name.removeprefix("unit.") for name in variables if name.startswith("unit.")]
     no_node = Text("no lab has a node {name!r}{near}")
     for number, name in enumerate(exercise.nodes):
-        yield from _unknown(("nodes", number), "node", name, possible_nodes, no_node)
+        yield from _unknown_name_problems(("nodes", number), "node", name, possible_nodes, no_node)
     for where, role, name in check_strings:
         # A node of the current lab has a hostname variable, and is valid whatever its name is.
         if role is Role.LAB_NODE and f"{name}.hostname" not in variables:
-            yield from _unknown(where, "node", name, possible_nodes, no_node)
+            yield from _unknown_name_problems(where, "node", name, possible_nodes, no_node)
         elif role is Role.NETWORK:
-            yield from _unknown(
+            yield from _unknown_name_problems(
                 where, "network", name, networks, Text("the lab has no network {name!r}{near}")
             )
         elif role is Role.UNIT:
-            yield from _unknown(where, "unit", name, units, Text("there is no systemd unit {name!r}{near}"))
+            yield from _unknown_name_problems(
+                where, "unit", name, units, Text("there is no systemd unit {name!r}{near}")
+            )
 
 
 def _unlisted_nodes(exercise: Exercise, check_strings: Sequence[CheckString]) -> Iterator[Problem]:
@@ -280,13 +286,13 @@ def _texts_with_variables(
     for where, role, text in check_strings:
         if role in WITH_VARIABLES:
             yield where, text
-    for where, bilingual in _texts(exercise):
+    for where, bilingual in _texts_outside_checks(exercise):
         yield where, bilingual.en
         if bilingual.ko:
             yield where, bilingual.ko
 
 
-def _texts(exercise: Exercise) -> Iterator[tuple[KeyPath, Bilingual]]:
+def _texts_outside_checks(exercise: Exercise) -> Iterator[tuple[KeyPath, Bilingual]]:
     """The bilingual texts outside the checks in which variables are filled."""
     yield ("aim",), exercise.aim
     for key in ("tasks", "hints"):

@@ -125,11 +125,11 @@ def with_variables(model: Model, variables: Mapping[str, str]) -> Model:
     """Return a copy of a check with the variables inserted into its commands and values."""
     filled = {}
     for key, roles in field_roles(type(model)).items():
-        filled[key] = _filled(getattr(model, key), roles, variables)
+        filled[key] = _with_variables(getattr(model, key), roles, variables)
     return model.model_copy(update=filled)
 
 
-def _filled(value: object, roles: tuple[Role, ...], variables: Mapping[str, str]) -> object:
+def _with_variables(value: object, roles: tuple[Role, ...], variables: Mapping[str, str]) -> object:
     """Return a field's value with the variables inserted into the strings that are commands or values.
 
     roles: those that the field declares. For a mapping, the first applies to its keys, and the rest to its
@@ -138,10 +138,11 @@ def _filled(value: object, roles: tuple[Role, ...], variables: Mapping[str, str]
     if isinstance(value, str) and roles and roles[0] in (Role.COMMAND, Role.VALUE):
         return fill(value, variables, shell=roles[0] is Role.COMMAND)
     if isinstance(value, tuple):
-        return tuple(_filled(item, roles, variables) for item in value)
+        return tuple(_with_variables(item, roles, variables) for item in value)
     if isinstance(value, dict):
         return {
-            _filled(key, roles, variables): _filled(item, roles[1:], variables) for key, item in value.items()
+            _with_variables(key, roles, variables): _with_variables(item, roles[1:], variables)
+            for key, item in value.items()
         }
     if isinstance(value, BaseModel) and not isinstance(value, Bilingual):
         return with_variables(value, variables)

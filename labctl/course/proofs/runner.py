@@ -22,8 +22,8 @@ from labctl.course.checks import journal
 from labctl.course.checks.evaluate import evaluate
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, check_result
 from labctl.course.checks.observe import gather_facts
-from labctl.course.checks.problem import reason
-from labctl.course.checks.quiescence import recovered, waiting
+from labctl.course.checks.problem import failure_message
+from labctl.course.checks.quiescence import await_recovery, waiting
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import Check, CommandCheck, ExerciseService, Proof
 from labctl.course.files.exercise import Exercise
@@ -33,7 +33,7 @@ from labctl.course.proofs.proof_progress import reports_progress, run_script
 from labctl.course.proofs.service_proof import ServiceProof, TooFewWrites
 from labctl.course.proofs.slow_boot import slow_boot
 from labctl.course.proofs.slow_fencing import slow_fencing
-from labctl.diagnose.checks.cluster import views
+from labctl.diagnose.checks.cluster import views_by_node
 from labctl.nodes.engine.flush import flush_system_disks
 from labctl.nodes.engine.unsynced_writes import rule_suspended
 from labctl.nodes.facts import NodeFacts
@@ -87,7 +87,7 @@ class Prover:
             self._begin_proofs()
         elif not self._continues_service(check):
             self._end_service()
-            is_stable = recovered(self._env, self._exercise, self._before, check, self._say)
+            is_stable = await_recovery(self._env, self._exercise, self._before, check, self._say)
         if is_stable:  # otherwise the previous proof's disturbance still lasts, so its time is kept
             self._disturbed_at = monotonic()
         self._number = self._proof_ids.index(check.id) + 1
@@ -175,7 +175,7 @@ class Prover:
         """
         before = self._before  # the lab's facts before the first proof
         client = before.targets(check)[0]
-        members = [name for name in views(before.lab, before.facts) if name in before.nodes]
+        members = [name for name in views_by_node(before.lab, before.facts) if name in before.nodes]
         if not members:
             text = Text("no cluster is running on {names}", names=", ".join(before.nodes))
             return check_result(before, check, None, [text])
@@ -336,7 +336,7 @@ def _run_command(env: ExerciseEnv, proof: Proof, node: str, say: ProgressCallbac
         return _describe_failure(proof, node, error.message)
     if answer.ok:
         return ""
-    detail = reason(answer.stderr)
+    detail = failure_message(answer.stderr)
     if answer.timed_out:
         timed_out = Text("it timed out after {seconds:.0f} s", seconds=scaled(proof.timeout, env.engine))
         detail = Joined("; ", [timed_out, detail] if detail else [timed_out])

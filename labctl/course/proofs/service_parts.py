@@ -16,7 +16,7 @@ from labctl.pacemaker.scheduler.simulation import live_cib, simulate
 from labctl.pacemaker.scheduler.what_if import ban
 
 
-def stranded(runner: CommandRunner, address: str, node: str) -> str:
+def stranded_address_problem(runner: CommandRunner, address: str, node: str) -> str:
     """Ask the scheduler whether a service's IP address could run anywhere if `node` were lost.
 
     Returns the problem if it could not, or else "". Raises LabError.
@@ -28,7 +28,7 @@ def stranded(runner: CommandRunner, address: str, node: str) -> str:
     return Joined(": ", [Text("without {nodes}", nodes=short(node)), nowhere])
 
 
-def untied(
+def untied_part_problems(
     runner: CommandRunner, cib: ET.Element, address: str, node: str, names: Sequence[str]
 ) -> Iterator[str]:
     """Yield a problem for each part of a service that its IP address does not follow. Raises LabError.

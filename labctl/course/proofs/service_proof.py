@@ -15,14 +15,14 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.wait import wait_until
 from labctl.course.causes.resources import CauseFinder
 from labctl.course.causes.shown import clauses_of
-from labctl.course.checks.problem import reason
+from labctl.course.checks.problem import failure_message
 from labctl.course.checks.quiescence import RECOVERY_SECONDS, waiting
 from labctl.course.checks.resource_names import resource_of
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import ExerciseService, Proof
 from labctl.course.proofs.move_check import MOVE_SECONDS, ResourceTour
 from labctl.course.proofs.service_client import ProofClient
-from labctl.course.proofs.service_parts import stranded, untied
+from labctl.course.proofs.service_parts import stranded_address_problem, untied_part_problems
 from labctl.pacemaker.scheduler.simulation import live_cib
 
 WRITES_BEFORE_FAULT: Final = 20
@@ -122,7 +122,7 @@ class ServiceProof:
         self._home = tour.location()
         if not self._home:
             return [Text("{resource} is not running on any node", resource=resource)]
-        if problems := list(untied(node, cib, resource, self._home, self.service.parts)):
+        if problems := list(untied_part_problems(node, cib, resource, self._home, self.service.parts)):
             return problems
         self._old_failures = tour.failures()
         self._tour = tour
@@ -140,7 +140,8 @@ class ServiceProof:
         """
         old_node = tour.location() or tour.return_to(self._home)  # an earlier proof may have stopped it
         short_name = short(old_node)
-        if problem := stranded(tour.node, tour.resource, old_node):  # no other node could take over
+        # no other node could take over
+        if problem := stranded_address_problem(tour.node, tour.resource, old_node):
             return [problem, *clauses_of(CauseFinder.now(self._env).bans())]
         if check.failover == "fencing":
             if short_name == self.client_node:
@@ -165,7 +166,7 @@ class ServiceProof:
         if not problems and record.outage > scaled(check.timeout, self._env.engine):
             problems = [Text("the service did not answer for {seconds:.0f} s", seconds=record.outage)]
         if problems:
-            return _prefixed(situation, tour.with_causes(problems))
+            return _with_situation(situation, tour.with_causes(problems))
         if self.service.write and len(record.replies) <= replies_before:
             raise _too_few_writes()  # no write was confirmed since the fault began, so nothing was tested
         return []
@@ -231,7 +232,9 @@ class ServiceProof:
         )
         if not answer.ok:
             return Text(
-                "{node} could not be fenced: {found}", node=short(victim), found=reason(answer.stderr)
+                "{node} could not be fenced: {found}",
+                node=short(victim),
+                found=failure_message(answer.stderr),
             )
         self._say(Text("test: waiting for the cluster to recover the service"))
         tour.await_move(victim)
@@ -283,7 +286,7 @@ class ServiceProof:
         problems: list[str] = []
         current = tour.location()
         if current and current not in passed_nodes:
-            problems = _prefixed(Text("on {node}", node=short(current)), tour.with_causes(judge()))
+            problems = _with_situation(Text("on {node}", node=short(current)), tour.with_causes(judge()))
         problems = problems or list(tour.visit_all(judge, done=passed_nodes, stay_on_last=True))
         if problems:
             return problems
@@ -295,7 +298,7 @@ class ServiceProof:
             problems = [Text("the service does not start again")]
         elif current and self.service.write:
             problems = self._judge(tour, check, skip_checks)
-        return _prefixed(Text("on {node}", node=short(self._home)), tour.with_causes(problems))
+        return _with_situation(Text("on {node}", node=short(self._home)), tour.with_causes(problems))
 
     # -- what the client sees -------------------------------------------------------------------------
 
@@ -316,7 +319,9 @@ class ServiceProof:
 
         if not self._wait(tour, is_answered, check.timeout, is_hopeless):
             # A failed check says more than the client's error, so it takes precedence.
-            return recheck() or [Text("the service does not answer: {found}", found=_why(answers[-1]))]
+            return recheck() or [
+                Text("the service does not answer: {found}", found=_describe_failed_request(answers[-1]))
+            ]
         if missing := self._client.missing(answers[-1]):
             self.has_lost_writes = True
             total = len(self._client.confirmed)
@@ -326,7 +331,11 @@ class ServiceProof:
     def _write(self) -> list[str]:
         """Write one value as the client, and return the problem if the service does not confirm it."""
         failure = self._client.write()
-        return [Text("the service does not confirm a write: {found}", found=_why(failure))] if failure else []
+        return (
+            [Text("the service does not confirm a write: {found}", found=_describe_failed_request(failure))]
+            if failure
+            else []
+        )
 
     def _wait(
         self,
@@ -361,12 +370,12 @@ class ServiceProof:
         return not set(tour.failures()) <= set(self._old_failures)
 
 
-def _prefixed(situation: str, problems: list[str]) -> list[str]:
+def _with_situation(situation: str, problems: list[str]) -> list[str]:
     return [Joined(": ", [situation, problem]) for problem in problems]
 
 
-def _why(answer: RunResult) -> str:
-    return reason(answer.stderr) or Text("exit code {rc}", rc=answer.rc)
+def _describe_failed_request(answer: RunResult) -> str:
+    return failure_message(answer.stderr) or Text("exit code {rc}", rc=answer.rc)
 
 
 def _too_few_writes() -> TooFewWrites:

@@ -16,7 +16,7 @@ from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.observe import gather_facts
-from labctl.course.checks.quiescence import NODE_STARTS, unsettled, wait_while
+from labctl.course.checks.quiescence import NODE_STARTS, wait_while, why_unsettled
 from labctl.course.environment import ExerciseEnv
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import NodeFacts, ProbeFailure
@@ -76,7 +76,7 @@ def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Progre
     if gave_up_at - since <= usual_seconds:
         return ""  # the whole proof took no longer than a normal boot
     facts = gather_facts(env, before.facts_by_responding_node)
-    is_lab_changing = bool(unsettled(replace(before, facts=facts), wrong=()))
+    is_lab_changing = bool(why_unsettled(replace(before, facts=facts), wrong=()))
 
     def has_rebooted(node_facts: NodeFacts) -> bool:
         return node_facts.uptime < monotonic() - since
@@ -92,7 +92,7 @@ def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Progre
         if not (isinstance(after_wait, NodeFacts) and has_rebooted(after_wait)):
             return ""
         try:
-            boot = _watched(
+            boot = _measure_boot(
                 env,
                 name,
                 before.facts_by_responding_node[name],
@@ -133,7 +133,7 @@ def _await_end(env: ExerciseEnv, name: str, say: ProgressCallback) -> NodeFacts 
     return probes[-1]
 
 
-def _watched(
+def _measure_boot(
     env: ExerciseEnv,
     name: str,
     before_proof: NodeFacts,

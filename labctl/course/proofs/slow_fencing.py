@@ -23,7 +23,7 @@ from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.observe import gather_facts
 from labctl.course.checks.quiescence import wait_while
 from labctl.course.environment import ExerciseEnv
-from labctl.diagnose.checks.cluster import views
+from labctl.diagnose.checks.cluster import views_by_node
 from labctl.diagnose.checks.fencing import fencer_of, reported_fence_setup
 from labctl.diagnose.checks.roster import rosters
 from labctl.labfile.model import NodeSpec
@@ -111,14 +111,14 @@ def slow_fencing(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Pro
     devices = LabFenceDevices.of(before)
     if not devices.targets:  # no device is still as labctl created it
         return ""
-    members = list(views(before.lab, before.facts))  # the nodes on which Pacemaker was running
+    members = list(views_by_node(before.lab, before.facts))  # the nodes on which Pacemaker was running
     _await_fence_actions(env, members, say)
     journals = in_parallel(lambda name: _fencer_log(env, name, since), members)
     for executor, journal in zip(members, journals, strict=True):
         for device in dict.fromkeys(devices.delayed(journal)):
             target = devices.targets[device]
             say(Text("testing the fence device {device}", device=device))
-            if _works(env, executor, target):
+            if _agent_reaches_bmc(env, executor, target):
                 return Text(
                     "the lab's own fence device did not fence {node} in time, although it works now",
                     node=target.name,
@@ -133,7 +133,7 @@ def _await_fence_actions(env: ExerciseEnv, members: Collection[str], say: Progre
     """
 
     def busy() -> str:
-        cluster_views = views(env.lab, gather_facts(env, members)).values()
+        cluster_views = views_by_node(env.lab, gather_facts(env, members)).values()
         targets = sorted({target for view in cluster_views for target in view.being_fenced})
         return Text("{node} is being fenced", node=", ".join(targets)) if targets else ""
 
@@ -152,7 +152,7 @@ def _fencer_log(env: ExerciseEnv, node: str, since: float) -> list[str]:
     return []
 
 
-def _works(env: ExerciseEnv, executor: str, target: NodeSpec) -> bool:
+def _agent_reaches_bmc(env: ExerciseEnv, executor: str, target: NodeSpec) -> bool:
     """Whether the fence agent, run on the node `executor`, reaches the BMC of the node `target`.
 
     The agent gets its options on stdin, as it does from Pacemaker, which keeps the pcmk_* options to itself.

@@ -92,7 +92,7 @@ class CourseProgress(Frozen):
 
     def belongs_to(self, student: str) -> bool:
         """Whether the lab's exercises are this student's, or nobody has started one."""
-        return not self.owner or students.key(self.owner) == students.key(student)
+        return not self.owner or students.comparison_key(self.owner) == students.comparison_key(student)
 
 
 FILE: Final = StoredFile(CourseProgress.model_validate, newest=FORMAT)
@@ -106,7 +106,7 @@ def student_of(state: CourseProgress) -> str:
     (`assigned`), so that a teacher can keep acting for them. The other is a plain root login, so that `su`
     and `sudo` lead to the same record. Raises UsageError.
     """
-    if name := students.named():
+    if name := students.named_student_name():
         return name
     login = students.login()
     acts_for_owner = state.assigned or login == students.ROOT

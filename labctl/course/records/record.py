@@ -169,7 +169,7 @@ def changes_after_grading(record: ExerciseRecord, *, right: int, wrong: int, don
     return changes
 
 
-def failing(
+def failing_checks(
     record: ExerciseRecord, failed: Mapping[str, int | None], skipped: Collection[str]
 ) -> dict[str, Failure]:
     """Return the checks that are failing now, each with the time since which it has been failing.

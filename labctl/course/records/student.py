@@ -101,7 +101,7 @@ class StudentRecord(Frozen):
 FILE: Final = StoredFile(StudentRecord.model_validate, newest=FORMAT)
 
 
-def received(dumped: bytes) -> StudentRecord:
+def parse_received(dumped: bytes) -> StudentRecord:
     """Parse and validate a record that another host has sent. Raises BadFile.
 
     The student is root on that host, so the record may contain anything.
@@ -144,7 +144,7 @@ def _not_a_record() -> BadFile:
     return BadFile(Text("Another host sent an invalid progress record."), code="student.invalid_record")
 
 
-def named() -> str:
+def named_student_name() -> str:
     """The student that the context or LABCTL_STUDENT names, or "". Raises UsageError."""
     given = current().student or os.environ.get("LABCTL_STUDENT")
     return valid_name(given) if given else ""
@@ -152,7 +152,7 @@ def named() -> str:
 
 def valid_name(given: str) -> str:
     """The normalized name, which is safe to use as a file name. Raises UsageError."""
-    name = tidy(given)
+    name = tidy_name(given)
     if not name or name.startswith(".") or "/" in name or not name.isprintable() or len(name) > MAX_NAME:
         raise UsageError(
             Text("{name!r} is not a valid student name.", name=given),
@@ -172,18 +172,18 @@ def login() -> str:
     return account.pw_name if account else ROOT
 
 
-def tidy(name: object) -> str:
+def tidy_name(name: object) -> str:
     """Normalize a name for display. macOS stores Hangul decomposed."""
     return " ".join(unicodedata.normalize("NFC", str(name)).split())
 
 
-def key(name: str) -> str:
+def comparison_key(name: str) -> str:
     """Return the form in which names are compared: Kim and kim are the same student."""
-    return tidy(name).casefold()
+    return tidy_name(name).casefold()
 
 
 def path_of(name: str) -> Path:
-    return students_root() / f"{key(name).replace('/', '_')}.json"
+    return students_root() / f"{comparison_key(name).replace('/', '_')}.json"
 
 
 def names() -> list[str]:

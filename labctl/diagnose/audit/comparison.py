@@ -25,12 +25,12 @@ def changes(old: AuditRun, new: AuditRun, *, is_complete: bool) -> Iterator[tupl
     stopped = {weakness.key: weakness for weakness in newly_stopped(old, new)}
     for weakness in stopped.values():
         yield "worse", weakness
-    for weakness in exceeding(after, before):
+    for weakness in worse_weaknesses(after, before):
         if weakness.key not in stopped:  # otherwise it was yielded above
             yield "worse", weakness
     examined_keys = {scenario.key for scenario in new.verdicts.values()}
     not_running = set(new.baseline.top_level_resources) - {service.id for service in new.baseline.services}
-    for weakness in exceeding(before, after):
+    for weakness in worse_weaknesses(before, after):
         was_not_repeated = weakness.scenario is not None and weakness.failure not in examined_keys
         if was_not_repeated and not is_complete:  # the new audit may just not have reached that scenario
             continue
@@ -40,7 +40,7 @@ def changes(old: AuditRun, new: AuditRun, *, is_complete: bool) -> Iterator[tupl
         yield "better", weakness
 
 
-def exceeding(candidates: Sequence[Weakness], others: Sequence[Weakness]) -> Iterator[Weakness]:
+def worse_weaknesses(candidates: Sequence[Weakness], others: Sequence[Weakness]) -> Iterator[Weakness]:
     """Yield the candidates that are worse than the same weakness in `others`, or are missing there.
 
     The two lists come from different audits. Worse means more harm, or an error that was not one.

@@ -57,11 +57,11 @@ def _active_nodes(
 ) -> set[str]:
     """Return the nodes of one side on which a resource is active, before or after that side has reacted."""
     nodes_before = baseline.simulation.nodes(part, promoted=promoted)
-    on_this_side = {node for node in nodes_before if _host(baseline, node) in partition}
+    on_this_side = {node for node in nodes_before if _hosting_cluster_node(baseline, node) in partition}
     return on_this_side | set(side.nodes(part, promoted=promoted))
 
 
-def _host(baseline: Baseline, node: str) -> str:
+def _hosting_cluster_node(baseline: Baseline, node: str) -> str:
     """Return the cluster node that a remote or guest node is connected to; any other node itself."""
     if baseline.is_remote_node(node) and (hosts := baseline.simulation.nodes(node)):
         return hosts[0]

@@ -188,7 +188,7 @@ class CauseGroup:
         return Text("If {failure}, {names} stays down: {cause}.", **values)
 
 
-def grouped(
+def group_into_findings(
     reported: Iterable[tuple[Direction | None, Weakness]],
     old: Baseline,
     new: Baseline,
@@ -204,14 +204,14 @@ def grouped(
     for change, weakness in reported:
         baseline = old if change == "better" else new
         waiver_reason = next((waiver.reason for waiver in waivers if waiver.covers(weakness)), None)
-        key = (change, waiver_reason, weakness.id, weakness.severity, _identity(baseline, weakness))
+        key = (change, waiver_reason, weakness.id, weakness.severity, _grouping_key(baseline, weakness))
         if key not in groups:
             groups[key] = CauseGroup(baseline, change=change, waived=waiver_reason)
         groups[key].weaknesses.append(weakness)
-    return _connected(sorted(groups.values(), key=_rank))
+    return _with_related_groups(sorted(groups.values(), key=_finding_order))
 
 
-def _connected(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
+def _with_related_groups(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
     """Connect each group of weaknesses with an earlier one that has the same causes, and return the findings.
 
     The earlier group is its leader. A group is merged into the leader, shown as part of it, or left alone.
@@ -219,7 +219,7 @@ def _connected(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
     cause_keys = {group: {cause_key(cause) for cause in group.causes} for group in groups}
     findings: list[CauseGroup] = []
     for group in groups:
-        leader = _leader(group, findings, cause_keys)
+        leader = _finding_with_same_causes(group, findings, cause_keys)
         if leader is None:
             findings.append(group)
             continue
@@ -235,7 +235,7 @@ def _connected(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
     return findings
 
 
-def _leader(
+def _finding_with_same_causes(
     group: CauseGroup, earlier: Sequence[CauseGroup], cause_keys: Mapping[CauseGroup, set[CauseKey]]
 ) -> CauseGroup | None:
     """Return the first of the earlier findings that has the same causes as this group; None if none has.
@@ -261,7 +261,7 @@ def _leader(
     return None
 
 
-def _rank(group: CauseGroup) -> tuple[int, ...]:
+def _finding_order(group: CauseGroup) -> tuple[int, ...]:
     """Return the sort key of a finding, by which the open and worst ones come first."""
     first = group.first
     is_gone = group.change == "better"
@@ -276,7 +276,7 @@ def _rank(group: CauseGroup) -> tuple[int, ...]:
     return is_gone, is_waived, severity, needs_two_failures, position_of_id, -len(group.subjects)
 
 
-def _identity(baseline: Baseline, weakness: Weakness) -> Hashable:
+def _grouping_key(baseline: Baseline, weakness: Weakness) -> Hashable:
     """Return a grouping key: weaknesses with the same id and the same key form one finding."""
     if breach := weakness.breach:
         # The breaches of a rule belong together if their messages differ only in the names that they list.

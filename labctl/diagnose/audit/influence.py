@@ -36,7 +36,9 @@ class AgentInfluence:
             reach.extend(baseline.links.primaries)  # follows the dependencies transitively
             needed = set(reach.steps)
             self.needs[service.id] = needed
-            self.undescribed_attributes[service.id] = _undescribed(baseline, needed, attributes_by_resource)
+            self.undescribed_attributes[service.id] = _undescribed_attributes(
+                baseline, needed, attributes_by_resource
+            )
         self._scaled_out = [name for name in baseline.agents.behaviors if _is_scaled_out(baseline, name)]
 
     def scale_out_doubts(self, service: str, side: ClusterSide) -> Iterator[Suspect]:
@@ -181,7 +183,7 @@ def _attributes_in_constraints(baseline: Baseline) -> dict[str, set[str]]:
     return attributes
 
 
-def _undescribed(
+def _undescribed_attributes(
     baseline: Baseline, primitives: Collection[str], attributes_by_resource: Mapping[str, set[str]]
 ) -> list[str]:
     """Return the attributes that decide where these primitives run, and that an unknown agent may set."""

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit import advice
-from labctl.diagnose.audit.comparison import exceeding, newly_stopped
+from labctl.diagnose.audit.comparison import newly_stopped, worse_weaknesses
 from labctl.diagnose.audit.defects import ClusterDefects, RuleRejection
 from labctl.diagnose.audit.findings import CauseGroup
 from labctl.diagnose.audit.footprint import changes_of
@@ -75,7 +75,7 @@ def _added_harm(old: AuditRun, new: AuditRun, new_weaknesses: Sequence[Weakness]
     old, new: the audits of the cluster without and with the fix.
     """
     stopped_before = {service.id for service in old.stopped}
-    for weakness in exceeding(new_weaknesses, list(weaknesses(old))):
+    for weakness in worse_weaknesses(new_weaknesses, list(weaknesses(old))):
         if weakness.severity == "error":
             return weakness
         # A service that runs with a warning is better off than one that did not run.

@@ -9,9 +9,13 @@ from labctl.base.text import Text, listed
 from labctl.diagnose.audit.shared_data import lock_blockers
 from labctl.diagnose.audit.simulation.baseline import AuditedService
 from labctl.diagnose.audit.simulation.partition import ClusterSide
-from labctl.diagnose.audit.simulation.reasons import UNKNOWN_CAUSE, reason, unknown_attribute_doubt
+from labctl.diagnose.audit.simulation.reasons import (
+    UNKNOWN_CAUSE,
+    cause_without_edit,
+    unknown_attribute_doubt,
+)
 from labctl.diagnose.audit.simulation.scenario import PlayedScenario, ScenarioEnding
-from labctl.diagnose.why.answer import merged
+from labctl.diagnose.why.answer import merge_by_nodes
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.links import DependencyGraph, DependencyStep, Reach, describe_link
@@ -101,15 +105,15 @@ class DownCauses:
             removable_ids = {cause.id for cause in removable}
             rules = [location for location in inquiry.suspects.locations if location.id in removable_ids]
             doubts = map(unknown_attribute_doubt, self._baseline.unknown_attributes(rules))
-            return DownExplanation((*merged(removable), *doubts), is_certain=False)
+            return DownExplanation((*merge_by_nodes(removable), *doubts), is_certain=False)
         if finding.error:
-            causes = [reason("not-examined", finding.error)]
+            causes = [cause_without_edit("not-examined", finding.error)]
         else:
             causes = self._without_lost_nodes([cause.suspect for cause in finding.causes], side)
         causes = self._with_holding_colocation(inquiry, missing_parts, causes)
         if expiry := self._failure_timeout_cause(causes):
-            return DownExplanation((*merged(causes), expiry), is_certain=False)
-        all_causes = merged([*side.blockers, *causes]) or [UNKNOWN_CAUSE]
+            return DownExplanation((*merge_by_nodes(causes), expiry), is_certain=False)
+        all_causes = merge_by_nodes([*side.blockers, *causes]) or [UNKNOWN_CAUSE]
         return DownExplanation(tuple(all_causes), is_certain=True)
 
     def _with_holding_colocation(
@@ -195,15 +199,15 @@ def _is_healthy_score(cause: Suspect) -> bool:
 def _why_no_node_is_left(ending: ScenarioEnding) -> Suspect:
     """Return the cause of an ending in which no node runs."""
     if any(not side.is_quorate for side in ending.sides):
-        return reason("quorum", Text("the nodes lose quorum and fence themselves"))
-    return reason("offline", Text("no node is left"))
+        return cause_without_edit("quorum", Text("the nodes lose quorum and fence themselves"))
+    return cause_without_edit("offline", Text("no node is left"))
 
 
 def _reasons_to_leave_alone(inquiry: Inquiry, service: AuditedService) -> list[Suspect]:
     """Return the settings and states that keep the scheduler from recovering a service."""
     codes = (*UNMANAGED_CODES, "failed", "quorum", "no-fencing")
     suspects = [*inquiry.suspects.general, *inquiry.suspects.of(service.parts)]
-    return merged([suspect for suspect in suspects if suspect.code in codes])
+    return merge_by_nodes([suspect for suspect in suspects if suspect.code in codes])
 
 
 def _holding_colocation(

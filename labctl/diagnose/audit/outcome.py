@@ -14,7 +14,7 @@ from labctl.diagnose.audit.influence import AgentInfluence
 from labctl.diagnose.audit.outage_causes import DownCauses
 from labctl.diagnose.audit.shared_data import lock_blockers, lost_lock_holders
 from labctl.diagnose.audit.simulation.baseline import AuditedService
-from labctl.diagnose.audit.simulation.reasons import reason, unknown_attribute_doubt
+from labctl.diagnose.audit.simulation.reasons import cause_without_edit, unknown_attribute_doubt
 from labctl.diagnose.audit.simulation.scenario import PlayedScenario, ScenarioEnding
 from labctl.diagnose.audit.simulation.timing import Span, last_of
 from labctl.diagnose.audit.ties import equal_nodes
@@ -62,8 +62,8 @@ class ScenarioJudge:
             return verdict
         second_verdict = self._in_all_endings(service, second_endings)
         if second_verdict.outcome == verdict.outcome:
-            return _merged([verdict, second_verdict])
-        return _uncertain([verdict, second_verdict], self._unknown_score_doubts(service))
+            return _merged_verdict([verdict, second_verdict])
+        return _uncertain_verdict([verdict, second_verdict], self._unknown_score_doubts(service))
 
     def _unknown_score_doubts(self, service: AuditedService) -> list[Suspect]:
         """Blame the scores of the unknown agents that a service needs; of all, if it needs none."""
@@ -89,10 +89,10 @@ class ScenarioJudge:
             for ending in endings:
                 doubts += ending.doubts
             if "down" in outcomes and not doubts:  # it is down in some endings, and nothing else says why
-                doubts.append(reason("race", Text("a random delay decides which side is fenced")))
+                doubts.append(cause_without_edit("race", Text("a random delay decides which side is fenced")))
         if doubts:
-            return _uncertain(verdicts, doubts)
-        return _merged(verdicts)
+            return _uncertain_verdict(verdicts, doubts)
+        return _merged_verdict(verdicts)
 
     def _in_ending(self, service: AuditedService, ending: ScenarioEnding) -> ServiceVerdict:
         """Judge one service in one of the ways in which the scenario can end.
@@ -131,7 +131,7 @@ class ScenarioJudge:
         for side in sides:
             if unstable := sorted(side.unstable & influence.needs[service]):
                 text = Text("the scheduler acts on {names} again in every transition", names=listed(unstable))
-                yield reason("unstable", text)
+                yield cause_without_edit("unstable", text)
             # The real agents may behave differently, but none can restore a service without quorum.
             is_down_without_quorum = is_down and not side.is_quorate
             if is_affected and not is_down_without_quorum:
@@ -231,7 +231,7 @@ def _start_times(service: AuditedService, ending: ScenarioEnding) -> dict[str, S
     return times
 
 
-def _uncertain(verdicts: Sequence[ServiceVerdict], doubts: Sequence[Suspect]) -> ServiceVerdict:
+def _uncertain_verdict(verdicts: Sequence[ServiceVerdict], doubts: Sequence[Suspect]) -> ServiceVerdict:
     """Combine the possible verdicts on a service into `uncertain`, with all their nodes and these doubts."""
     nodes = dict.fromkeys(chain.from_iterable(verdict.nodes for verdict in verdicts))
     doubts_by_text = {doubt.text: doubt for doubt in doubts}
@@ -240,7 +240,7 @@ def _uncertain(verdicts: Sequence[ServiceVerdict], doubts: Sequence[Suspect]) ->
     )
 
 
-def _merged(verdicts: Sequence[ServiceVerdict]) -> ServiceVerdict:
+def _merged_verdict(verdicts: Sequence[ServiceVerdict]) -> ServiceVerdict:
     """Combine the verdicts on a service from the possible endings of a scenario into one.
 
     The result is based on the first recovery, or else on the first verdict. The other nodes become its

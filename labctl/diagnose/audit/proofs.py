@@ -56,7 +56,7 @@ class FixProver:
         self._old.verdicts = dict(run.verdicts)
         self._cib = cib
         self._prepare = prepare
-        self._trials: dict[frozenset[CibChange], AuditRun] = {}
+        self._run_by_changes: dict[frozenset[CibChange], AuditRun] = {}
         self.proofs: dict[CauseGroup, FixProof] = {}
 
     @property
@@ -164,17 +164,17 @@ class FixProver:
         The audit is cached for each set of changes. The caller simulates the scenarios that it still lacks.
         """
         changes = frozenset(changes_of(findings))
-        if changes in self._trials:
-            return self._trials[changes]
+        if changes in self._run_by_changes:
+            return self._run_by_changes[changes]
         baseline = self._prepare(self.fixed(findings))
         trial = AuditRun(baseline, self._old.scheduler, original=self._old)
         # Reuse the verdicts of each earlier trial that lacks only some of the new monitors, because a monitor
         # does not alter the outcome of any other failure.
-        for earlier_changes, earlier in self._trials.items():
+        for earlier_changes, earlier in self._run_by_changes.items():
             adds_only_monitors = all(isinstance(change, AddMonitor) for change in changes - earlier_changes)
             if earlier_changes < changes and adds_only_monitors:
                 trial.verdicts.update(earlier.verdicts)
-        self._trials[changes] = trial
+        self._run_by_changes[changes] = trial
         return trial
 
     def _examine_counterparts(self, new: AuditRun) -> None:

@@ -7,8 +7,12 @@ from dataclasses import dataclass
 from typing import Literal
 
 from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
-from labctl.diagnose.audit.simulation.reasons import UNKNOWN_CAUSE, reason, unknown_attribute_doubt
-from labctl.diagnose.why.answer import merged
+from labctl.diagnose.audit.simulation.reasons import (
+    UNKNOWN_CAUSE,
+    cause_without_edit,
+    unknown_attribute_doubt,
+)
+from labctl.diagnose.why.answer import merge_by_nodes
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import UNMANAGED_CODES
 from labctl.diagnose.why.search import Goal
@@ -50,7 +54,7 @@ def stopped_services(baseline: Baseline, runner: CommandRunner) -> list[StoppedS
         kind, causes = _explain(baseline, inquiry, goal)
         is_partly_stopped = top in running and not goal.promoted
         name = goal.primitives[0] if is_partly_stopped else top  # the name that messages show
-        services.append(StoppedService(top, name, goal.promoted, kind, tuple(merged(causes))))
+        services.append(StoppedService(top, name, goal.promoted, kind, tuple(merge_by_nodes(causes))))
     return services
 
 
@@ -84,7 +88,7 @@ def _explain(baseline: Baseline, inquiry: Inquiry, goal: Goal) -> tuple[StopKind
     if not causes:  # the search has confirmed none, so a recorded failure is the most likely one
         causes = [suspect for suspect in inquiry.suspects.of(goal.primitives) if suspect.code == "failed"]
     if not causes:
-        causes = [reason("unknown", finding.error) if finding.error else UNKNOWN_CAUSE]
+        causes = [cause_without_edit("unknown", finding.error) if finding.error else UNKNOWN_CAUSE]
     if any(cause.code in ("disabled", "target-role") for cause in causes):
         return "intended", causes
     if finding.error or any(_may_run_later(baseline, cause.obstacles) for cause in finding.causes):

@@ -68,11 +68,11 @@ def _words_to_check(baseline: Baseline) -> Iterator[tuple[str, frozenset[str]]]:
     configuration = baseline.cluster.configuration
     yield from _option_words(configuration.properties(), PROPERTIES)
     for options in configuration.element.iter(META):
-        yield from _option_words(_pairs(options), META_OPTIONS)
+        yield from _option_words(_option_pairs(options), META_OPTIONS)
     for operation in configuration.element.iter("op"):
         yield operation.get("name", ""), OPERATIONS
         for options in operation.iter(PARAMETERS):  # pcs and crmsh put an unknown attribute here
-            yield from _option_words(_pairs(options), META_OPTIONS)
+            yield from _option_words(_option_pairs(options), META_OPTIONS)
     for device in baseline.fencer.devices.values():
         for name in device.options:
             yield name.lower(), DEVICE_PARAMETERS
@@ -100,7 +100,7 @@ def _option_words(
             yield value, OPTION_VALUES
 
 
-def _pairs(options: ET.Element) -> dict[str, str]:
+def _option_pairs(options: ET.Element) -> dict[str, str]:
     return {pair.get("name", ""): pair.get("value", "") for pair in options.iterfind("nvpair")}
 
 

@@ -11,7 +11,7 @@ from labctl.nodes.facts import Facts, NodeFacts
 PORT = 5403  # corosync-qnetd(8)
 
 
-def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
+def check_qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
     """qnetd.answers: the corosync-qnetd on `host` answers every member that is running."""
     check = "qnetd.answers"
     address = str(host.address(lab.cluster.links[0]))

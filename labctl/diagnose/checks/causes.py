@@ -68,7 +68,7 @@ def of_name(aspect: NameAspect, name: str) -> frozenset[Part]:
     return frozenset({(aspect, "", name.partition(":")[0])})
 
 
-def linked(results: Sequence[CheckResult]) -> list[CheckResult]:
+def with_root_causes(results: Sequence[CheckResult]) -> list[CheckResult]:
     """Return the results in the same order, with `cause` set on each failure that follows from another.
 
     A problem lists the parts of the lab that it `breaks`, and in `after` those whose failure would explain

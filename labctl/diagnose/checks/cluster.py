@@ -17,7 +17,7 @@ from labctl.pacemaker.status import ClusterNode, ClusterView, authoritative_node
 NO_CLUSTER = Text("Pacemaker is not responding on any node.")
 
 
-def views(lab: LabSpec, facts: Facts) -> dict[str, ClusterView]:
+def views_by_node(lab: LabSpec, facts: Facts) -> dict[str, ClusterView]:
     """The cluster status as each node reports it, for the nodes on which Pacemaker responds."""
     return {
         node.name: node_facts.cluster
@@ -45,7 +45,7 @@ def most_reliable_view(
 def best_view(lab: LabSpec, facts: Facts) -> ClusterView | None:
     """The cluster status of the reference node; None if Pacemaker responds on no node."""
     names = {member.machine: member.name for roster in rosters(lab, facts) for member in roster.members}
-    return most_reliable_view(lab, views(lab, facts), names)
+    return most_reliable_view(lab, views_by_node(lab, facts), names)
 
 
 def abnormal_states_of(node: ClusterNode) -> str:
@@ -76,9 +76,9 @@ def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
     return names
 
 
-def coordinator(roster: Roster, facts: Facts) -> CheckResult:
+def check_dc(roster: Roster, facts: Facts) -> CheckResult:
     """dc: a DC is elected, and Pacemaker on every running member reports the same one."""
-    view_by_node = views(roster.lab, facts)
+    view_by_node = views_by_node(roster.lab, facts)
     pacemaker_parts = any_pacemaker(roster)
     if not view_by_node:
         if lacking := _without_crm_mon(roster, facts):
@@ -137,7 +137,7 @@ def _dc_problems(dc_by_node: Mapping[str, str], after: frozenset[Part]) -> Itera
             yield CheckProblem(text, breaks=of_machine(name, "pacemaker"), after=after)
 
 
-def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> CheckResult:
+def check_nodes_online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> CheckResult:
     """nodes.online: each member and remote node is online, clean, and neither standby nor in maintenance.
 
     set_up: labctl has set up the cluster, so the remote nodes of the lab file are expected, too.

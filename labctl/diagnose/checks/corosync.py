@@ -16,7 +16,9 @@ from labctl.pacemaker.corosync_status import Corosync
 PORT = 5405  # corosync's for its first link (corosync.conf(5), mcastport)
 
 
-def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, labs_own: bool) -> CheckResult:
+def check_links(
+    roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, labs_own: bool
+) -> CheckResult:
     """corosync.links: every link of every other member is connected.
 
     answer: the facts of `node`, whose links are checked.
@@ -35,7 +37,9 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, la
             values = {"number": link.number, "peer": peer.name, "state": state, "port": PORT + link.number}
             text = Text("corosync link {number} to {peer} is {state}", **values)
             # The slice has the peer's address on this link, or is empty if the nodelist lacks it.
-            addresses = [_resolved(name, answer) for name in peer.addresses[link.number : link.number + 1]]
+            addresses = [
+                _resolved_address(name, answer) for name in peer.addresses[link.number : link.number + 1]
+            ]
             if _is_filtered(facts.get(peer.machine), answer, addresses):
                 hint = in_node(node.name if answer.filters else peer.machine, "nft", "list", "ruleset")
                 text = Text(
@@ -57,7 +61,7 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, la
     return judged("corosync.links", node.name, problems, good=good, hint=hint)
 
 
-def members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> CheckResult:
+def check_members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> CheckResult:
     """corosync.members: every node of the cluster's nodelist is present, and no other.
 
     answer: the facts of `node`, whose view of the membership is checked.
@@ -84,7 +88,7 @@ def members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> 
     elif not all(isinstance(other, NodeFacts) and other.corosync for other in facts_of_absent):
         hint = "labctl up"
     elif absent:  # the absent members do run corosync, so a broken link is the likely cause
-        hint = links(roster, facts, node, answer, labs_own=False).hint or hint
+        hint = check_links(roster, facts, node, answer, labs_own=False).hint or hint
     good = Text("All {count} nodes are corosync members.", count=len(roster.members))
     return judged("corosync.members", node.name, problems, good=good, hint=hint, look=look)
 
@@ -101,7 +105,7 @@ def internal_only(roster: Roster, node: NodeSpec, answer: NodeFacts, *, labs_own
         return _not_responding(check, node)
     wanted_network_by_link = dict(enumerate(roster.lab.cluster.links)) if labs_own else {}
     network_by_address = {str(nic.address): nic.network for nic in node.interfaces}
-    address_by_link = {link.number: _resolved(link.address, answer) for link in answer.corosync.links}
+    address_by_link = {link.number: _resolved_address(link.address, answer) for link in answer.corosync.links}
 
     def is_wrong(number: int, address: str) -> bool:
         """Whether the link with this number uses another network than its wanted one, or else loopback."""
@@ -128,7 +132,7 @@ def internal_only(roster: Roster, node: NodeSpec, answer: NodeFacts, *, labs_own
     return judged(check, node.name, problems, good=good, hint=hint)
 
 
-def quorum(roster: Roster, facts: Facts) -> CheckResult:
+def check_quorum(roster: Roster, facts: Facts) -> CheckResult:
     """quorum: every node that runs corosync has quorum, with correct votes and a safe no-quorum-policy."""
     corosync_by_node = {
         node.name: node_facts.corosync
@@ -252,7 +256,7 @@ def _not_responding(check: str, node: NodeSpec) -> CheckResult:
     )
 
 
-def _resolved(name: str, node_facts: NodeFacts) -> str:
+def _resolved_address(name: str, node_facts: NodeFacts) -> str:
     """Return the address of a host name as the node resolves it; anything else is returned unchanged."""
     return node_facts.hosts.get(name.lower(), name)
 

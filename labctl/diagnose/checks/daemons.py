@@ -28,7 +28,7 @@ SSH, CHRONY = ("sshd", "ssh"), ("chronyd", "chrony")  # families differ in these
 CLUSTER_UNITS = frozenset({"corosync", "pacemaker", QDEVICE, REMOTE})
 
 
-def daemons(
+def check_daemons(
     node: NodeSpec, facts: Facts, answer: NodeFacts, roster: Roster | None, *, set_up: bool
 ) -> CheckResult:
     """daemons: the services that the machine needs are active or starting, and enabled at boot.
@@ -63,7 +63,7 @@ def daemons(
         must_start_at_boot = is_set_up_by_labctl or names[0] not in CLUSTER_UNITS
         if unit and answer.is_starting(unit.name):
             starting.append(unit.name)
-        elif text := _trouble(names[0], unit, at_boot=must_start_at_boot):
+        elif text := _unit_trouble(names[0], unit, at_boot=must_start_at_boot):
             name = unit.name if unit else names[0]
             problems.append(_unit_problem(text, node, name, unit, stopped_cluster))
             units_by_verb[("enable", "--now") if must_start_at_boot else ("start",)].append(name)
@@ -175,7 +175,7 @@ def _is_stopped(roster: Roster, facts: Facts) -> bool:
     )
 
 
-def _trouble(name: str, unit: Unit | None, *, at_boot: bool) -> str:
+def _unit_trouble(name: str, unit: Unit | None, *, at_boot: bool) -> str:
     """Return what is wrong with a systemd unit, or "". at_boot: the unit must also be enabled."""
     if unit is None:
         return Text("systemd unit {unit} is not installed", unit=name)

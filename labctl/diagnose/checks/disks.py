@@ -17,7 +17,7 @@ MIB = 1024 * 1024
 TARGET_LOG = "labctl logs target"
 
 
-def target(lab: LabSpec, storage: StorageFacts) -> CheckResult:
+def check_target(lab: LabSpec, storage: StorageFacts) -> CheckResult:
     """storage.target: the iSCSI target responds and exports every disk with the correct size."""
     problems = []
     if storage.target.trouble:
@@ -45,7 +45,7 @@ def target(lab: LabSpec, storage: StorageFacts) -> CheckResult:
     return judged("storage.target", None, _as_target_problems(problems), good=good, hint=TARGET_LOG)
 
 
-def access(lab: LabSpec, storage: StorageFacts) -> CheckResult:
+def check_access(lab: LabSpec, storage: StorageFacts) -> CheckResult:
     """storage.access: the ACLs list exactly the nodes' initiators, and CHAP matches the lab file."""
     problems = []
     node_by_initiator = {node.initiator: node.name for node in lab.members}
@@ -89,7 +89,7 @@ def _as_disk_problems(node: NodeSpec, texts: Sequence[str]) -> list[CheckProblem
     return [CheckProblem(text, breaks=of_disks, after=of_disks | TARGET) for text in texts]
 
 
-def session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
+def check_session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
     """storage.session: the node's initiator is logged in to the target.
 
     With the userspace driver, it must also have logged in from the node's address on the storage network.
@@ -119,7 +119,7 @@ def session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
     )
 
 
-def disks(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+def check_node_disks(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """storage.disks: the node has every disk under its name and with its size, and can read it."""
     problems = []
     expected_sizes = {disk.name: disk.size * MIB for disk in lab.storage.disks}
@@ -152,7 +152,7 @@ def disks(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     return judged("storage.disks", node.name, _as_disk_problems(node, problems), good=good, hint=hint)
 
 
-def same(lab: LabSpec, facts: Facts) -> CheckResult:
+def check_same_disks(lab: LabSpec, facts: Facts) -> CheckResult:
     """storage.same: a device name leads to the same disk on every node, judged by its world-wide name.
 
     A virtual machine's kernel names disks in the order in which it finds them (sd(4) is asynchronous). So
@@ -213,7 +213,7 @@ def _all_have_same_disks(wwns_by_device: Mapping[str, Mapping[str, str]]) -> boo
     return len({frozenset(wwns) for wwns in wwns_by_node.values()}) <= 1
 
 
-def stranger(storage: StorageFacts) -> CheckResult:
+def check_unknown_initiator(storage: StorageFacts) -> CheckResult:
     """storage.stranger: an initiator without an ACL cannot log in."""
     trial = storage.trial
     if trial.untried:
@@ -224,7 +224,7 @@ def stranger(storage: StorageFacts) -> CheckResult:
     return judged("storage.stranger", None, problems, good=good, hint=TARGET_LOG)
 
 
-def data(storage: StorageFacts) -> CheckResult:
+def check_shared_data(storage: StorageFacts) -> CheckResult:
     """storage.data: one node reads back what another wrote to the lab's test disk."""
     trial = storage.trial
     if trial.untried:
@@ -245,18 +245,20 @@ def data(storage: StorageFacts) -> CheckResult:
     return judged("storage.data", None, problems, good=good, hint=TARGET_LOG)
 
 
-def none(lab: LabSpec, reason: str) -> list[CheckResult]:
+def skip_all(lab: LabSpec, reason: str) -> list[CheckResult]:
     """All storage checks, skipped for the same reason."""
     results = [skipped(check, node.name, reason) for check in OF_NODE for node in lab.members]
     return results + [skipped(check, None, reason) for check in OF_LAB]
 
 
-def every(lab: LabSpec, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
+def check_all(lab: LabSpec, facts: Facts, storage: StorageFacts) -> list[CheckResult]:
     """All checks of the shared disks."""
     is_target_down = bool(storage.target.trouble)
     target_down = Text("The iSCSI target is not responding; see the result of check `storage.target`.")
-    results = [target(lab, storage)]
-    results.append(skipped("storage.access", None, target_down) if is_target_down else access(lab, storage))
+    results = [check_target(lab, storage)]
+    results.append(
+        skipped("storage.access", None, target_down) if is_target_down else check_access(lab, storage)
+    )
     for node in lab.members:
         node_facts = facts.get(node.name)
         if not isinstance(node_facts, NodeFacts):
@@ -265,10 +267,15 @@ def every(lab: LabSpec, facts: Facts, storage: StorageFacts) -> list[CheckResult
         results.append(
             skipped("storage.session", node.name, target_down)
             if is_target_down
-            else session(lab, storage, node)
+            else check_session(lab, storage, node)
         )
-        results.append(disks(lab, node, node_facts))
-    return [*results, same(lab, facts), stranger(storage), data(storage)]
+        results.append(check_node_disks(lab, node, node_facts))
+    return [
+        *results,
+        check_same_disks(lab, facts),
+        check_unknown_initiator(storage),
+        check_shared_data(storage),
+    ]
 
 
 def _wwn_by_node(lab: LabSpec, facts: Facts, device: str) -> dict[str, str]:

@@ -12,7 +12,7 @@ from labctl.diagnose.checks.cluster import abnormal_states_of
 from labctl.diagnose.checks.resource_state import is_starting, is_up
 from labctl.diagnose.checks.result import CheckResult
 from labctl.diagnose.checks.roster import ClusterMember, roster_of, rosters
-from labctl.diagnose.checks.timeline import concerning, last_fencing
+from labctl.diagnose.checks.timeline import events_concerning, last_fencing
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, ProbeFailure
 from labctl.pacemaker.log_events import LogEvent
@@ -83,7 +83,7 @@ def of_node(
         lines.append((Text("Still starting: {names}.", names=listed(starting)), f"labctl why {starting[0]}"))
     if cluster_node and cluster_node.online and not running:
         lines.append((Text("No resources are running on this node."), ""))
-    return NodeAnswer(node.name, running, tuple(lines), tuple(concerning(events, pacemaker_name)))
+    return NodeAnswer(node.name, running, tuple(lines), tuple(events_concerning(events, pacemaker_name)))
 
 
 def _membership_text(node: NodeSpec, entry: ClusterMember | None, cluster_node: ClusterNode | None) -> str:

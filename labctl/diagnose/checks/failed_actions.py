@@ -12,7 +12,7 @@ from typing import TypeAlias
 
 from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.resource_state import find
+from labctl.diagnose.checks.resource_state import find_instances
 from labctl.diagnose.checks.result import in_node
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.status import ActionFailure, ClusterView
@@ -114,7 +114,7 @@ def failed_operations(view: ClusterView, causes: FailureCauses = NOT_EXAMINED) -
         by_key.setdefault(failure_key(failure), []).append(failure)
     operations = []
     for key, failures in by_key.items():
-        instances = find(view, failures[0].resource)
+        instances = find_instances(view, failures[0].resource)
         is_down = any(instance.failed or not (instance.runs or instance.disabled) for instance in instances)
         of_fence_device = any(instance.fences for instance in instances)
         operations.append(FailedOperation(tuple(failures), is_down, of_fence_device, causes.get(key)))

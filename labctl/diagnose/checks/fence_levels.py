@@ -14,7 +14,7 @@ from labctl.pacemaker.fencer import FencerModel
 LEVELS, UNUSED = OF_LAB = ("fencing.levels", "fencing.unused")
 
 
-def every(roster: Roster, facts: Facts) -> list[CheckResult]:
+def check_all(roster: Roster, facts: Facts) -> list[CheckResult]:
     """Return the results of fencing.levels and fencing.unused for one cluster."""
     if not roster.lab.fencing.enabled:
         return [skipped(check, None, FENCING_IS_OFF) for check in OF_LAB]
@@ -24,10 +24,13 @@ def every(roster: Roster, facts: Facts) -> list[CheckResult]:
     reporting_machine, cib = fence_setup
     fencer = fencer_of(roster, facts, reporting_machine, cib)
     nodes = [node for node in roster.entries if node.machine and node.kind != "guest"]
-    return [_levels(fencer, nodes, reporting_machine), _unused(fencer, nodes, reporting_machine)]
+    return [
+        _check_levels(fencer, nodes, reporting_machine),
+        _check_unused_devices(fencer, nodes, reporting_machine),
+    ]
 
 
-def _levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> CheckResult:
+def _check_levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> CheckResult:
     """fencing.levels: each node has a fencing level that can succeed, or without levels, a device that can.
 
     machine: where the suggested commands are to run.
@@ -55,7 +58,7 @@ def _levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> Ch
     return judged(LEVELS, None, problems, good=good, hint=hint, look=look)
 
 
-def _unused(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> CheckResult:
+def _check_unused_devices(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> CheckResult:
     """fencing.unused: the lab's fence device does not take the place of a device that the user has added.
 
     If the user's own levels leave a device out, the check passes, and its message names that device.

@@ -118,7 +118,7 @@ def _lab_provides_device(node: ClusterMember, cib: FenceSetup) -> bool:
     return not cib.watchdog and not any(device.covers(node.name) for device in cib.devices)
 
 
-def targets(roster: Roster, cib: FenceSetup | None, device: str) -> list[ClusterMember]:
+def device_targets(roster: Roster, cib: FenceSetup | None, device: str) -> list[ClusterMember]:
     """Return the nodes that the device with this id fences. A clone instance's `:N` is ignored."""
     if cib is None:
         return []
@@ -127,7 +127,7 @@ def targets(roster: Roster, cib: FenceSetup | None, device: str) -> list[Cluster
     return [node for node in roster.entries if any(match.covers(node.name) for match in matches)]
 
 
-def enabled(roster: Roster, facts: Facts) -> CheckResult:
+def check_enabled(roster: Roster, facts: Facts) -> CheckResult:
     """fencing.enabled: the cluster property stonith-enabled is true, unless the lab file says otherwise."""
     check = "fencing.enabled"
     if not roster.lab.fencing.enabled or not is_fencing_on(roster.lab.cluster.properties):
@@ -143,7 +143,7 @@ def enabled(roster: Roster, facts: Facts) -> CheckResult:
     return judged(check, None, [] if cib.enabled else [problem], good=good, hint=fix)
 
 
-def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
+def check_devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
     """fencing.devices: a device can fence the node, and so can every device in the node's fencing levels.
 
     The lab's own device must also be banned from that node. It must be in a fencing level, too, unless the
@@ -222,7 +222,7 @@ def _device_problem(node: ClusterMember, name: str, device: FenceDevice | None, 
     return ""
 
 
-def running(roster: Roster, facts: Facts) -> CheckResult:
+def check_devices_running(roster: Roster, facts: Facts) -> CheckResult:
     """fencing.running: each fence device that the cluster needs is started.
 
     A device may be stopped if all nodes that it may run on are in standby: pacemaker-fenced still uses it
@@ -309,7 +309,7 @@ def _is_needed(roster: Roster, fencer: FencerModel, device: FenceDevice) -> bool
     A device is not needed if its targets have left the cluster, or if the user has disabled and replaced it.
     labctl.diagnose.checks.fence_levels checks whether the replacement is used.
     """
-    nodes = [node.name for node in targets(roster, fencer.setup, device.id)]
+    nodes = [node.name for node in device_targets(roster, fencer.setup, device.id)]
     if not fencer.is_disabled(device.id):
         return bool(nodes)
     for node in nodes:
@@ -358,7 +358,7 @@ def _parts_stopping(
     """
     if device is None or device.disabled:
         return frozenset()
-    bmcs = of_machines((target.machine for target in targets(roster, cib, device.id)), "bmc")
+    bmcs = of_machines((target.machine for target in device_targets(roster, cib, device.id)), "bmc")
     lost_nodes = [of_name("node", name) for name in view.lost]  # nothing starts until they are fenced
     cluster_wide = [of_cluster(roster.name, aspect) for aspect in ("quorum", "maintenance", "unfencing")]
     return of_name("resource", device.id).union(bmcs, *cluster_wide, *lost_nodes)

@@ -6,7 +6,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from labctl.diagnose.checks.resource_state import names_of, stopped, unpromoted, where
+from labctl.diagnose.checks.resource_state import (
+    active_nodes_of,
+    names_of,
+    stopped_resources_in,
+    unpromoted_clones,
+)
 from labctl.pacemaker.cib.elements import INFINITY
 from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.status import ClusterView, Resource
@@ -38,13 +43,13 @@ def placement_gaps(view: ClusterView, config: ClusterPolicy) -> list[PlacementGa
     A resource does not count as stopped if it is disabled, or if its site lacks a ticket that it needs.
     """
     stopped_by_top_resource: dict[str, list[Resource]] = {}
-    for resource in stopped(view):
+    for resource in stopped_resources_in(view):
         if not resource.disabled and _has_tickets(view, config, resource):
             stopped_by_top_resource.setdefault(resource.top, []).append(resource)
     return [
         *(PlacementGap("stopped", tuple(resources)) for resources in stopped_by_top_resource.values()),
         *_missing_instances(view, config),
-        *(PlacementGap("unpromoted", (resource,)) for resource in unpromoted(view, config)),
+        *(PlacementGap("unpromoted", (resource,)) for resource in unpromoted_clones(view, config)),
     ]
 
 
@@ -63,7 +68,7 @@ def _missing_instances(view: ClusterView, config: ClusterPolicy) -> Iterator[Pla
         instance.id: instance for instance in view.resources if instance.parents and not instance.runs
     }
     for resource in stopped_instances.values():
-        running_nodes = where(view, resource.id)
+        running_nodes = active_nodes_of(view, resource.id)
         if not running_nodes:
             continue
         # A fail count bars a resource from a node once it reaches the migration threshold.

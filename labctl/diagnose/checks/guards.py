@@ -13,7 +13,7 @@ MOUNT_AGAIN = ("mount", "--all", "--fstab", "/run/labctl-kernel/fstab")  # as co
 RECREATE = "labctl down && labctl up"
 
 
-def guards(node: NodeSpec, facts: NodeFacts) -> CheckResult:
+def check_guards(node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """node.guards: a container node has all guards of its image, which protect the host's kernel from it.
 
     A guard is a program replaced by a script that refuses to run, a diverted file of a package, or a mount.

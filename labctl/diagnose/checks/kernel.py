@@ -46,7 +46,7 @@ class KernelLimit:
         )
 
 
-def limits(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
+def missing_kernel_features(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
     """Find the kernel features that enabled resources need, and that their container nodes lack.
 
     facts: those of the cluster's reference node.
@@ -96,7 +96,7 @@ def _has_started(view: ClusterView, resource: Resource) -> bool:
 
 def check(roster: Roster, facts: NodeFacts) -> CheckResult:
     """resources.kernel: no enabled resource needs a kernel that its nodes lack."""
-    kernel_limits = limits(roster, facts)
+    kernel_limits = missing_kernel_features(roster, facts)
     problems = []
     for limit in kernel_limits:
         breaks: frozenset[Part] = frozenset()

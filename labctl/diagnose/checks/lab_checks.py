@@ -24,9 +24,9 @@ from labctl.diagnose.checks import (
     settings,
 )
 from labctl.diagnose.checks.bmc import bmc
-from labctl.diagnose.checks.daemons import daemons
+from labctl.diagnose.checks.daemons import check_daemons
 from labctl.diagnose.checks.failed_actions import FailureCauses
-from labctl.diagnose.checks.guards import guards
+from labctl.diagnose.checks.guards import check_guards
 from labctl.diagnose.checks.intended import NO_INTENT, Intent
 from labctl.diagnose.checks.obstacles import Diagnoses
 from labctl.diagnose.checks.result import CheckResult, in_node, skipped
@@ -82,12 +82,12 @@ def validate(
     results = _of_nodes(lab, facts, clusters, no_outside, tolerated_units, set_up=set_up)
     for roster in clusters:
         cluster_results = [
-            corosync.quorum(roster, facts),
-            cluster.coordinator(roster, facts),
-            cluster.online(roster, set_up=set_up, intended=intended),
-            settings.properties(roster, facts),
-            *resources.every(roster, facts, diagnoses, failure_causes),
-            *_fencing(lab, roster, facts),
+            corosync.check_quorum(roster, facts),
+            cluster.check_dc(roster, facts),
+            cluster.check_nodes_online(roster, set_up=set_up, intended=intended),
+            settings.check_properties(roster, facts),
+            *resources.check_all(roster, facts, diagnoses, failure_causes),
+            *_fencing_results(lab, roster, facts),
         ]
         cluster_label = roster.name if len(clusters) > 1 else ""
         results += [
@@ -97,10 +97,12 @@ def validate(
         results += _skipped_outside_clusters(lab, clusters)
     else:
         results += [bmc(lab, facts, node) for node in lab.nodes]
-    results += [arbitration.qnetd(lab, facts, node) for node in lab.others if set_up and node.role == "qnetd"]
-    results += _storage(lab, facts, stage, storage)
+    results += [
+        arbitration.check_qnetd(lab, facts, node) for node in lab.others if set_up and node.role == "qnetd"
+    ]
+    results += _storage_results(lab, facts, stage, storage)
     results = [_with_lab_option(causes.by_faults(result, faults), lab) for result in results]
-    results = causes.linked(results)  # marks the failures that follow from another
+    results = causes.with_root_causes(results)  # marks the failures that follow from another
     if any(node.is_plain for node in lab.members):
         return [_for_users_cluster(result, lab) for result in results]
     return results
@@ -143,7 +145,7 @@ def _of_nodes(
     tolerated_units: systemd units whose failure is no problem.
     set_up: labctl has set up a cluster.
     """
-    results = [nodes.running(node, facts.get(node.name)) for node in lab.nodes]
+    results = [nodes.check_running(node, facts.get(node.name)) for node in lab.nodes]
     checks_by_node: dict[str, dict[str, OfNode]] = {}
     for node in lab.nodes:
         roster = roster_of(clusters, node.name)
@@ -209,32 +211,34 @@ def _why_no_member(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> 
     )
 
 
-def _fencing(lab: LabSpec, roster: Roster, facts: Facts) -> list[CheckResult]:
+def _fencing_results(lab: LabSpec, roster: Roster, facts: Facts) -> list[CheckResult]:
     fenced = [entry for entry in roster.entries if entry.machine and entry.kind != "guest"]
     return [
-        fencing.enabled(roster, facts),
-        *(fencing.devices(roster, facts, entry) for entry in fenced),
-        fencing.running(roster, facts),
-        *fence_levels.every(roster, facts),
+        fencing.check_enabled(roster, facts),
+        *(fencing.check_devices(roster, facts, entry) for entry in fenced),
+        fencing.check_devices_running(roster, facts),
+        *fence_levels.check_all(roster, facts),
         *(bmc(lab, facts, lab.node(entry.machine)) for entry in fenced),
     ]
 
 
-def _storage(lab: LabSpec, facts: Facts, stage: Stage, storage: StorageFacts | None) -> list[CheckResult]:
+def _storage_results(
+    lab: LabSpec, facts: Facts, stage: Stage, storage: StorageFacts | None
+) -> list[CheckResult]:
     if lab.is_plain:
-        return disks.none(lab, Text("Plain nodes have no shared disks."))
+        return disks.skip_all(lab, Text("Plain nodes have no shared disks."))
     if stage in ("nodes", "cluster"):
         why = Text(
             "The lab was started with --until {stage}, so labctl has not set up shared disks.", stage=stage
         )
-        return disks.none(lab, why)
+        return disks.skip_all(lab, why)
     if storage is None or storage.driver == "none":
         why = Text(
             "The lab has no shared disks: {reason}.",
             reason=storage.reason if storage else Text("storage was not examined"),
         )
-        return disks.none(lab, why)
-    return disks.every(lab, facts, storage)
+        return disks.skip_all(lab, why)
+    return disks.check_all(lab, facts, storage)
 
 
 def _of_machine(
@@ -255,21 +259,21 @@ def _of_machine(
     set_up: labctl has set up a cluster.
     """
     return {
-        "node.units": lambda node_facts: nodes.units(
+        "node.units": lambda node_facts: nodes.check_units(
             node, node_facts, resources.started_by(roster) if roster else (), tolerated_units
         ),
-        "daemons": lambda node_facts: daemons(node, facts, node_facts, roster, set_up=set_up),
-        "names.hostname": lambda node_facts: nodes.hostname(
+        "daemons": lambda node_facts: check_daemons(node, facts, node_facts, roster, set_up=set_up),
+        "names.hostname": lambda node_facts: nodes.check_hostname(
             node, node_facts, roster.name_of(node.name) if roster else None, lab.nodes
         ),
-        "names.resolve": partial(nodes.resolve, lab, node),
+        "names.resolve": partial(nodes.check_name_resolution, lab, node),
         "time.source": partial(nodes.time_source, lab, node),
         "time.agree": partial(nodes.time_agree, lab, facts, node),
         "disk.room": partial(nodes.disk_space, node),
-        "network.addresses": partial(network.addresses, lab, node),
-        "network.reachable": partial(network.reachable, facts, lab, node),
-        "network.outside": lambda node_facts: network.outside(lab, node, node_facts, no_outside),
-        "node.guards": partial(guards, node),
+        "network.addresses": partial(network.check_addresses, lab, node),
+        "network.reachable": partial(network.check_reachable, facts, lab, node),
+        "network.outside": lambda node_facts: network.check_outside(lab, node, node_facts, no_outside),
+        "node.guards": partial(check_guards, node),
     }
 
 
@@ -290,17 +294,17 @@ def _of_cluster_node(
     checks: dict[str, OfNode] = {}
     if roster:
         checks |= {
-            "corosync.links": partial(corosync.links, roster, facts, node, labs_own=labs_own),
-            "corosync.members": partial(corosync.members, roster, facts, node),
+            "corosync.links": partial(corosync.check_links, roster, facts, node, labs_own=labs_own),
+            "corosync.members": partial(corosync.check_members, roster, facts, node),
             "corosync.internal-only": partial(corosync.internal_only, roster, node, labs_own=labs_own),
             "corosync.conf": lambda _: settings.corosync_conf(roster.lab, facts, node),
         }
     if isinstance(node_facts := facts.get(node.name), NodeFacts) and node_facts.empty_files:
         peers = roster.lab.nodes if roster else ()  # there is no roster if every corosync.conf is empty
-        checks["corosync.conf"] = partial(settings.emptied, facts, node, peers, labs_own=labs_own)
+        checks["corosync.conf"] = partial(settings.check_empty_files, facts, node, peers, labs_own=labs_own)
     if wanted_hosts := pcs.wanted_hosts(lab, roster, labs_own=labs_own):
         checks |= {
-            "pcs.hosts": lambda answer: pcs.hosts(lab, node, answer, wanted_hosts),
-            "pcs.reach": lambda answer: pcs.reach(lab, facts, node, answer, wanted_hosts),
+            "pcs.hosts": lambda answer: pcs.check_tokens(lab, node, answer, wanted_hosts),
+            "pcs.reach": lambda answer: pcs.check_pcsd_reachable(lab, facts, node, answer, wanted_hosts),
         }
     return checks

@@ -60,7 +60,7 @@ def _faulty_interfaces(
             yield network, text, Fix(node.name, ("ip", "address", "replace", expected, "dev", name))
 
 
-def addresses(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+def check_addresses(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """network.addresses: each interface is up and has its address with the subnet's prefix."""
     good = ", ".join(f"{nic.name} {nic.address}" for nic in node.interfaces) + "."
     faulty = list(_faulty_interfaces(lab, node, facts))
@@ -85,7 +85,7 @@ def _parts_on_network(lab: LabSpec, network: str, *machines: str) -> frozenset[P
     return parts
 
 
-def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFacts) -> CheckResult:
+def check_reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFacts) -> CheckResult:
     """network.reachable: every running peer answers in every shared network.
 
     A node that is not running fails node.running; it is not counted here again.
@@ -127,7 +127,7 @@ def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFacts) -> 
     return judged("network.reachable", node.name, problems, good=good, hint=hint)
 
 
-def outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckResult:
+def check_outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) -> CheckResult:
     """network.outside: the node has external connectivity if the host has it.
 
     why_not: why no external connectivity is expected; "" if the host has it.

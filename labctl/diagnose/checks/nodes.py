@@ -24,7 +24,7 @@ MAX_CLOCK_SKEW = 1.0
 CHRONY_STARTS = 20.0
 
 
-def running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResult:
+def check_running(node: NodeSpec, facts: NodeFacts | ProbeFailure | None) -> CheckResult:
     """node.running: the node answered its probe."""
     if isinstance(facts, NodeFacts):
         return passed(
@@ -47,7 +47,7 @@ def without_facts(check: str, node: NodeSpec) -> CheckResult:
     return skipped(check, node.name, why)
 
 
-def units(
+def check_units(
     node: NodeSpec, facts: NodeFacts, of_cluster: Collection[str] = (), tolerated: Collection[str] = ()
 ) -> CheckResult:
     """node.units: no systemd unit has failed.
@@ -81,7 +81,7 @@ def units(
     return judged("node.units", node.name, problems, good=Text("No systemd unit has failed."), hint=fix)
 
 
-def hostname(
+def check_hostname(
     node: NodeSpec, facts: NodeFacts, in_cluster: str | None, machines: Iterable[NodeSpec] = ()
 ) -> CheckResult:
     """names.hostname: the node's host name is neither a default, such as localhost, nor another machine's.
@@ -119,7 +119,7 @@ def name_problems(lab: LabSpec, nodes: Iterable[NodeSpec], facts: NodeFacts) -> 
     return problems
 
 
-def resolve(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
+def check_name_resolution(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """names.resolve: each node's names resolve to its address on the first cluster link, and to no other."""
     texts = name_problems(lab, lab.nodes, facts)
     # Each node has its full name, its short name and its aliases.

@@ -65,7 +65,7 @@ def not_examined(error: str) -> str:
     return Text("labctl could not examine the cause: {error}", error=error)
 
 
-def first(reasons: Iterable[PlacementReason]) -> PlacementReason | None:
+def most_important(reasons: Iterable[PlacementReason]) -> PlacementReason | None:
     """Return the reason whose repair is suggested first: preferably one that a single command removes."""
 
     def rank(reason: PlacementReason) -> tuple[bool, bool, int]:
@@ -76,7 +76,7 @@ def first(reasons: Iterable[PlacementReason]) -> PlacementReason | None:
     return min(reasons, key=rank, default=None)
 
 
-def stuck(view: ClusterView, resource: Resource) -> PlacementReason | None:
+def why_maybe_active(view: ClusterView, resource: Resource) -> PlacementReason | None:
     """If a resource cannot start because it may still be active, return the reason; else None.
 
     Either its node is lost and not yet fenced, or the resource is blocked.
@@ -89,7 +89,9 @@ def stuck(view: ClusterView, resource: Resource) -> PlacementReason | None:
     return None
 
 
-def unfencing(view: ClusterView, nodes: Sequence[str], devices: str = "") -> PlacementReason | None:
+def unfinished_unfencing(
+    view: ClusterView, nodes: Sequence[str], devices: str = ""
+) -> PlacementReason | None:
     """If the unfencing of one of these nodes is pending or has failed, return that as a reason.
 
     A start on such a node waits for its unfencing. The scheduler assumes that every unfencing succeeds,

@@ -26,7 +26,7 @@ def wanted_hosts(lab: LabSpec, roster: Roster | None, *, labs_own: bool) -> dict
     return {name: node for name, node in machine_by_name.items() if Service.PCSD in node.services}
 
 
-def hosts(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
+def check_tokens(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
     """pcs.hosts: the node's pcs has a token for every wanted host.
 
     answer: the facts of `node`.
@@ -42,10 +42,10 @@ def hosts(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[str, Nod
     good = Text("pcs is authenticated to all {count} hosts.", count=len(wanted))
     problems = [CheckProblem(text, breaks=token_part, after=token_part)] if missing else []
     problems += [CheckProblem(empty_file(path)) for path in answer.empty_pcs_files]
-    return judged("pcs.hosts", node.name, problems, good=good, hint=_authorise(lab, node, wanted))
+    return judged("pcs.hosts", node.name, problems, good=good, hint=_host_auth_command(lab, node, wanted))
 
 
-def reach(
+def check_pcsd_reachable(
     lab: LabSpec, facts: Facts, node: NodeSpec, node_facts: NodeFacts, wanted: dict[str, NodeSpec]
 ) -> CheckResult:
     """pcs.reach: each pcsd that the node has a token for answers, and accepts the token.
@@ -55,7 +55,7 @@ def reach(
     check = "pcs.reach"
     machine_by_name = {name: machine for machine in lab.nodes for name in lab.host_names(machine)} | wanted
     tested = {host: machine_by_name[host] for host in node_facts.pcsd if host in machine_by_name}
-    hint = _authorise(lab, node, wanted | tested)
+    hint = _host_auth_command(lab, node, wanted | tested)
     problems: list[CheckProblem] = []
     starting: list[str] = []
     for host, peer in tested.items():
@@ -97,7 +97,7 @@ def reach(
     return judged(check, node.name, problems, good=good, hint=hint)
 
 
-def _authorise(lab: LabSpec, node: NodeSpec, wanted: dict[str, NodeSpec]) -> str:
+def _host_auth_command(lab: LabSpec, node: NodeSpec, wanted: dict[str, NodeSpec]) -> str:
     """Return the command that gives the node's pcs a token for each wanted machine, under the given name."""
     arguments = ["-u", "hacluster", "-p", lab.credentials.hacluster_password]
     for name, machine in wanted.items():

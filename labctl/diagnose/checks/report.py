@@ -37,21 +37,21 @@ def write_junit(
     seconds: each result's duration, by its id.
     passwords: the file is private if it quotes one of these, or anything that looks like a password.
     """
-    test_suite = TestSuite(_xml(suite))
+    test_suite = TestSuite(_xml_safe(suite))
     for result in results:
-        case_class = _xml(class_name or f"{suite}.{result.node or result.cluster or 'lab'}")
+        case_class = _xml_safe(class_name or f"{suite}.{result.node or result.cluster or 'lab'}")
         duration = (seconds or {}).get(result.id)
         case = TestCase(
             result.id, classname=case_class, time=None if duration is None else round(duration, 3)
         )
-        message = _xml(result.message)
+        message = _xml_safe(result.message)
         if result.not_judged:
             error = Error(message, type_=result.not_judged.code)
-            error.text = f"{message}\n{_xml(result.hint)}"
+            error.text = f"{message}\n{_xml_safe(result.hint)}"
             case.result = [error]
         elif result.failed:
             failure = Failure(message, type_=result.id)
-            failure.text = f"{message}\n{_xml(result.hint)}"
+            failure.text = f"{message}\n{_xml_safe(result.hint)}"
             case.result = [failure]
         elif result.status is CheckStatus.SKIPPED:
             skip = Skipped(message)
@@ -72,7 +72,7 @@ def _has_password(text: str, passwords: Collection[str]) -> bool:
     return without_passwords(text) != text or PASSWORD_OPTION.search(text) is not None
 
 
-def _xml(text: str) -> str:
+def _xml_safe(text: str) -> str:
     """The text without a terminal's colours and other characters that XML may not have (XML 1.0, 2.2)."""
     return re.sub(
         "[^\\t\\n\\r\\x20-\\ud7ff\\ue000-\\ufffd\\U00010000-\\U0010ffff]", "\ufffd", without_colours(text)

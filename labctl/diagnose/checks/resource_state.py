@@ -12,7 +12,7 @@ def names_of(resource: Resource) -> tuple[str, ...]:
     return (resource.id.partition(":")[0], *resource.parents)
 
 
-def find(view: ClusterView, name: str) -> list[Resource]:
+def find_instances(view: ClusterView, name: str) -> list[Resource]:
     """The primitives that go by a name: one resource, a clone's instances, a group's members."""
     return [resource for resource in view.resources if name in names_of(resource) or name == resource.id]
 
@@ -26,12 +26,12 @@ def is_up(resource: Resource) -> bool:
     return resource.runs and not is_starting(resource)
 
 
-def where(view: ClusterView, name: str, *, promoted: bool = False) -> tuple[str, ...]:
+def active_nodes_of(view: ClusterView, name: str, *, promoted: bool = False) -> tuple[str, ...]:
     """The nodes on which a resource is known to run, excluding unreachable nodes.
 
     promoted: count only promoted instances.
     """
-    active = [instance for instance in find(view, name) if instance.runs]
+    active = [instance for instance in find_instances(view, name) if instance.runs]
     if promoted:
         active = [instance for instance in active if instance.role in PROMOTED]
     nodes = [node for instance in active for node in instance.nodes if node not in view.lost]
@@ -43,7 +43,7 @@ def is_held(view: ClusterView, resource: Resource) -> bool:
     return resource.runs and bool(resource.nodes) and view.lost.issuperset(resource.nodes)
 
 
-def stopped(view: ClusterView) -> list[Resource]:
+def stopped_resources_in(view: ClusterView) -> list[Resource]:
     """The resources that run on no node, excluding fence devices, which have their own check."""
     resource_by_id = {resource.id: resource for resource in view.resources if not resource.fences}
     running_ids = {
@@ -52,7 +52,7 @@ def stopped(view: ClusterView) -> list[Resource]:
     return [resource for name, resource in resource_by_id.items() if name not in running_ids]
 
 
-def unmanaged(view: ClusterView) -> list[Resource]:
+def unmanaged_resources(view: ClusterView) -> list[Resource]:
     """Running resources that are explicitly unmanaged, rather than blocked or in maintenance mode."""
     in_maintenance = {node.name for node in view.nodes if node.maintenance or view.maintenance}
     running_by_id = {
@@ -63,7 +63,7 @@ def unmanaged(view: ClusterView) -> list[Resource]:
     return [resource for resource in running_by_id.values() if not (resource.managed or resource.blocked)]
 
 
-def unpromoted(view: ClusterView, config: ClusterPolicy) -> list[Resource]:
+def unpromoted_clones(view: ClusterView, config: ClusterPolicy) -> list[Resource]:
     """Return the running promotable clones that should have a promoted instance, but have none.
 
     A clone need not have one if its target role is unpromoted, or if its promotion depends on a ticket.

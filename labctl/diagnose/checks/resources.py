@@ -12,10 +12,10 @@ from labctl.diagnose.checks import kernel
 from labctl.diagnose.checks.causes import of_machines, of_name, of_unit
 from labctl.diagnose.checks.cluster import NO_CLUSTER
 from labctl.diagnose.checks.failed_actions import FailureCauses, failed_operations
-from labctl.diagnose.checks.fencing import targets
+from labctl.diagnose.checks.fencing import device_targets
 from labctl.diagnose.checks.obstacles import Diagnoses
-from labctl.diagnose.checks.resource_state import find
-from labctl.diagnose.checks.resources_running import EMPTY_VIEW, running
+from labctl.diagnose.checks.resource_state import find_instances
+from labctl.diagnose.checks.resources_running import EMPTY_VIEW, check_running
 from labctl.diagnose.checks.result import (
     CheckProblem,
     CheckResult,
@@ -50,7 +50,7 @@ UNITS_OF = {
 }
 
 
-def every(
+def check_all(
     roster: Roster, facts: Facts, diagnoses: Mapping[str, Diagnoses], causes: Mapping[str, FailureCauses]
 ) -> list[CheckResult]:
     """Return the results of all resource checks of a cluster, based on the facts of its reference node.
@@ -63,14 +63,14 @@ def every(
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
     return [
         kernel.check(roster, reference_facts),
-        failed(roster, reference, reference_facts, causes.get(reference, {})),
-        running(roster, reference, reference_facts, diagnoses.get(reference, {})),
-        moved(reference, reference_facts),
-        boot(roster, facts, reference_facts),
+        check_failures(roster, reference, reference_facts, causes.get(reference, {})),
+        check_running(roster, reference, reference_facts, diagnoses.get(reference, {})),
+        check_leftover_constraints(reference, reference_facts),
+        check_enabled_at_boot(roster, facts, reference_facts),
     ]
 
 
-def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) -> CheckResult:
+def check_failures(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) -> CheckResult:
     """resources.failed: no action has failed, and no resource is failed or blocked.
 
     `up` may clean up the failures of fence devices and of connections to remote nodes by itself, because a
@@ -83,14 +83,14 @@ def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) 
 
     def problem(text: str, resource: str, nodes: Sequence[str]) -> CheckProblem:
         """Return a resource's problem, which a failed BMC, kernel feature or node would explain."""
-        fenced_nodes = targets(roster, answer.fencing, resource)  # empty unless it is a fence device
+        fenced_nodes = device_targets(roster, answer.fencing, resource)  # empty unless it is a fence device
         after = of_machines((target.machine for target in fenced_nodes), "bmc") | of_name("kernel", resource)
         offline_remotes = remotes - view.healthy
         # The resource's id counts as a node name, because a remote node's connection has the node's name.
         absent_nodes = offline_remotes.intersection({resource, *nodes}) | view.lost.intersection(nodes)
         for name in absent_nodes:
             after |= of_name("node", name)
-        breaks = of_name("resource", resource) | _units(roster, resource, nodes)
+        breaks = of_name("resource", resource) | _units_failing_with(roster, resource, nodes)
         return CheckProblem(text, breaks=breaks, after=after)
 
     operations = failed_operations(view, causes)
@@ -128,10 +128,10 @@ def _cleanup_hint(node: str, view: ClusterView, failed_ids: list[str], remotes: 
     return Fix(node, argv) if (devices | remotes).issuperset(failed_ids) else in_node(node, *argv)
 
 
-def _units(roster: Roster, resource: str, nodes: Sequence[str]) -> frozenset[Part]:
+def _units_failing_with(roster: Roster, resource: str, nodes: Sequence[str]) -> frozenset[Part]:
     """The systemd units that fail together with a resource on these nodes."""
     parts: set[Part] = set()
-    for instance in find(roster.view or EMPTY_VIEW, resource):
+    for instance in find_instances(roster.view or EMPTY_VIEW, resource):
         for unit in units_of(instance.agent):
             for node in nodes:
                 parts |= of_unit(roster.machine_of(node) or "", unit)
@@ -185,7 +185,7 @@ def left_over(policy: ClusterPolicy) -> list[LeftOverConstraint]:
     ]
 
 
-def moved(node: str, answer: NodeFacts) -> CheckResult:
+def check_leftover_constraints(node: str, answer: NodeFacts) -> CheckResult:
     """resources.moved: no constraint is left over from `pcs resource move` or `ban`.
 
     node, answer: the cluster's reference node and its facts.
@@ -200,7 +200,7 @@ def moved(node: str, answer: NodeFacts) -> CheckResult:
     return judged("resources.moved", None, problems, good=good, hint=hint)
 
 
-def boot(roster: Roster, facts: Facts, answer: NodeFacts) -> CheckResult:
+def check_enabled_at_boot(roster: Roster, facts: Facts, answer: NodeFacts) -> CheckResult:
     """resources.boot: no service that the cluster manages is also enabled in systemd.
 
     answer: the facts of the cluster's reference node.

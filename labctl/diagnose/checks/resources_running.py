@@ -12,10 +12,10 @@ from labctl.diagnose.checks.obstacles import (
     Diagnoses,
     PlacementDiagnosis,
     PlacementReason,
-    first,
-    stuck,
+    most_important,
+    why_maybe_active,
 )
-from labctl.diagnose.checks.resource_state import is_held, is_starting, is_up, unmanaged
+from labctl.diagnose.checks.resource_state import is_held, is_starting, is_up, unmanaged_resources
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, Part, in_node, judged
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import NodeFacts
@@ -28,7 +28,7 @@ OF_NODE_STATE = ("offline", "shutdown", "standby", "node-maintenance")
 REPAIRED_BY_UP = ("offline", "lost", "quorum")  # it brings nodes back
 
 
-def running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagnoses) -> CheckResult:
+def check_running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagnoses) -> CheckResult:
     """resources.running: every enabled resource is running; otherwise the message gives the reason.
 
     node, answer: the cluster's reference node and its facts.
@@ -40,28 +40,28 @@ def running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagnoses) 
     reasons: list[PlacementReason] = []
     affected_ids: list[str] = []
     for gap in placement_gaps(view, config):
-        diagnosis = _diagnosis(view, gap, diagnoses)
+        diagnosis = _diagnosis_of_gap(view, gap, diagnoses)
         problems.append(
             CheckProblem(describe_gap(view, gap, diagnosis), after=_explaining_parts(roster, gap, diagnosis))
         )
         reasons += diagnosis.reasons
         affected_ids.append(gap.names[0])
-    for resource in unmanaged(view):
+    for resource in unmanaged_resources(view):
         reason = _unmanaged_reason(resource)
         reasons.append(reason)
         problems.append(CheckProblem(reason.text))
         affected_ids.append(resource.id)
     look = f"labctl why {affected_ids[0]}" if affected_ids else ""
-    hint = _repair(node, reasons) or look
+    hint = _repair_command(node, reasons) or look
     return judged("resources.running", None, problems, good=_passed_message(view), hint=hint, look=look)
 
 
-def _diagnosis(view: ClusterView, gap: PlacementGap, diagnoses: Diagnoses) -> PlacementDiagnosis:
+def _diagnosis_of_gap(view: ClusterView, gap: PlacementGap, diagnoses: Diagnoses) -> PlacementDiagnosis:
     """Return why the resources of a gap do not run as they should. The text is empty if that is unknown.
 
     A reason that the cluster's status shows takes precedence over the scheduler's `diagnoses`.
     """
-    if reason := stuck(view, gap.resources[0]):
+    if reason := why_maybe_active(view, gap.resources[0]):
         return PlacementDiagnosis(reason.text, (reason,))
     return diagnoses.get(gap.key, PlacementDiagnosis(""))
 
@@ -116,9 +116,9 @@ def _unmanaged_reason(resource: Resource) -> PlacementReason:
     return PlacementReason("unmanaged", text, ("pcs", "resource", "manage", resource.top))
 
 
-def _repair(node: str, reasons: Sequence[PlacementReason]) -> str | Fix:
+def _repair_command(node: str, reasons: Sequence[PlacementReason]) -> str | Fix:
     """Return the command that ends the most important of these reasons; empty if there is none."""
-    reason = first(reasons)
+    reason = most_important(reasons)
     if reason is None:
         return ""
     if reason == BUSY:

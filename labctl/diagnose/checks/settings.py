@@ -24,7 +24,7 @@ def empty_file(path: str) -> str:
     return Text("{path} is empty, as a new file can be after a power loss", path=path)
 
 
-def emptied(
+def check_empty_files(
     facts: Facts, node: NodeSpec, peers: Sequence[NodeSpec], answer: NodeFacts, *, labs_own: bool
 ) -> CheckResult:
     """corosync.conf: report a node's empty corosync.conf or authkey. Call it only if there is such a file.
@@ -59,7 +59,7 @@ def corosync_conf(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
     corosync reads the file at its next start, so a difference may cause trouble much later.
     """
     settings_by_node = {
-        peer.name: _settings(peer_facts.conf)
+        peer.name: _normalised_lines(peer_facts.conf)
         for peer in lab.nodes
         if isinstance(peer_facts := facts.get(peer.name), NodeFacts) and peer_facts.conf
     }
@@ -84,12 +84,12 @@ def corosync_conf(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
 
 
 @lru_cache(maxsize=8)
-def _settings(conf: str) -> tuple[str, ...]:
+def _normalised_lines(conf: str) -> tuple[str, ...]:
     """Return the lines of a corosync.conf without comments, and with white space normalised."""
     return tuple(" ".join(line.split()) for line in significant_lines(conf))
 
 
-def properties(roster: Roster, facts: Facts) -> CheckResult:
+def check_properties(roster: Roster, facts: Facts) -> CheckResult:
     """cluster.properties: all names and values are valid, so Pacemaker does not fall back to a default.
 
     An unparsable value that comes from the lab file is not reported here, because `up` warns about it.

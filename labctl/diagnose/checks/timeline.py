@@ -21,7 +21,7 @@ REASONS = {
 }
 
 
-def sentence(event: LogEvent) -> str:
+def event_sentence(event: LogEvent) -> str:
     """Describe an event in one sentence."""
     values = {
         "about": short(event.about) if event.kind in NODE_EVENT_KINDS else event.about,
@@ -55,7 +55,7 @@ def why_fenced(reason: str) -> str:
     return REASONS.get(reason, reason)
 
 
-def concerning(events: Sequence[LogEvent], name: str, also: Sequence[str] = ()) -> list[LogEvent]:
+def events_concerning(events: Sequence[LogEvent], name: str, also: Sequence[str] = ()) -> list[LogEvent]:
     """Return the events that concern a resource or node. also: other names of that resource or node."""
     wanted = {name, *also}
     return [

@@ -8,7 +8,7 @@ from labctl.base.text import Joined, Text
 from labctl.diagnose.incidents.draft import IncidentDraft, LoggedCause
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.reasons import StepReason, scheduler_remarks
-from labctl.diagnose.incidents.sentences import clause, node_name
+from labctl.diagnose.incidents.sentences import node_name, record_clause
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
 
@@ -36,12 +36,14 @@ def cause_of_change(
         symptom = record.event
         # The scheduler repeats old bans in every run; only a proven one concerns this plan's resources.
         if is_proven and symptom.code in CHANGE_CODES:
-            return LoggedCause(CHANGE_CODES[symptom.code], clause(record), symptom.node, symptom.resource)
+            return LoggedCause(
+                CHANGE_CODES[symptom.code], record_clause(record), symptom.node, symptom.resource
+            )
     origin = draft.origin
     node = node_of(origin.record)
     for standby in index.between(origin.at - 15, origin.at + 2, events.StandbyRequested):
         if standby.event.node == node:
-            return LoggedCause("standby", clause(standby), node, proof=[standby])
+            return LoggedCause("standby", record_clause(standby), node, proof=[standby])
 
     action = _most_telling_action(draft, devices)
     if isinstance(action.event, events.ActionPlanned) and action.event.verb == "Recover":

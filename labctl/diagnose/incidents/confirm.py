@@ -10,7 +10,7 @@ from labctl.diagnose.incidents.draft import CHANGES, IncidentDraft
 from labctl.diagnose.incidents.index import node_of
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.result import IncidentCause
-from labctl.diagnose.why.answer import ResourceAccount, merged
+from labctl.diagnose.why.answer import ResourceAccount, merge_by_nodes
 from labctl.diagnose.why.saved import SavedCluster
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
@@ -58,7 +58,7 @@ def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
     # Would the scheduler have reacted in the same way without the fault or shutdown?
     is_fault_or_shutdown = not isinstance(origin.event, CHANGES)
     if is_fault_or_shutdown:
-        for plan in _reactions(draft, plans_since_origin)[:MAX_INPUTS]:
+        for plan in _disruptive_plans(draft, plans_since_origin)[:MAX_INPUTS]:
             if not verdict.is_confirmed and (saved := open_plan(plan)):
                 _confirm_fault(verdict, draft, plan, saved)
 
@@ -81,7 +81,7 @@ def _begins_with_planned_change(draft: IncidentDraft) -> bool:
     return not (plans_recovery and is_caused_by_failure)
 
 
-def _reactions(draft: IncidentDraft, plans: list[LoggedPlan]) -> list[LoggedPlan]:
+def _disruptive_plans(draft: IncidentDraft, plans: list[LoggedPlan]) -> list[LoggedPlan]:
     """Select the plans that stop, move or fence something.
 
     If nodes were lost, the plans of the surviving side come first. A node that has fenced another counts as a
@@ -109,7 +109,7 @@ def _decides_fencing(draft: IncidentDraft, plan: LoggedPlan) -> bool:
     return any(record.host == plan.host and abs(record.at - plan.at) < 3 for record in draft.of(FenceDecided))
 
 
-def _number(plan: LoggedPlan) -> str:
+def _transition_number(plan: LoggedPlan) -> str:
     """Return the number of the plan's transition; empty if it was not logged."""
     return str(plan.saved.event.number) if plan.saved else ""
 
@@ -146,7 +146,7 @@ def _confirm_fault(
         verdict.findings.append(
             Text(
                 "On the input of transition {number}, the scheduler decides: {actions}. {contrast}",
-                number=_number(plan),
+                number=_transition_number(plan),
                 actions=listed(list(dict.fromkeys(caused_by_fault)), most=6),
                 contrast=contrast_sentence,
             )
@@ -217,7 +217,10 @@ def _explain_change(
     verdict.cause = cause
     verdict.is_confirmed = True
     verdict.findings.append(
-        Text("The scheduler confirms the cause on the input of transition {number}.", number=_number(plan))
+        Text(
+            "The scheduler confirms the cause on the input of transition {number}.",
+            number=_transition_number(plan),
+        )
     )
     if last_change := _last_change(saved):
         verdict.findings.append(last_change)
@@ -309,7 +312,7 @@ def _explain_stop(verdict: SchedulerVerdict, resource: str, account: ResourceAcc
         if finding.effect in ("stopped", "unpromoted"):
             suspects += [cause.suspect for cause in finding.causes]
     distinct_suspects = dict.fromkeys(suspects)
-    obstacles = merged(distinct_suspects)[:MAX_OBSTACLES]
+    obstacles = merge_by_nodes(distinct_suspects)[:MAX_OBSTACLES]
     if obstacles:
         reasons = Joined("; ", [obstacle.text for obstacle in obstacles])
         verdict.findings.append(

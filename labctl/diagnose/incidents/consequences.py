@@ -43,7 +43,7 @@ def listed_steps(draft: IncidentDraft, devices: Collection[str]) -> list[ListedS
     Several steps can report the same occurrence. Only the first of them, the "original", is listed.
     devices: the fence devices, whose starts are left out.
     """
-    original_of = _originals(draft, devices)
+    original_of = _original_by_step(draft, devices)
     entry_by_step: dict[IncidentStep, ListedStep] = {}
     for step, original in original_of.items():
         if step is original:
@@ -73,7 +73,7 @@ def _is_new_attempt(step: IncidentStep, original: IncidentStep) -> bool:
     return consequence_kind(step.event) in COUNTED and is_same_message and step.at > original.at + 0.5
 
 
-def _originals(draft: IncidentDraft, devices: Collection[str]) -> dict[IncidentStep, IncidentStep]:
+def _original_by_step(draft: IncidentDraft, devices: Collection[str]) -> dict[IncidentStep, IncidentStep]:
     """Map each step that can be listed to its original: the first step that reports the same occurrence.
 
     An original maps to itself. devices: the fence devices, whose starts are left out.

@@ -16,7 +16,7 @@ from pydantic import Field
 from labctl.base.deadline import scaled
 from labctl.base.result_model import Message, Result
 from labctl.base.text import Text
-from labctl.diagnose.checks.timeline import sentence
+from labctl.diagnose.checks.timeline import event_sentence
 from labctl.diagnose.incidents.lab_history import CAUSES, UNDETECTED_SECONDS
 from labctl.diagnose.incidents.recoveries import (
     DETECTIONS,
@@ -25,7 +25,12 @@ from labctl.diagnose.incidents.recoveries import (
     KnownResources,
     Recovery,
 )
-from labctl.diagnose.incidents.recovery_outcome import RecoveryOutcome, arrivals, outcome_of, second_starts
+from labctl.diagnose.incidents.recovery_outcome import (
+    RecoveryOutcome,
+    outcome_of,
+    second_starts,
+    service_arrivals,
+)
 from labctl.pacemaker.log_events import LogEvent
 
 PhaseKind = Literal["detect", "fence", "stop", "start", "promote"]
@@ -107,7 +112,7 @@ def describe(event: LogEvent) -> str:
         "thawed": Text("{node} resumed", node=event.about),
         "twice": Text("{resource} runs twice, on {nodes}", resource=event.about, nodes=event.task),
     }
-    return host_sentences.get(event.kind) or sentence(event)
+    return host_sentences.get(event.kind) or event_sentence(event)
 
 
 class _HostCauses:
@@ -254,7 +259,7 @@ def _failover(
 
 def _main_outage(recovery: Recovery, clones: Container[str]) -> EndedOutage | None:
     """Select the measured outage, or else the longest one, of the services that have come back."""
-    returned = {event.about for event in arrivals(recovery.events, clones)}
+    returned = {event.about for event in service_arrivals(recovery.events, clones)}
     outages = [outage for outage in recovery.outages if outage.resource in returned]
     return max(outages, key=lambda outage: (outage.is_measured, outage.end - outage.start), default=None)
 
@@ -285,7 +290,7 @@ def _phases(recovery: Recovery, start: float, detection: LogEvent | None, *, don
     previous_end = 0.0
     for kind, event in sorted(last_event_by_phase.items(), key=lambda pair: pair[1].at):
         end = round(event.at - start, 1)
-        phases.append(Phase(kind=kind, start=previous_end, end=end, message=sentence(event)))
+        phases.append(Phase(kind=kind, start=previous_end, end=end, message=event_sentence(event)))
         previous_end = end
     if not done and (unfenced := _nodes_awaiting_fencing(recovery)):
         message = Text("fencing {nodes}", nodes=", ".join(sorted(unfenced)))

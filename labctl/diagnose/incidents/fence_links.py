@@ -32,7 +32,8 @@ class FenceLinker:
     def on_fencing(self, record: LogRecord) -> None:
         """Add a message about a fencing as a step to the incident of its cause.
 
-        A decision or request is also noted as an unfinished fencing of its target, under its client.
+        The scheduler's decision, or a request from outside the cluster, is also noted as an unfinished
+        fencing of its target. The cluster's own request is skipped, because it only repeats the decision.
         """
         target, at = self._nodes[node_of(record)], record.at
         match event := record.event:
@@ -41,7 +42,7 @@ class FenceLinker:
                 target.fence_requests[SCHEDULER_AS_CLIENT] = self._graph.add(record, link, is_trigger=True)
             case events.FenceRequested() if events.outside_program(event.client):
                 link = target.link_to_absence(at) or target.link_to_crash(at)
-                # The cluster reacts to an outside request only when it succeeds, unless the node has failed.
+                # A trigger is a step to which the cluster reacts. For a healthy node, only the result is.
                 has_target_failed = link is not None
                 step = self._graph.add(record, link, is_trigger=has_target_failed)
                 target.fence_requests[event.client] = step

@@ -13,7 +13,7 @@ from labctl.diagnose.incidents.index import RecordIndex, node_of
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.membership import UNNAMED
 from labctl.diagnose.incidents.reasons import StepReason
-from labctl.diagnose.incidents.sentences import clause, node_list_text, node_name
+from labctl.diagnose.incidents.sentences import node_list_text, node_name, record_clause
 from labctl.diagnose.incidents.symptoms import SYMPTOM_MEANINGS, UNKNOWN_ERRORS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.clocks import SKEW_SECONDS
@@ -54,13 +54,13 @@ class CauseReader:
         if orderly_stop := self._of_corosync_stop():
             return orderly_stop
         if type(event) in PLAIN_CODES:  # the event's own words are the whole cause
-            return LoggedCause(PLAIN_CODES[type(event)], clause(record), node_of(record))
+            return LoggedCause(PLAIN_CODES[type(event)], record_clause(record), node_of(record))
         match event:
             case events.OperationFailed():
                 return self._of_failure(record, event)
             case events.SelfReset():
                 code = "node-lost" if self.draft.of(events.PeerLost) else "node-restarted"
-                return LoggedCause(code, clause(record), node_of(record))
+                return LoggedCause(code, record_clause(record), node_of(record))
             case events.QuorumLost():
                 return self._of_quorum_loss(record)
             case events.UnfencingFailed():
@@ -89,7 +89,7 @@ class CauseReader:
         losses = [other for other in self.draft.of(events.QuorumLost) if other.at - record.at <= SKEW_SECONDS]
         nodes = sorted({other.host for other in losses})
         text = Text("{node} lost quorum", node=node_list_text(nodes))
-        return LoggedCause("quorum-lost", text, _single(nodes), unknown=self._unless_explained(question))
+        return LoggedCause("quorum-lost", text, _only_node(nodes), unknown=self._unless_explained(question))
 
     def _of_failed_unfencing(self, record: LogRecord) -> LoggedCause:
         """Describe a failed unfencing, with the device's last failure as proof."""
@@ -100,7 +100,7 @@ class CauseReader:
             for failure in device_failures
             if failure.event.action == "on" and failure.event.target == node
         ]
-        return LoggedCause("unfencing-failed", clause(record), node, proof=unfencing_failures[-1:])
+        return LoggedCause("unfencing-failed", record_clause(record), node, proof=unfencing_failures[-1:])
 
     def _of_corosync_stop(self) -> LoggedCause | None:
         """Describe the cause as a shutdown, if Pacemaker lost corosync because corosync was stopped cleanly.
@@ -113,13 +113,13 @@ class CauseReader:
         stops = self.index.between(record.at - 10, record.at + 1, events.CorosyncStopped, record.host)
         if not stops:
             return None
-        text = Joined("; ", [clause(stops[0]), clause(record)])
+        text = Joined("; ", [record_clause(stops[0]), record_clause(record)])
         return LoggedCause("shutdown", text, record.host, proof=stops[:1])
 
     def _of_failure(self, record: LogRecord, failure: events.OperationFailed) -> LoggedCause:
         """Describe a failed operation, and ask for its node's log if that is missing."""
         code = "operation-timeout" if failure.is_timeout else "operation-failed"
-        cause = LoggedCause(code, clause(record), failure.node, failure.resource)
+        cause = LoggedCause(code, record_clause(record), failure.node, failure.resource)
         if not self.index.has_any_log(failure.node, record.at):
             cause.unknown = self._unless_explained(
                 Text("The log of {node} would have the agent's messages.", node=node_name(failure.node))
@@ -146,13 +146,13 @@ class CauseReader:
         else:
             question = Text("No fencing was read. The console, crash dump or BMC would tell why.")
         return LoggedCause(
-            "node-restarted", text, _single(restarted_nodes), unknown=self._unless_explained(question)
+            "node-restarted", text, _only_node(restarted_nodes), unknown=self._unless_explained(question)
         )
 
     def _of_loss(self, loss: NodeLoss) -> LoggedCause:
         """Describe the loss of nodes as a pause, split, isolation, shutdown, fencing or silence."""
         lost_nodes = node_list_text(loss.nodes)
-        only_affected_node = _single(loss.affected)  # empty if there are several
+        only_affected_node = _only_node(loss.affected)  # empty if there are several
         lost_contact = Text(
             "{node} lost contact with {nodes}", node=node_list_text(loss.observers), nodes=lost_nodes
         )
@@ -162,7 +162,7 @@ class CauseReader:
             )
             return LoggedCause(
                 "node-paused",
-                clause(loss.pause),
+                record_clause(loss.pause),
                 only_affected_node,
                 unknown=self._unless_explained(question),
             )
@@ -176,7 +176,7 @@ class CauseReader:
         if only_affected_node:  # a single node may have left because its corosync was stopped cleanly
             stops = self.index.between(loss.at - 30, loss.at + 2, events.CorosyncStopped, only_affected_node)
             if stops:
-                return LoggedCause("shutdown", clause(stops[0]), only_affected_node, proof=stops[:1])
+                return LoggedCause("shutdown", record_clause(stops[0]), only_affected_node, proof=stops[:1])
         if cause := self._of_fencing_without_request(loss):
             return cause
         if loss.kind == "node-left":
@@ -192,14 +192,14 @@ class CauseReader:
         The code is "node-left". It is "node-lost" if the scheduler's reason to fence the node is VANISHED,
         which means that the node has left without a shutdown.
         """
-        lost_nodes, node = node_list_text(loss.nodes), _single(loss.affected)
+        lost_nodes, node = node_list_text(loss.nodes), _only_node(loss.affected)
         text = Text("{node} left the cluster", node=lost_nodes)
         question = Text("The logs of corosync on {nodes} would tell why.", nodes=lost_nodes)
         for step in self.draft.steps:
             event = step.event
             if isinstance(event, events.FenceDecided | events.FenceImpossible) and event.target in loss.nodes:
                 code = "node-lost" if event.reason == VANISHED else "node-left"
-                with_decision = Joined("; ", [text, clause(step.record)])
+                with_decision = Joined("; ", [text, record_clause(step.record)])
                 return LoggedCause(code, with_decision, node, unknown=[question], proof=[step.record])
         return LoggedCause("node-left", text, node, unknown=[question])
 
@@ -280,10 +280,10 @@ class CauseReader:
         if not losers and self.draft.fencings:
             losers = [self.draft.fencings[0].event.target]
         question = Text("Corosync cannot tell which part failed: an interface, a switch or a firewall.")
-        return LoggedCause("split", text, _single(losers), unknown=self._unless_explained(question))
+        return LoggedCause("split", text, _only_node(losers), unknown=self._unless_explained(question))
 
 
-def _single(nodes: Sequence[str]) -> str:
+def _only_node(nodes: Sequence[str]) -> str:
     """Return the only node of a list; empty if it has none or several."""
     return nodes[0] if len(nodes) == 1 else ""
 
@@ -301,9 +301,9 @@ def _of_fencing(record: LogRecord) -> LoggedCause:
             )
             return LoggedCause("fence-requested", text, node)
         if failure := FAILED_THERE.match(event.reason):
-            return LoggedCause("operation-failed", clause(record), node, failure["resource"])
+            return LoggedCause("operation-failed", record_clause(record), node, failure["resource"])
         code = "node-unseen" if events.UNSEEN in event.reason else "fencing"
-        return LoggedCause(code, clause(record), node)
+        return LoggedCause(code, record_clause(record), node)
     if isinstance(event, events.FenceResult) and (program := events.outside_program(event.client)):
         text = Text("{client} asked to fence {node}", client=program, node=node_name(node))
         return LoggedCause("fence-requested", text, node)
@@ -313,4 +313,4 @@ def _of_fencing(record: LogRecord) -> LoggedCause:
 def _of_unexplained_fencing(record: LogRecord) -> LoggedCause:
     """Describe a fencing whose reason is in none of the logs."""
     question = Text("The scheduler's messages on the DC would tell why the node was to be fenced.")
-    return LoggedCause("unknown", clause(record), node_of(record), unknown=[question], fencing=record)
+    return LoggedCause("unknown", record_clause(record), node_of(record), unknown=[question], fencing=record)

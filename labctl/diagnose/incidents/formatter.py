@@ -27,7 +27,7 @@ from labctl.diagnose.incidents.result import (
     LoggedFault,
     SavedTransition,
 )
-from labctl.diagnose.incidents.sentences import clause, consequence_kind, node_list_text, outage_clause
+from labctl.diagnose.incidents.sentences import consequence_kind, node_list_text, outage_clause, record_clause
 from labctl.diagnose.incidents.summary import summary, telling_fence_failure, with_reason
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
@@ -128,7 +128,7 @@ class IncidentFormatter:
     def _consequence(self, entry: ListedStep, zone: int | None) -> Consequence:
         """Put one listed step into words."""
         step = entry.step
-        message = clause(step.record)
+        message = record_clause(step.record)
         if entry.count > 1:
             message = Text("{event} ({count} times)", event=message, count=entry.count)
         return Consequence(
@@ -149,7 +149,7 @@ class IncidentFormatter:
                 time=iso_time(reason.record.at, zone),
                 code=reason.code,
                 node=node_of(reason.record),
-                message=self.mask(clause(reason.record)),
+                message=self.mask(record_clause(reason.record)),
                 proven=reason.is_proven,
                 evidence=self._evidence(reason.record, is_context=not reason.is_proven),
             )
@@ -306,14 +306,14 @@ def _fault_message(record: LogRecord) -> str:
     """
     event = record.event
     if not isinstance(event, events.OperationFailed):
-        return clause(record)
+        return record_clause(record)
     if event.local_time:
         time = event.local_time
     elif event.epoch:
         time = iso_time(event.epoch, record.zone or 0)
     else:
         time = Text("an earlier time")
-    return Text("still recorded from {time}: {failure}", time=time, failure=clause(record))
+    return Text("still recorded from {time}: {failure}", time=time, failure=record_clause(record))
 
 
 def iso_time(at: float, zone: int | None) -> str:

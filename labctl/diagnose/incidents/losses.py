@@ -72,7 +72,7 @@ def find_losses(index: RecordIndex, changes: list[LogRecord]) -> list[NodeLoss]:
     """
     sightings = [record for record in changes if has_event(record, PeerLost)]
     losses: list[NodeLoss] = []
-    for batch in _batches(sightings):  # a batch has the peers that one node has lost at once
+    for batch in _report_batches(sightings):  # a batch has the peers that one node has lost at once
         newest_first = reversed(losses[-MAX_RECENT:])
         same_loss = next((loss for loss in newest_first if _is_same_loss(index, loss, batch)), None)
         if same_loss is None:
@@ -84,7 +84,7 @@ def find_losses(index: RecordIndex, changes: list[LogRecord]) -> list[NodeLoss]:
     return losses
 
 
-def _batches(sightings: LossReports) -> list[LossReports]:
+def _report_batches(sightings: LossReports) -> list[LossReports]:
     """Group the reports of lost nodes into batches: each has the nodes that one host has lost at once.
 
     Corosync and Pacemaker both report a lost node, but a batch keeps only the first report.

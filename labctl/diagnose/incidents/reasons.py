@@ -100,7 +100,7 @@ class ReasonFinder:
         windows: where and when to look, for each incident.  devices: the fence devices.
         """
         self._index, self._devices = index, devices
-        self._candidates: dict[IncidentDraft, list[StepReason]] = {}
+        self._candidates_by_incident: dict[IncidentDraft, list[StepReason]] = {}
         self._proven_symptoms: set[SymptomRecord] = set()
         self.explained: set[SymptomRecord] = set()
         for draft in windows:
@@ -114,7 +114,7 @@ class ReasonFinder:
         candidates: list[StepReason] = []
         for window in windows:
             candidates += self._symptoms_in(window)
-        self._candidates[draft] = candidates
+        self._candidates_by_incident[draft] = candidates
         for reason in candidates:
             self.explained.add(reason.record)
             if reason.is_proven:
@@ -133,11 +133,13 @@ class ReasonFinder:
 
     def _repeats_during(self, draft: IncidentDraft) -> list[SymptomRecord]:
         """List the symptoms during an incident that repeat one of its candidate reasons."""
-        keys = {symptom_key(reason.record) for reason in self._candidates[draft]}
+        keys = {symptom_key(reason.record) for reason in self._candidates_by_incident[draft]}
         if not keys:
             return []
         symptoms = self._index.between(draft.steps[0].at, draft.last + LOG_DELAY_SECONDS, Symptom)
-        codes = {reason.code for reason in self._candidates[draft]}  # quicker to compare than the keys
+        codes = {
+            reason.code for reason in self._candidates_by_incident[draft]
+        }  # quicker to compare than the keys
         return [record for record in symptoms if record.event.code in codes and symptom_key(record) in keys]
 
     def reasons(self, draft: IncidentDraft) -> list[StepReason]:
@@ -158,7 +160,7 @@ class ReasonFinder:
         Routine symptoms are dropped, and so are those that are only nearby here, but proven for another step.
         """
         distinct: dict[tuple[str, ...], StepReason] = {}
-        proven_first = sorted(self._candidates[draft], key=lambda reason: not reason.is_proven)
+        proven_first = sorted(self._candidates_by_incident[draft], key=lambda reason: not reason.is_proven)
         for reason in proven_first:
             key = symptom_key(reason.record)
             is_proven_elsewhere = not reason.is_proven and reason.record in self._proven_symptoms

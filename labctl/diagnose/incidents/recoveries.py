@@ -120,7 +120,7 @@ def _recovery(
     consequences = [entry.step for entry in listed_steps(draft, resources.devices)]
     steps = dict.fromkeys([origin, *consequences])
     timeline_events = _as_events(step.record for step in steps)
-    detection = _detection(draft, timeline_events)
+    detection = _detection_event(draft, timeline_events)
     noticed_at = detection.at if detection else origin.at
 
     loss = next((step.loss for step in draft.steps if step.loss), None)
@@ -158,7 +158,7 @@ def _recovery(
     )
 
 
-def _detection(draft: IncidentDraft, timeline_events: Sequence[LogEvent]) -> LogEvent | None:
+def _detection_event(draft: IncidentDraft, timeline_events: Sequence[LogEvent]) -> LogEvent | None:
     """Choose the event with which the cluster has noticed an incident's fault; None if there is none.
 
     timeline_events: those of the incident, beginning with its first cause.

@@ -53,7 +53,7 @@ def _is_arrival(event: LogEvent, clones: Container[str]) -> bool:
     return event.kind == "promoted" or (event.kind == "started" and event.about not in clones)
 
 
-def arrivals(events: Sequence[LogEvent], clones: Container[str]) -> list[LogEvent]:
+def service_arrivals(events: Sequence[LogEvent], clones: Container[str]) -> list[LogEvent]:
     """The events that bring a service back. Another instance of a clone does not."""
     return [event for event in events if _is_arrival(event, clones)]
 
@@ -64,7 +64,7 @@ def outcome_of(events: Sequence[LogEvent], clones: Container[str]) -> RecoveryOu
     It is a restart if each service has come back on the node on which it was stopped.
     """
     stopped = {(event.about, event.node) for event in events if event.kind in ("stopped", "demoted")}
-    started = {(event.about, event.node) for event in arrivals(events, clones)}
+    started = {(event.about, event.node) for event in service_arrivals(events, clones)}
     if started:
         return "restart" if started <= stopped else "failover"
     return "stop" if any(resource not in clones for resource, _ in stopped) else "other"

@@ -124,7 +124,7 @@ def impact(incident: Incident) -> tuple[bool, float, int, bool]:
     return is_fault and hits_service_or_node, max(durations, default=0), fencings, is_fault
 
 
-def ranked(incidents: list[Incident]) -> list[Incident]:
+def ranked_incidents(incidents: list[Incident]) -> list[Incident]:
     """Give each incident its rank by impact, and sort them by time."""
     worst_first = sorted(incidents, key=impact, reverse=True)
     ranks = {id(incident): rank for rank, incident in enumerate(worst_first, 1)}

@@ -22,8 +22,8 @@ from labctl.diagnose.incidents.masking import PasswordMask
 from labctl.diagnose.incidents.open_outages import add_doubts
 from labctl.diagnose.incidents.other_faults import fault_code, fault_ranks, other_faults
 from labctl.diagnose.incidents.reasons import ReasonFinder, StepReason
-from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault, impact, ranked
-from labctl.diagnose.incidents.sentences import duration
+from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault, impact, ranked_incidents
+from labctl.diagnose.incidents.sentences import duration_text
 from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
 from labctl.diagnose.incidents.unknown_errors import notable_errors, strongest_error
 from labctl.diagnose.incidents.warning_lines import warning_lines
@@ -85,7 +85,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     devices = _fence_devices(configuration, index)
 
     # Find the incidents. Even those that are not shown are needed, to tell which messages belong to none.
-    all_drafts = find_incidents(index, node_names_by_id, devices, _clones(configuration))
+    all_drafts = find_incidents(index, node_names_by_id, devices, _cloned_primitives(configuration))
     add_doubts(all_drafts, index)
     wanted_names = _with_members(name, configuration)
     wanted_drafts = [draft for draft in all_drafts if not name or wanted_names & _incident_subjects(draft)]
@@ -118,7 +118,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     newest_faults = wanted_faults[-MAX_FAULTS:]
     warnings = [] if name else _other_warnings(all_warnings, incidents, wanted_faults, aftermath)
     return IncidentReview(
-        incidents=ranked(incidents),
+        incidents=ranked_incidents(incidents),
         faults=list(map(formatter.fault, newest_faults, fault_ranks(newest_faults))),
         warnings=[formatter.warning(line) for line in warnings],
         left_out=_left_out_lines(logs, mask),
@@ -239,7 +239,7 @@ def _fence_devices(configuration: CibConfiguration, index: RecordIndex) -> set[s
     return devices - {""}
 
 
-def _clones(configuration: CibConfiguration) -> set[str]:
+def _cloned_primitives(configuration: CibConfiguration) -> set[str]:
     """Collect the names of the primitives that are inside a clone or a bundle."""
     clones = set()
     for primitive in configuration.primitives():
@@ -314,7 +314,9 @@ def _clock_notes(logs: MergedLogs) -> Iterator[str]:
             )
         else:
             note = Text("The clock of {node} was up to {time} behind that of {other}, whose times are shown.")
-        yield note.with_values(node=short(node), other=short(logs.reference), time=duration(abs(seconds)))
+        yield note.with_values(
+            node=short(node), other=short(logs.reference), time=duration_text(abs(seconds))
+        )
     has_times = any(record.at for record in logs.records)
     if has_times and not logs.has_year:
         yield Text("The logs have no year, so it is taken from the files' dates.")

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from labctl.base.host_names import short
 from labctl.base.text import Joined, Text, listed
-from labctl.diagnose.checks.timeline import sentence, why_fenced
+from labctl.diagnose.checks.timeline import event_sentence, why_fenced
 from labctl.diagnose.incidents.draft import Outage
 from labctl.diagnose.incidents.index import node_of
 from labctl.diagnose.incidents.symptoms import SYMPTOM_MEANINGS
@@ -82,7 +82,7 @@ def node_list_text(nodes: Iterable[str]) -> str:
     return listed(list(short_names), most=8) or node_name("")
 
 
-def duration(seconds: float) -> str:
+def duration_text(seconds: float) -> str:
     """Put a duration into words, in seconds, minutes or hours."""
     if seconds < 1:
         return Text("less than 1 s")
@@ -118,7 +118,7 @@ def fill_from_record(template: Text, record: LogRecord) -> Text:
         case events.FenceRequested():
             values["client"] = event.client.partition(".")[0]  # without its process id
         case events.CorosyncPaused():
-            values["time"] = duration(event.seconds)
+            values["time"] = duration_text(event.seconds)
         case events.Symptom():
             values["resource"] = event.resource or Text("a resource")
             values["subject"] = event.subject or Text("a program")
@@ -130,15 +130,15 @@ def fill_from_record(template: Text, record: LogRecord) -> Text:
     return template.with_values(**used_values)
 
 
-def clause(record: LogRecord) -> str:
+def record_clause(record: LogRecord) -> str:
     """Put a record into words, as a part of a sentence."""
     detail = ""
     match event := record.event:
         case events.OperationSucceeded():
-            return sentence(LogEvent(record.at, DONE[event.operation], event.resource, event.node))
+            return event_sentence(LogEvent(record.at, DONE[event.operation], event.resource, event.node))
         case events.FenceResult(target, executor, action, error=error):
             kind: LogEventKind = "not-fenced" if error else "fenced"
-            return sentence(LogEvent(record.at, kind, target, executor, action, error))
+            return event_sentence(LogEvent(record.at, kind, target, executor, action, error))
         case events.Symptom():
             return fill_from_record(SYMPTOM_MEANINGS[event.code].clause, record)
         case events.StatusProblem():
@@ -169,7 +169,7 @@ def outage_clause(outage: Outage) -> str:
         if outage.promoted:
             return Text("the logs show no later promotion of {resource}", resource=outage.resource)
         return Text("the logs show no later start of {resource}", resource=outage.resource)
-    time = duration(outage.end - outage.start)
+    time = duration_text(outage.end - outage.start)
     if outage.is_timed:  # the lab knows when it began, so tenths of a second are meaningful
         time = Text("{seconds} s", seconds=round(outage.end - outage.start, 1))
     if not outage.is_exact and outage.end - outage.start >= 1:

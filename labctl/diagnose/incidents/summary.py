@@ -9,7 +9,7 @@ from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage
 from labctl.diagnose.incidents.prevention import is_loop, is_race
 from labctl.diagnose.incidents.reasons import StepReason
-from labctl.diagnose.incidents.sentences import bare_clause, clause, node_list_text, outage_clause
+from labctl.diagnose.incidents.sentences import bare_clause, node_list_text, outage_clause, record_clause
 from labctl.diagnose.incidents.symptoms import BAN_CODES, PEER_EFFECTS, SYMPTOM_MEANINGS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
@@ -36,7 +36,7 @@ def with_reason(cause: str, draft: IncidentDraft, reasons: Sequence[StepReason])
     if best.event.code == "agent-error":
         # An agent's error is often general. Prefer words that say why, such as "Permission denied".
         best = next((record for record in proven if names_cause(record.event.words)), best)
-    explanation = clause(best)
+    explanation = record_clause(best)
     if explanation == cause:
         return cause
     if isinstance(origin.event, events.OperationFailed | events.FencingEvent):
@@ -56,12 +56,12 @@ def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons:
     ]
     parts = [cause, *_main_effects(draft), *_fencing_effects(draft, stated)]
     if further_reason := _further_proven_reason(draft, major_reasons):
-        parts.append(clause(further_reason.record))
+        parts.append(record_clause(further_reason.record))
     parts += _main_outages(draft)
     # At most one unproven reason is mentioned.
     for reason in major_reasons or _minor_reasons(draft, reasons):
         if not reason.is_proven:
-            parts.append(Text("possibly related: {reason}", reason=clause(reason.record)))
+            parts.append(Text("possibly related: {reason}", reason=record_clause(reason.record)))
             break
     return Joined("; ", parts)
 
@@ -97,9 +97,9 @@ def _main_effects(draft: IncidentDraft) -> Iterator[str]:
         yield Text("{node} lost quorum", node=node_list_text(record.host for record in quorum_losses))
 
     resets = draft.of(events.SelfReset)
-    reset_texts = dict.fromkeys(map(clause, resets))
+    reset_texts = dict.fromkeys(map(record_clause, resets))
     if origin in resets:
-        del reset_texts[clause(origin)]
+        del reset_texts[record_clause(origin)]
     yield from reset_texts
 
 
@@ -123,7 +123,7 @@ def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator
             parts.append(failure.event.error)
         yield Joined(": ", parts)
     if late_actions := draft.of(events.FenceDeviceActed):  # a device has acted after the request timed out
-        yield clause(late_actions[0])
+        yield record_clause(late_actions[0])
 
     fenced = [record.event.target for record in draft.fencings if record.event != stated_event]
     if len(set(fenced)) > 1:
@@ -143,7 +143,7 @@ def telling_fence_failure(draft: IncidentDraft) -> EventRecord[events.FenceResul
 def _main_outages(draft: IncidentDraft) -> Iterator[str]:
     """Describe the longest outage of each of the worst-hit resources, and only name the other resources."""
     longest_by_resource: dict[str, Outage] = {}
-    for outage in sorted(draft.outages, key=_length, reverse=True):
+    for outage in sorted(draft.outages, key=_outage_seconds, reverse=True):
         longest_by_resource.setdefault(outage.resource, outage)
     resources = list(longest_by_resource)
     for resource in resources[:MAX_OUTAGES]:
@@ -152,6 +152,6 @@ def _main_outages(draft: IncidentDraft) -> Iterator[str]:
         yield Text("also affected: {names}", names=listed(resources[MAX_OUTAGES:], most=3))
 
 
-def _length(outage: Outage) -> float:
+def _outage_seconds(outage: Outage) -> float:
     """Return the seconds of an outage; infinity if it has no end."""
     return math.inf if outage.end is None else outage.end - outage.start

@@ -87,7 +87,7 @@ def _may_explain(index: RecordIndex, error: WeighedError, window: FaultWindow) -
         return False
     earliest = window.start + LOOKBACK_SECONDS / 2  # an unrecognised error gets only half of the lookback
     is_in_time = earliest <= record.at <= step.since
-    return is_in_time and _precedes(record, step.record) and not _is_startup_noise(index, record, step)
+    return is_in_time and _may_precede(record, step.record) and not _is_startup_noise(index, record, step)
 
 
 def notable_errors(
@@ -101,7 +101,7 @@ def notable_errors(
     errors = _weighed_errors(index, [line for line in lines if (line.file, line.line) not in symptom_lines])
     notable = [error for error in errors if _is_notable(index, aftermath, error)]
     lost_links = [_as_link_down(error) for error in errors if _is_unreported_link(index, aftermath, error)]
-    return _strongest([*notable, *lost_links])
+    return _strongest_errors([*notable, *lost_links])
 
 
 def _is_notable(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -> bool:
@@ -179,7 +179,7 @@ def _weighed_errors(index: RecordIndex, lines: Iterable[ContextLine]) -> list[We
     return errors
 
 
-def _strongest(errors: Iterable[WeighedError]) -> list[SymptomRecord]:
+def _strongest_errors(errors: Iterable[WeighedError]) -> list[SymptomRecord]:
     """Keep the few strongest errors of each symptom code, and return them oldest first.
 
     The earliest error of each code is kept, too, because it may have caused the later ones.
@@ -196,7 +196,7 @@ def _strongest(errors: Iterable[WeighedError]) -> list[SymptomRecord]:
     return sorted(kept, key=TIME_AND_LINE)
 
 
-def _precedes(record: LogRecord, other: LogRecord) -> bool:
+def _may_precede(record: LogRecord, other: LogRecord) -> bool:
     """Whether a record may have been logged before another.
 
     At equal times, the line numbers decide within one file. Records of different files may have any order.
@@ -211,7 +211,7 @@ def _is_reaction(error: WeighedError, incident: IncidentDraft) -> bool:
     is_agent_output = error.record.event.words.endswith(" ]")  # Pacemaker quotes it as "[ text ]"
     if not is_pacemaker(error.program) or is_agent_output:
         return False
-    if _precedes(error.record, incident.steps[0].record):
+    if _may_precede(error.record, incident.steps[0].record):
         return False
     # A strong error is no mere reaction: it may explain the incident. A failed operation needs less.
     is_failed_operation = isinstance(incident.origin.event, OperationFailed)

@@ -80,7 +80,7 @@ class ResourceAccount:
         return {*self.required, *(cause.resource for finding in self.findings for cause in finding.causes)}
 
 
-def reason(text: str, argv: tuple[str, ...] = ()) -> AnswerLine:
+def reason_line(text: str, argv: tuple[str, ...] = ()) -> AnswerLine:
     """Make the line "Reason: ..." from a clause, with the command in a node that removes the reason."""
     return AnswerLine(Text("Reason: {reason}.", reason=text), argv)
 
@@ -102,8 +102,8 @@ def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
         described.update((step.link.id, step.dependent, step.primary) for step in new_steps)
         for clause in path_clauses(new_steps):
             yield AnswerLine(Joined("", [clause, "."]))
-        for suspect in merged(cause.suspect for cause in causes):
-            yield reason(suspect.text, suspect.removal_command)
+        for suspect in merge_by_nodes(cause.suspect for cause in causes):
+            yield reason_line(suspect.text, suspect.removal_command)
     if not finding.is_complete:
         yield AnswerLine(Text("There may be more causes."))
 
@@ -133,7 +133,7 @@ def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
     return [*head, left_out, clauses[-1]]
 
 
-def merged(suspects: Iterable[Suspect]) -> list[Suspect]:
+def merge_by_nodes(suspects: Iterable[Suspect]) -> list[Suspect]:
     """Merge the suspects whose texts differ only in their nodes, so that one text names all those nodes.
 
     A merged suspect takes everything else, including its command, from the first suspect of its group.

@@ -56,13 +56,13 @@ class ExplainedCluster:
         # The groups, clones and bundles around each primitive. They are read from the status, because that
         # also has the primitives that Pacemaker derives from bundles and guest nodes.
         self.parents = {primitive_of(resource.id): resource.parents for resource in view.resources}
-        self._members: dict[str, list[str]] = {}
+        self._primitives_by_resource: dict[str, list[str]] = {}
         for primitive in self.parents:
             for name in self.names_with_parents(primitive):
-                self._members.setdefault(name, []).append(primitive)
+                self._primitives_by_resource.setdefault(name, []).append(primitive)
         # Caches, by node and by resource.
         self._attributes: dict[str, dict[str, str]] = {}
-        self._meta: dict[str, CibOptions] = {}
+        self._meta_by_resource: dict[str, CibOptions] = {}
 
     def names_with_parents(self, primitive: str) -> tuple[str, ...]:
         """List the ids by which a constraint can refer to a primitive: its own, then its parents'."""
@@ -70,7 +70,7 @@ class ExplainedCluster:
 
     def primitives_in(self, name: str) -> list[str]:
         """List the primitives in a group, clone or bundle in their order. A primitive has only itself."""
-        return self._members.get(name, [])
+        return self._primitives_by_resource.get(name, [])
 
     def outermost(self, name: str) -> str:
         """Return the outermost group, clone or bundle around a resource, or else the resource itself."""
@@ -101,9 +101,9 @@ class ExplainedCluster:
 
     def meta(self, name: str, *options: str) -> str:
         """The value of a meta-attribute, inherited if necessary. options: its name and former names."""
-        if name not in self._meta:
-            self._meta[name] = self.configuration.meta(self.element_of(name))
-        return next(filter(None, map(self._meta[name].get, options)), "")
+        if name not in self._meta_by_resource:
+            self._meta_by_resource[name] = self.configuration.meta(self.element_of(name))
+        return next(filter(None, map(self._meta_by_resource[name].get, options)), "")
 
     def numeric_meta(self, name: str, *options: str, default: int) -> int:
         """Return a meta-attribute as a number, as meta() finds it. INFINITY is read as Pacemaker reads it."""

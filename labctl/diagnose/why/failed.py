@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.resource_state import find, is_up
-from labctl.diagnose.why.answer import AnswerLine, merged, reason
+from labctl.diagnose.checks.resource_state import find_instances, is_up
+from labctl.diagnose.why.answer import AnswerLine, merge_by_nodes, reason_line
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.suspects_history import failed_results
@@ -54,10 +54,10 @@ def failure_lines(
     failures = [suspect for suspect in inquiry.suspects.of(primitives) if suspect.code == "failed"]
     failures = [failure for failure in failures if failure.nodes[0] in nodes]
     lines = []
-    for failure in merged(failures)[:MAX_FAILURES]:
+    for failure in merge_by_nodes(failures)[:MAX_FAILURES]:
         is_already_said = any(failure.text in line.text for line in earlier)
         if not is_already_said:
-            lines.append(reason(failure.text))
+            lines.append(reason_line(failure.text))
     for primitive in primitives:
         results = [result for node in nodes for result in failed_results(inquiry.cluster, primitive, node)]
         if any(map(is_misconfigured, results)):
@@ -113,7 +113,7 @@ def _recovered_failures(inquiry: Inquiry, change: Change) -> str:
     """
     if change.action != "recover":
         return ""
-    instances = find(inquiry.cluster.view, change.subject)
+    instances = find_instances(inquiry.cluster.view, change.subject)
     nodes = {node for instance in instances if instance.failed for node in instance.nodes}
     failures = [suspect for suspect in inquiry.suspects.of([change.subject]) if suspect.code == "failed"]
     return Joined("; ", [failure.text for failure in failures if nodes.intersection(failure.nodes)])

@@ -10,7 +10,7 @@ from labctl.base.text import Text
 from labctl.diagnose.why.answer import Effect, GoalFinding
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.search import Goal, Search, Trial
-from labctl.diagnose.why.suspect import Suspect, without
+from labctl.diagnose.why.suspect import Suspect, cib_without
 from labctl.diagnose.why.suspects import Suspects
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import Change, Decision, decide, placements
@@ -82,7 +82,7 @@ class Inquiry:
 
     def without(self, trial: Trial) -> ET.Element:
         """Return a copy of the CIB from which these suspects are removed."""
-        return without(self.cluster.cib, trial)
+        return cib_without(self.cluster.cib, trial)
 
     def changes_without(self, trial: Trial) -> Sequence[Change]:
         """List the actions that the scheduler would plan without these suspects. Raises LabError."""

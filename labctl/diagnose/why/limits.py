@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from labctl.diagnose.checks.kernel import KernelLimit
 from labctl.diagnose.checks.obstacles import BUSY
-from labctl.diagnose.why.answer import ResourceAccount, reason
+from labctl.diagnose.why.answer import ResourceAccount, reason_line
 
 
 def with_limits(account: ResourceAccount, limits: Sequence[KernelLimit]) -> ResourceAccount:
@@ -29,11 +29,11 @@ def with_limits(account: ResourceAccount, limits: Sequence[KernelLimit]) -> Reso
 
     # It is no use to wait, to read the fencing history, or to act on a resource that cannot run here.
     futile_arguments = {"--wait", "history", *(name for limit in relevant_limits for name in limit.resources)}
-    busy_line = reason(BUSY.text, BUSY.argv)  # it would claim that the cluster only needs more time
+    busy_line = reason_line(BUSY.text, BUSY.argv)  # it would claim that the cluster only needs more time
     state_line, *other_lines = [
         replace(line, argv=()) if futile_arguments.intersection(line.argv) else line
         for line in account.lines
         if line != busy_line
     ]
-    limit_lines = [replace(reason(limit.text), command=limit.command) for limit in relevant_limits]
+    limit_lines = [replace(reason_line(limit.text), command=limit.command) for limit in relevant_limits]
     return replace(account, lines=(state_line, *limit_lines, *other_lines))

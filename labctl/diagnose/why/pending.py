@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterable, Iterator, Sequence
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, unfencing
+from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, unfinished_unfencing
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
@@ -42,7 +42,7 @@ def pending_operations(
 def awaited_unfencing(cluster: ExplainedCluster, nodes: Sequence[str]) -> PlacementReason | None:
     """Return the unfinished or failed unfencing for which a start on these nodes waits, if there is one."""
     devices = [name for name in cluster.parents if cluster.meta(name, "provides") == "unfencing"]
-    return unfencing(cluster.view, nodes, listed(devices))
+    return unfinished_unfencing(cluster.view, nodes, listed(devices))
 
 
 def _unfinished_operation(cluster: ExplainedCluster, resource: Resource, node: str) -> tuple[str, str]:

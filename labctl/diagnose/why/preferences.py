@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from labctl.base.text import Joined, Text, listed
-from labctl.diagnose.why.answer import AnswerLine, NodeScore, reason
+from labctl.diagnose.why.answer import AnswerLine, NodeScore, reason_line
 from labctl.diagnose.why.links import DependencyStep, Reach, describe_link, is_colocation
 from labctl.diagnose.why.suspects import Suspects
-from labctl.diagnose.why.suspects_constraints import describe
+from labctl.diagnose.why.suspects_constraints import describe_location
 from labctl.diagnose.why.suspects_resources import promotion_score
 from labctl.pacemaker.cib.constraints import LocationScores
 from labctl.pacemaker.cib.elements import score_text
@@ -62,7 +62,7 @@ class NodePreferences:
                 step.primary, promoted=step.link.needs_promoted_primary
             )
             if set(self._chosen_nodes).intersection(primary_nodes):
-                yield reason(describe_link(step.link, step.dependent, step.primary))
+                yield reason_line(describe_link(step.link, step.dependent, step.primary))
 
     def _line_without_preference(self, places: Sequence[NodeScore]) -> AnswerLine:
         """Say why the resource is on its nodes when no constraint draws it there.
@@ -77,7 +77,7 @@ class NodePreferences:
         stickiness = self._cluster.numeric_meta(self._primitive, "resource-stickiness", default=0)
         if stickiness > 0 and chosen <= set(self._nodes_now):
             value = score_text(stickiness)
-            return reason(Text("resource-stickiness={value} keeps it on its node", value=value))
+            return reason_line(Text("resource-stickiness={value} keeps it on its node", value=value))
         distinct_scores = {self._scores.get(node) for node in allowed}
         if len(distinct_scores) > 1:
             return AnswerLine(Text("Of the nodes that can run the resource, this one has the highest score."))
@@ -107,14 +107,14 @@ class NodePreferences:
                 continue
             is_for_this_resource = any(name in names_with_parents for name in constrained_names)
             if used_nodes := [node for node in preferred_nodes if node in self._chosen_nodes]:
-                text: str = describe(self._cluster, location, used_nodes)
+                text: str = describe_location(self._cluster, location, used_nodes)
                 if not is_for_this_resource:
                     text = Text(
                         "{preference}, and {other} runs with this resource",
                         preference=text,
                         other=constrained_names[0],
                     )
-                met.append(reason(text))
+                met.append(reason_line(text))
             # An unmet preference needs an explanation only if it is not weaker than those that are met.
             elif is_for_this_resource and max(location.scores.values()) >= score_of_chosen_nodes:
                 unmet.append(self._unmet_line(location, preferred_nodes, places))
@@ -157,7 +157,7 @@ class NodePreferences:
             why: str = Joined("; ", dict.fromkeys(obstacles))
         else:
             why = Text("its total score there is not higher")
-        preference = describe(self._cluster, location, preferred)
+        preference = describe_location(self._cluster, location, preferred)
         return AnswerLine(
             Text("Although {preference}, it does not run there: {reason}.", preference=preference, reason=why)
         )
@@ -179,7 +179,7 @@ class NodePreferences:
             link = step.link
             draws_promoted_role = link.kind == "with" and link.affects_only_promotion and link.score > 0
             if draws_promoted_role and set(promoted) & set(cluster.scheduled_nodes(step.primary)):
-                yield reason(describe_link(link, step.dependent, step.primary))
+                yield reason_line(describe_link(link, step.dependent, step.primary))
 
     def _promoted_location_lines(self, promoted: Sequence[str]) -> Iterator[AnswerLine]:
         """Name the location constraints that draw the promoted role to these nodes, or keep it off others."""
@@ -193,4 +193,4 @@ class NodePreferences:
             avoided = [node for node, score in scores if score < 0 and node not in promoted]
             for nodes in (preferred, avoided):
                 if nodes:
-                    yield reason(describe(cluster, location, nodes))
+                    yield reason_line(describe_location(cluster, location, nodes))

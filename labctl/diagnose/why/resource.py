@@ -8,8 +8,8 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed, summary
 from labctl.base.text import Text, listed
-from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, not_examined, stuck
-from labctl.diagnose.checks.resource_state import find, is_held, is_starting, is_up
+from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, not_examined, why_maybe_active
+from labctl.diagnose.checks.resource_state import find_instances, is_held, is_starting, is_up
 from labctl.diagnose.why.answer import (
     AnswerLine,
     Effect,
@@ -18,7 +18,7 @@ from labctl.diagnose.why.answer import (
     ResourceAccount,
     fence_line,
     finding_lines,
-    reason,
+    reason_line,
 )
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.failed import failed_nodes, failure_lines, recovery_line
@@ -85,7 +85,8 @@ class ResourceExplainer:
         self._inquiry, self._name, self._is_live = inquiry, name, is_live
         cluster = inquiry.cluster
         self._cluster = cluster
-        self._instances = find(cluster.view, name)  # the entries of the status that the name stands for
+        # the entries of the status that the name stands for
+        self._instances = find_instances(cluster.view, name)
         self._top = cluster.outermost(primitive_of(name))
         # The parts are the resource's primitives. In a globally unique clone, each instance is a part.
         self._parts = cluster.primitives_in(name) or [name]
@@ -321,15 +322,15 @@ class ResourceExplainer:
     def _remark_lines(self, findings: Sequence[GoalFinding]) -> Iterator[AnswerLine]:
         """Mention what the status shows without a search: the resource is removed, waiting or blocked."""
         if not self._is_configured:
-            yield reason(Text("the resource has been removed from the configuration"))
+            yield reason_line(Text("the resource has been removed from the configuration"))
         # A failed probe or stop also makes an instance count as active, so one must really be running.
         changes_nodes = set(self._active_nodes) != set(self._nodes_after)
         if self._is_multiply_active and self._running_nodes and changes_nodes:
             yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
         if wait := self._awaited_fencing:
-            yield reason(wait.text, wait.removal_command)
+            yield reason_line(wait.text, wait.removal_command)
         elif self._is_about_to_start:
-            yield reason(BUSY.text, BUSY.argv)
+            yield reason_line(BUSY.text, BUSY.argv)
         stays_on_a_node = not set(self._active_nodes).isdisjoint(self._nodes_after)
         if not stays_on_a_node:
             return  # the remaining remarks are about a resource that the cluster leaves where it is
@@ -350,7 +351,7 @@ class ResourceExplainer:
     @cached_property
     def _stuck_reasons(self) -> dict[str, PlacementReason]:
         """The reasons why instances may still be active and so cannot start, by code: "lost" or "blocked"."""
-        obstacles = (stuck(self._cluster.view, resource) for resource in self._instances)
+        obstacles = (why_maybe_active(self._cluster.view, resource) for resource in self._instances)
         return {obstacle.code: obstacle for obstacle in obstacles if obstacle}
 
     @property

@@ -7,8 +7,8 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text, listed
 from labctl.diagnose.checks.cluster import abnormal_states_of
-from labctl.diagnose.checks.resource_state import find
-from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, fence_line, reason
+from labctl.diagnose.checks.resource_state import find_instances
+from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, fence_line, reason_line
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import ResourceExplainer
 from labctl.labfile.twin.passwords import masker
@@ -109,7 +109,7 @@ class SavedCluster:
 
     def of_resource(self, name: str) -> ResourceAccount | None:
         """Explain the resource of this name; None if there is none."""
-        if not find(self.inquiry.cluster.view, name):
+        if not find_instances(self.inquiry.cluster.view, name):
             return None
         return ResourceExplainer(self.inquiry, name).account()
 
@@ -136,7 +136,7 @@ class SavedCluster:
         for suspect in self.inquiry.suspects.general:
             keeps_resources_off = suspect.keeps_off_nodes and node in suspect.nodes
             if keeps_resources_off and suspect.code != "offline":  # the first line has already said that
-                lines.append(reason(suspect.text, suspect.removal_command))
+                lines.append(reason_line(suspect.text, suspect.removal_command))
 
         resources_now = cluster.current_placement.on(node)
         resources_after = cluster.scheduled_placement.on(node)

@@ -58,7 +58,7 @@ class Suspect:
     is_intended: bool = False
 
 
-def option(owner: ET.Element, kind: str, values: Mapping[str, str]) -> Edit:
+def overriding_options(owner: ET.Element, kind: str, values: Mapping[str, str]) -> Edit:
     """Return an edit that gives an element a set of options that overrides its other sets.
 
     kind: the set's tag, e.g. meta_attributes.
@@ -66,7 +66,7 @@ def option(owner: ET.Element, kind: str, values: Mapping[str, str]) -> Edit:
     return Edit(owner, child=option_set(kind, "labctl-why", values, score=str(INFINITY)))
 
 
-def without(cib: ET.Element, suspects: Iterable[Suspect]) -> ET.Element:
+def cib_without(cib: ET.Element, suspects: Iterable[Suspect]) -> ET.Element:
     """Return a copy of the CIB with the edits that remove these suspects. It is not checked by a schema."""
     cib_copy = copy.deepcopy(cib)
     copy_of = dict(zip(cib.iter(), cib_copy.iter(), strict=True))

@@ -8,7 +8,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
 from labctl.diagnose.why.cluster import ExplainedCluster
-from labctl.diagnose.why.suspect import Edit, Suspect, option
+from labctl.diagnose.why.suspect import Edit, Suspect, overriding_options
 from labctl.pacemaker.cib.constraints import constrained
 from labctl.pacemaker.cib.elements import ONLINE, is_true, score
 from labctl.pacemaker.cib.policy import is_fencing_on
@@ -25,7 +25,7 @@ def of_cluster(cluster: ExplainedCluster) -> Iterator[Suspect]:
         section = cluster.configuration.section("crm_config")
         # Change the property wherever it is set, and also add it, in case it is not set at all.
         changes = [Edit(pair, {"value": value}) for pair in cluster.configuration.property_pairs(name)]
-        addition = option(section, "cluster_property_set", {name: value})
+        addition = overriding_options(section, "cluster_property_set", {name: value})
         argv = ("pcs", "property", "set", f"{name}={value}") if advise else ()
         return Suspect(code, text, (*changes, addition), id=name, removal_command=argv)
 

@@ -10,7 +10,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.links import describe_link
-from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
+from labctl.diagnose.why.suspect import Edit, Rank, Suspect, overriding_options
 from labctl.pacemaker.cib.constraints import MOVE_AND_BAN_PREFIXES, LocationScores, ResourceLink
 from labctl.pacemaker.cib.elements import INFINITY, is_true, score_text
 from labctl.pacemaker.protections import Protection, Protections
@@ -58,7 +58,7 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
     if banned := [node for node, score in location.scores.items() if score < 0]:
         yield Suspect(
             "ban" if is_left_by_command else "constraint",
-            describe(cluster, location, banned),
+            describe_location(cluster, location, banned),
             edits,
             resources=location.resources,
             nodes=tuple(banned),
@@ -70,7 +70,7 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
     elif preferred := [node for node, score in location.scores.items() if score > 0]:
         yield Suspect(
             "preference",
-            describe(cluster, location, preferred),
+            describe_location(cluster, location, preferred),
             edits,
             resources=location.resources,
             id=location.id,
@@ -98,7 +98,7 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
         )
 
 
-def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[str]) -> Text:
+def describe_location(cluster: ExplainedCluster, location: LocationScores, nodes: list[str]) -> Text:
     """Describe, as a clause, what a location constraint does on these nodes.
 
     The constraint's scores for the nodes must be all positive, or all negative.
@@ -109,7 +109,7 @@ def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[st
         "name": listed(location.resources),
         "where": listed([cluster.short_name(node) for node in nodes], most=8),
         "score": "/".join(map(score_text, dict.fromkeys(scores))),
-        "rule": condition(cluster, location, nodes),
+        "rule": describe_rule(cluster, location, nodes),
     }
     if location.role == "promoted":
         values["name"] = Text("the promoted instance of {name}", name=values["name"])
@@ -126,7 +126,7 @@ def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[st
     return Text("location constraint {id} bans {name} from {where}{rule}", **values)
 
 
-def condition(cluster: ExplainedCluster, location: LocationScores, nodes: list[str]) -> str:
+def describe_rule(cluster: ExplainedCluster, location: LocationScores, nodes: list[str]) -> str:
     """Describe a constraint's rule and the attribute values that it reads on these nodes, in parentheses.
 
     The result is meant to be appended to a clause. It is empty for a constraint without a rule.
@@ -195,7 +195,9 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
     if link.kind == "group":
         # A group has a link between each two neighbors. Only the first yields a suspect, for the whole group.
         if link.primaries[0] == cluster.primitives_in(link.id)[0]:
-            edit = option(link.element, "meta_attributes", {"ordered": "false", "collocated": "false"})
+            edit = overriding_options(
+                link.element, "meta_attributes", {"ordered": "false", "collocated": "false"}
+            )
             text = Text("the members of the group {id} must start in order on one node", id=link.id)
             yield Suspect("with", text, (edit,), (link.id,), id=link.id, rank=Rank.LINK)
         return

@@ -52,7 +52,7 @@ def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
         if failed or fail_count:
             text, keeps_off_node = _describe_failure(cluster, name, node, failed, fail_count)
             cleanup = ("pcs", "stonith" if name in fence_devices else "resource", "cleanup", name)
-            edits = _removal([*history, *attributes])  # as that cleanup would do
+            edits = _removal_edits([*history, *attributes])  # as that cleanup would do
             yield Suspect(
                 "failed",
                 text,
@@ -68,14 +68,19 @@ def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
             )
             wait = ("crm_resource", "--wait")
             yield Suspect(
-                "busy", text, _removal(pending), resources=(name,), nodes=(node,), removal_command=wait
+                "busy", text, _removal_edits(pending), resources=(name,), nodes=(node,), removal_command=wait
             )
         locks = [instance for instance in history if instance.is_locked]
         if locks and is_true(cluster.properties.get("shutdown-lock")):
             text = Text("{name} is locked to {nodes}, which was shut down (shutdown-lock=true)", **values)
             argv = ("pcs", "resource", "refresh", name, f"node={node}")
             yield Suspect(
-                "locked", text, _removal(locks), resources=(name,), id="shutdown-lock", removal_command=argv
+                "locked",
+                text,
+                _removal_edits(locks),
+                resources=(name,),
+                id="shutdown-lock",
+                removal_command=argv,
             )
 
 
@@ -89,11 +94,11 @@ def _failure_attributes(cluster: ExplainedCluster, node: str) -> dict[str, list[
     return by_primitive
 
 
-def _removal(records: Sequence[ResourceRecord | OperationRecord | CibPair]) -> tuple[Edit, ...]:
+def _removal_edits(records: Sequence[ResourceRecord | OperationRecord | CibPair]) -> tuple[Edit, ...]:
     return tuple(Edit(record.element) for record in records)
 
 
-def _result(operation: OperationRecord) -> str:
+def _result_text(operation: OperationRecord) -> str:
     """Return the result of a failed operation in Pacemaker's words, e.g. "timed out"."""
     return STATUSES.get(operation.status) or RESULTS.get(operation.code, "error")
 
@@ -106,7 +111,7 @@ def failed_results(cluster: ExplainedCluster, name: str, node: str) -> list[str]
     results = []
     for instance in record.resources:
         if primitive_of(instance.id) == name:
-            results += [_result(operation) for operation in instance.operations if operation.has_failed]
+            results += [_result_text(operation) for operation in instance.operations if operation.has_failed]
     return results
 
 
@@ -123,7 +128,7 @@ def _describe_failure(
     consequence = ""
     if failed:
         last = failed[-1]
-        reason = ": ".join(filter(None, (_result(last), last.element.get("exit-reason"))))
+        reason = ": ".join(filter(None, (_result_text(last), last.element.get("exit-reason"))))
         failure = Text(
             "the {task} operation of {name} failed on {nodes} ({reason})",
             task=last.task,
@@ -149,7 +154,7 @@ def _lasting_consequence(
     fail_count: the resource's fail count on the node.
     """
     task = operation.task
-    result = _result(operation)
+    result = _result_text(operation)
     element = cluster.element_of(name)
     policy = cluster.configuration.operation(element, operation.name, operation.interval).get("on-fail")
     if policy == "ignore":

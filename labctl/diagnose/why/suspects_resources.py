@@ -7,7 +7,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
 from labctl.diagnose.why.cluster import ExplainedCluster
-from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
+from labctl.diagnose.why.suspect import Edit, Rank, Suspect, overriding_options
 from labctl.pacemaker.cib.building import option_set
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import META, CibPair
@@ -88,7 +88,7 @@ def _utilization_suspects(cluster: ExplainedCluster, name: str, element: ET.Elem
             name=name,
             needs=needs,
         )
-        edit = option(element, "utilization", dict.fromkeys(needed_attributes, "0"))
+        edit = overriding_options(element, "utilization", dict.fromkeys(needed_attributes, "0"))
         yield Suspect("room", text, (edit,), (name,), id="placement-strategy")
 
 
@@ -110,31 +110,31 @@ def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> 
     clone_max = cluster.numeric_meta(name, "clone-max", default=node_count)
     if clone_max < node_count:
         rank = Rank.OBSTACLE if clone_max == 0 else Rank.PREFERENCE
-        edit = option(element, META, {"clone-max": str(node_count)})
+        edit = overriding_options(element, META, {"clone-max": str(node_count)})
         yield _limit_suspect(name, "clone-max", clone_max, edit, rank)
 
     clone_node_max = cluster.numeric_meta(name, "clone-node-max", default=1)
     if clone_node_max == 0:
-        edit = option(element, META, {"clone-node-max": "1"})
+        edit = overriding_options(element, META, {"clone-node-max": "1"})
         yield _limit_suspect(name, "clone-node-max", clone_node_max, edit)
     elif clone_node_max < clone_max and cluster.is_unique(name):  # only unique instances can share a node
-        edit = option(element, META, {"clone-node-max": str(clone_max)})
+        edit = overriding_options(element, META, {"clone-node-max": str(clone_max)})
         yield _limit_suspect(name, "clone-node-max", clone_node_max, edit, Rank.LINK)
 
     for key, former_key in (("promoted-max", "master-max"), ("promoted-node-max", "master-node-max")):
         if cluster.numeric_meta(name, key, former_key, default=1) == 0:
-            yield _limit_suspect(name, key, 0, option(element, META, {key: "1"}))
+            yield _limit_suspect(name, key, 0, overriding_options(element, META, {key: "1"}))
 
     promoted_max = cluster.promoted_max(name) or 0
     promoted_count = len(cluster.current_placement.any_nodes(cluster.primitives_in(name), promoted=True))
     if 0 < promoted_max < promoted_count:  # more instances are promoted now than the limit allows
-        edit = option(element, META, {"promoted-max": str(promoted_count)})
+        edit = overriding_options(element, META, {"promoted-max": str(promoted_count)})
         yield _limit_suspect(name, "promoted-max", promoted_max, edit)
 
     clone_min = cluster.numeric_meta(name, "clone-min", default=0)
     if len(cluster.scheduled_nodes(name)) < clone_min:
         text = Text("{name} has fewer active instances than clone-min={value}", name=name, value=clone_min)
-        edits = (option(element, META, {"clone-min": "0"}),)
+        edits = (overriding_options(element, META, {"clone-min": "0"}),)
         yield Suspect("limit", text, edits, (name,), id="clone-min", rank=Rank.LINK)
 
 
@@ -164,7 +164,7 @@ def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Eleme
             "resource-stickiness={value} is too low to keep {name} on its node", name=name, value=value
         )
         owners = [part for part in element.iter() if part.tag == "primitive" or part is element]
-        edits = [option(owner, META, {"resource-stickiness": "INFINITY"}) for owner in owners]
+        edits = [overriding_options(owner, META, {"resource-stickiness": "INFINITY"}) for owner in owners]
         # The search may remove a failure at the same time. That deletes the resource's history on the node,
         # so stickiness no longer applies there. A small preference for the present nodes takes its place.
         section = cluster.configuration.section("constraints")
@@ -266,7 +266,9 @@ def _highest_promotion_score(
             # The score belongs on the guest's host, but the guest runs nowhere. So make the guest hold it.
             target = {"container-attribute-target": "guest"}
             primitives = cluster.configuration.members(cluster.elements[name])
-            edits = [option(cluster.elements[primitive], META, target) for primitive in primitives]
+            edits = [
+                overriding_options(cluster.elements[primitive], META, target) for primitive in primitives
+            ]
     # Delete the present scores, and then set the new ones.
     edits += [Edit(pair.element) for pair in cluster.attribute_pairs(holder) if pair.name in attributes]
     edits.append(_node_attributes_edit(cluster, holder, dict.fromkeys(attributes, "INFINITY")))
@@ -280,7 +282,7 @@ def _node_attributes_edit(cluster: ExplainedCluster, node: str, values: dict[str
     running.
     """
     if (element := cluster.node_element(node)) is not None:
-        return option(element, "instance_attributes", values)
+        return overriding_options(element, "instance_attributes", values)
     # A remote or guest node need not have an element in the configuration, so one is added.
     element = ET.Element("node", id=node, uname=node, type="remote")
     element.append(option_set("instance_attributes", "labctl-why", values))
@@ -301,5 +303,5 @@ def _multiple_active(cluster: ExplainedCluster) -> Iterator[Suspect]:
                 name=name,
                 policy=policy,
             )
-            edits = (option(cluster.elements[name], META, {"multiple-active": "stop_start"}),)
+            edits = (overriding_options(cluster.elements[name], META, {"multiple-active": "stop_start"}),)
             yield Suspect("multiple-active", text, edits, (cluster.outermost(name),), id="multiple-active")

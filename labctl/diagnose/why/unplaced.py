@@ -14,7 +14,7 @@ from labctl.diagnose.checks.obstacles import (
     PlacementReason,
     not_examined,
 )
-from labctl.diagnose.why.answer import GoalFinding, merged, path_clauses
+from labctl.diagnose.why.answer import GoalFinding, merge_by_nodes, path_clauses
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.pending import awaited_unfencing
 from labctl.diagnose.why.search import ConfirmedCause, Goal
@@ -41,7 +41,7 @@ def diagnose(
     diagnoses = {}
     searches = 0
     for gap in gaps:
-        goal = _goal(inquiry, gap)
+        goal = _goal_of_gap(inquiry, gap)
         if goal.is_reached(inquiry.cluster.scheduled_placement):
             # The scheduler is about to close the gap, so the cluster is only waiting for something.
             nodes = inquiry.cluster.scheduled_placement.any_nodes(gap.names)
@@ -49,7 +49,7 @@ def diagnose(
             diagnoses[gap.key] = PlacementDiagnosis(wait.text, (wait,))
         elif searches < MAX_SEARCHES:
             searches += 1
-            diagnoses[gap.key] = _shortened(inquiry.find(gap.kind, goal))
+            diagnoses[gap.key] = _causes_text(inquiry.find(gap.kind, goal))
     return diagnoses
 
 
@@ -61,11 +61,11 @@ def diagnose_absence(
     goal = Goal((primitive,), node=node)
     if goal.is_reached(inquiry.cluster.scheduled_placement):
         return ""  # the scheduler does put it on that node
-    diagnosis = _shortened(inquiry.find("moved", goal))
+    diagnosis = _causes_text(inquiry.find("moved", goal))
     return diagnosis.text if diagnosis.reasons else ""
 
 
-def _goal(inquiry: Inquiry, gap: PlacementGap) -> Goal:
+def _goal_of_gap(inquiry: Inquiry, gap: PlacementGap) -> Goal:
     """Return the state in which a gap (a stopped or unpromoted resource, or a missing instance) is closed.
 
     The goal leaves out the primitives and nodes that the scheduler is about to start or use anyway.
@@ -81,18 +81,20 @@ def _goal(inquiry: Inquiry, gap: PlacementGap) -> Goal:
     return Goal(tuple(name for name in gap.names if not after.nodes(name)))
 
 
-def _shortened(finding: GoalFinding) -> PlacementDiagnosis:
+def _causes_text(finding: GoalFinding) -> PlacementDiagnosis:
     """State the causes in one text, after the dependencies that lead to them."""
     if finding.error:
         return PlacementDiagnosis(not_examined(finding.error))
     clauses: list[str] = []
     for cause in finding.causes:
         clauses += path_clauses(cause.path)
-    clauses += [suspect.text for suspect in merged(cause.suspect for cause in finding.causes)]
-    return PlacementDiagnosis(Joined("; ", dict.fromkeys(clauses)), tuple(map(_reason, finding.causes)))
+    clauses += [suspect.text for suspect in merge_by_nodes(cause.suspect for cause in finding.causes)]
+    return PlacementDiagnosis(
+        Joined("; ", dict.fromkeys(clauses)), tuple(map(_placement_reason, finding.causes))
+    )
 
 
-def _reason(cause: ConfirmedCause) -> PlacementReason:
+def _placement_reason(cause: ConfirmedCause) -> PlacementReason:
     """Convert a confirmed cause to the form in which `status` and `validate` report it.
 
     `cause.obstacles` are all that must be removed together with this cause, including itself. Its command is

@@ -12,7 +12,7 @@ from labctl.base.errors import ActionFailed, LabError, UsageError, unknown
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble.start import Bubble
-from labctl.diagnose.ledger import Gap, ServiceReply, interleaved, longest_gap, lost
+from labctl.diagnose.ledger import Gap, ServiceReply, interleaved_runs, longest_gap, lost_requests
 from labctl.nodes.engine import unsynced_writes
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.trials.drills import rounds, service
@@ -69,7 +69,10 @@ class Testbed:
         except LabError as error:
             return replace(outcome, read_error=error.text)
         return replace(
-            outcome, has_disk=True, lost=tuple(lost(answers, runs)), interleaved=tuple(interleaved(runs))
+            outcome,
+            has_disk=True,
+            lost=tuple(lost_requests(answers, runs)),
+            interleaved=tuple(interleaved_runs(runs)),
         )
 
 

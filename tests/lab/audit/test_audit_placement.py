@@ -131,7 +131,10 @@ def test_a_split_is_also_tried_with_the_primary_on_the_other_node(audit):
         f"split:{NODE1}": {"unaffected"},
         f"split:{NODE2}": {"unaffected"},
     }
-    assert (result.scenarios[0].failures[0].failover_node, audit_report.harmless(result)) == (NODE2, "")
+    assert (result.scenarios[0].failures[0].failover_node, audit_report.harmless_failures_text(result)) == (
+        NODE2,
+        "",
+    )
     assert (result.ok, set(verdicts(result).values())) == (False, {"at-risk"})
 
 

@@ -36,7 +36,7 @@ def test_the_way_to_the_first_task_and_back_after_a_power_off(make_lab, image, m
         handle.node("node1").run("sh", "-c", work)
         held = memory_use.held_mib(handle.paths)
         assert 100 * 4 < held < capacity.read_host(handle.paths.root).memory_mib
-        with free_memory.made(handle, free_memory.Room((lab.name,)), 0):
+        with free_memory.room_made(handle, free_memory.Room((lab.name,)), 0):
             assert (handle.running, memory_use.held_mib(handle.paths)) == (False, 0)
 
         answer(lab, "n\n", "day3")
@@ -46,7 +46,7 @@ def test_the_way_to_the_first_task_and_back_after_a_power_off(make_lab, image, m
         assert read.stdout.split() == ["unflushed"] * 2
 
         handle.course().finish()
-        with free_memory.made(handle, free_memory.Room((lab.name,)), 0):
+        with free_memory.room_made(handle, free_memory.Room((lab.name,)), 0):
             pass
         answer(lab, "", EXERCISE)
         assert handle.running

@@ -8,7 +8,7 @@ import pytest
 from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.base.context import Context
 from labctl.diagnose.checks.gaps import placement_gaps
-from labctl.diagnose.checks.resources_running import running
+from labctl.diagnose.checks.resources_running import check_running
 from labctl.diagnose.checks.roster import rosters
 from labctl.diagnose.why.unplaced import diagnose
 from labctl.labfile.load import load_lab
@@ -109,5 +109,7 @@ def test_the_reason_and_its_repair(image, name):
     assert {reason.code for reason in diagnosis.reasons} == codes
 
     [roster] = rosters(load_lab("x", environment={}), recorded.facts("healthy"))
-    check = running(roster, "node1", NodeFacts("node1", 1.0, cluster=view, configuration=config), diagnoses)
+    check = check_running(
+        roster, "node1", NodeFacts("node1", 1.0, cluster=view, configuration=config), diagnoses
+    )
     assert (check.failed, diagnosis.text in check.message, check.hint[-len(hint) :]) == (True, True, hint)

@@ -51,7 +51,7 @@ def course(paths, tmp_path, monkeypatch, seen, no_processes):
     monkeypatch.setattr(restore, "_verify_images", lambda *_: None)
     monkeypatch.setattr(attempt, "_prepare", lambda _, exercise, __: write(paths, exercise.id))
     monkeypatch.setattr(exercise_env.LocalLab, "engine", lambda _: FakeEngine(on=[]))
-    monkeypatch.setattr(attempt, "_digest", lambda _: "")
+    monkeypatch.setattr(attempt, "_lab_digest", lambda _: "")
     monkeypatch.setattr(starting, "refresh_advice", lambda _: None)
     monkeypatch.setattr(LabHandle, "require_running", lambda _: None)
     monkeypatch.setenv("LABCTL_LAB", "x")
@@ -80,7 +80,7 @@ def record_pass(paths, exercise):
 @pytest.mark.parametrize("command", ["other", "reset", "finish", "restore", "recreate"])
 def test_the_printed_command_returns_to_the_work_with_its_attempt(course, paths, seen, command):
     course.hint()
-    began = attempt_notes.beginning(paths)
+    began = attempt_notes.preparation_time(paths)
     if command == "recreate":
         course.lab.delete_snapshot("fresh-nodes")
     result = {
@@ -93,7 +93,7 @@ def test_the_printed_command_returns_to_the_work_with_its_attempt(course, paths,
     assert f"labctl snapshot restore {result.saved} --lab x" in note
     course.lab.restore_snapshot(result.saved)
     assert state(course) == (FIRST, "work")
-    assert (attempt_notes.beginning(paths), progress.load(paths).of(FIRST).shown) == (began, 1)
+    assert (attempt_notes.preparation_time(paths), progress.load(paths).of(FIRST).shown) == (began, 1)
 
 
 def test_a_start_continues_only_if_it_is_asked_to(course, paths):

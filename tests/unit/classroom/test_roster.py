@@ -101,7 +101,7 @@ def test_a_stored_number_matches_with_and_without_a_fraction(stored):
 
 def test_a_long_file_is_refused_without_reading_all_rows(read, monkeypatch):
     cleaned = []
-    monkeypatch.setattr(spreadsheet, "clean", lambda cell: cleaned.append(cell) or cell)
+    monkeypatch.setattr(spreadsheet, "clean_text", lambda cell: cleaned.append(cell) or cell)
     with raises_code("roster.size"):
         read("name,id\n" + "".join(f"Kim,{number}\n" for number in range(300_000)))
     assert len(cleaned) <= 2 * (spreadsheet.MAX_ROWS + 1)

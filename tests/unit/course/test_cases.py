@@ -11,7 +11,7 @@ from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
 from labctl.base.run import run
 from labctl.course import catalog, next_exercise
-from labctl.course.checks.problem import PROBLEM, reported
+from labctl.course.checks.problem import PROBLEM, problem_message
 from labctl.course.files import cases
 from labctl.course.files.exercise import Exercise
 from labctl.course.lint import lint
@@ -98,7 +98,7 @@ def test_the_cause_that_is_asked_for_is_the_name_of_the_case(
     (tmp_path / "cause").write_text(f"{answer}\n", encoding="utf-8")
     script = PROBLEM + asked.run.replace("</root/cause", f"<{tmp_path}/cause")
     done = run(["bash", "-c", script], timeout=30, check=False)
-    assert verdict == ("right" if done.ok else "not listed" if reported(done.stderr) else "wrong")
+    assert verdict == ("right" if done.ok else "not listed" if problem_message(done.stderr) else "wrong")
 
 
 def test_cases_are_no_exercises_of_their_own(faults: Path) -> None:
@@ -175,7 +175,7 @@ def test_a_case_that_is_gone_is_followed_by_any() -> None:
 def test_a_case_goes_by_its_name_and_by_a_number(before: str) -> None:
     assert OWN.find(f"{before}/ban").case == "ban"
     third = OWN.find(f"{before}/3")
-    assert third.word == f"day4/break-fix/{cases.order(FAULTS)[2]}"
+    assert third.word == f"day4/break-fix/{cases.case_names(FAULTS)[2]}"
     assert OWN.find(f"{before}/{3 + len(FAULTS.cases)}") == third
     assert cases.to_start(third, known(last="ban")) == third
 
@@ -199,8 +199,8 @@ def test_an_exercise_without_cases_is_as_it_is() -> None:
 def test_what_follows_is_told_of_a_case_as_of_its_exercise() -> None:
     lab, record = load_lab("default"), known()
     for name in ("ban", "firewall"):
-        following = next_exercise.following(OWN, record, lab, FAULTS.in_case(name))
-        assert following == next_exercise.following(OWN, record, lab, FAULTS)
+        following = next_exercise.suggestion_after(OWN, record, lab, FAULTS.in_case(name))
+        assert following == next_exercise.suggestion_after(OWN, record, lab, FAULTS)
 
 
 # -- the record -------------------------------------------------------------------------------------

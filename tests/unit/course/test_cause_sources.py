@@ -13,7 +13,7 @@ from labctl.api.course.marks import of_checks
 from labctl.base.spelling import edit_distance
 from labctl.course.causes import node_differences, work
 from labctl.course.causes.evidence import CheckEvidence
-from labctl.course.causes.explain import apply, failed_checks
+from labctl.course.causes.explain import attach_explanations, failed_checks
 from labctl.course.causes.shown import ClusterReport
 from labctl.course.causes.vocabulary import Vocabulary
 from labctl.course.causes.words import tokens
@@ -60,7 +60,9 @@ def marks_of(failing, student, *, exercise=EXERCISE, diagnoses=None, attributes=
     evidence = CheckEvidence(vocabulary, failures, student, hostnames, units, frozenset(attributes))
     evidence = replace(evidence, power_losses=dict(power_losses))
     causes = {failure.id: (diagnoses or {}).get(failure.id, []) for failure in failures}
-    return of_checks(ExerciseEnv(LAB, None, {}, {}), exercise, apply(evidence, causes, results, LAB.name))
+    return of_checks(
+        ExerciseEnv(LAB, None, {}, {}), exercise, attach_explanations(evidence, causes, results, LAB.name)
+    )
 
 
 def explained(*arguments, **options):

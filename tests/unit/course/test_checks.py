@@ -18,7 +18,7 @@ from labctl.base.text import translate
 from labctl.course.checks.evaluate import evaluate
 from labctl.course.checks.fact_checks import MAX_PROBLEMS, ExerciseFacts, for_lab
 from labctl.course.checks.fingerprint import differences, fingerprint
-from labctl.course.checks.quiescence import away, not_ready, unsettled
+from labctl.course.checks.quiescence import departed_nodes, not_ready, why_unsettled
 from labctl.course.environment import ExerciseEnv, with_lab
 from labctl.course.files.check_types import Check
 from labctl.course.files.variables import of_lab as variables_of
@@ -410,7 +410,7 @@ def test_a_command_in_a_text_names_the_lab() -> None:
 
 
 def test_a_lab_at_rest_is_settled() -> None:
-    assert unsettled(observed(), [check("cluster", members=list(ALL))]) == ""
+    assert why_unsettled(observed(), [check("cluster", members=list(ALL))]) == ""
 
 
 def test_a_cluster_in_transition_is_waited_for() -> None:
@@ -419,7 +419,7 @@ def test_a_cluster_in_transition_is_waited_for() -> None:
             answer, controller="S_TRANSITION_ENGINE" if answer.controller == "S_IDLE" else ""
         )
     )
-    assert unsettled(observed(table), []) == "the cluster is still busy"
+    assert why_unsettled(observed(table), []) == "the cluster is still busy"
 
 
 def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
@@ -427,7 +427,7 @@ def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
         units = {**answer.units, "pacemaker": Unit("pacemaker", "active", "enabled", 5.0)}
         return view(dc="")(replace(answer, units=units))
 
-    assert unsettled(observed(edited(edit)), []) == "the cluster is still busy"
+    assert why_unsettled(observed(edited(edit)), []) == "the cluster is still busy"
 
 
 def test_a_young_pacemaker_without_crm_mon_is_not_waited_for() -> None:
@@ -437,7 +437,7 @@ def test_a_young_pacemaker_without_crm_mon_is_not_waited_for() -> None:
             answer, units=units, cluster=None, silent={"crm_mon": "crm_mon: No such file or directory"}
         )
 
-    assert unsettled(observed(edited(edit)), []) == ""
+    assert why_unsettled(observed(edited(edit)), []) == ""
 
 
 @pytest.mark.parametrize(
@@ -452,8 +452,8 @@ def test_a_node_that_was_fenced_a_moment_ago_is_waited_for(action: str, age: flo
     event = FenceEvent("node2.example.com", action, "success", at=time.time() - age)
     table = edited(lambda answer: replace(answer, cluster=replace(answer.cluster, fencings=(event,))))
     away = {**table, "node2": ProbeFailure("node2", "off", NOT_ON)}
-    assert unsettled(observed(away), []) == reason
-    assert unsettled(observed(table), []) == ""
+    assert why_unsettled(observed(away), []) == reason
+    assert why_unsettled(observed(table), []) == ""
 
 
 def test_a_node_that_a_proof_took_away_is_missed_until_it_is_online_again() -> None:
@@ -470,10 +470,10 @@ def test_a_node_that_a_proof_took_away_is_missed_until_it_is_online_again() -> N
             ),
         )
     )
-    assert away(observed(), observed()) == []
-    assert away(observed(), observed(silent)) == ["node2"]
-    assert away(observed(), observed(fenced)) == ["node3"]
-    assert away(observed(silent), observed()) == []
+    assert departed_nodes(observed(), observed()) == []
+    assert departed_nodes(observed(), observed(silent)) == ["node2"]
+    assert departed_nodes(observed(), observed(fenced)) == ["node3"]
+    assert departed_nodes(observed(silent), observed()) == []
 
 
 def test_a_proof_does_not_wait_for_a_node_that_only_its_reboot_brings_back():
@@ -505,8 +505,8 @@ def test_a_source_that_is_there_is_waited_for_and_one_that_is_not_is_not() -> No
 
     wrong = [check("time", server="node4")]
     coming = TimeSource("192.168.90.140", "?", 0)
-    assert unsettled(observed(edited(young(coming), "node1")), wrong) == "chronyd has just started"
-    assert unsettled(observed(edited(young(), "node1")), wrong) == ""
+    assert why_unsettled(observed(edited(young(coming), "node1")), wrong) == "chronyd has just started"
+    assert why_unsettled(observed(edited(young(), "node1")), wrong) == ""
 
 
 # -- asked of the nodes -----------------------------------------------------------------------------

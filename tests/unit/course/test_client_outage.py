@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from labctl.course import catalog
-from labctl.course.checks.problem import PROBLEM, reported
+from labctl.course.checks.problem import PROBLEM, problem_message
 
 SCRIPT = (catalog.BUILT_IN_DIRECTORY / "day4/scripts/rolling-update-check-outage.sh").read_text(
     encoding="utf-8"
@@ -34,4 +34,4 @@ def test_only_a_long_outage_that_the_student_caused_fails(tmp_path, log, seconds
     script = "systemctl() { :; }\n" + PROBLEM + SCRIPT.replace("/var/log/client.log", str(path))
     result = subprocess.run(["bash", "-c", script, "bash", "10"], capture_output=True, text=True, check=False)
     assert result.returncode == (1 if seconds else 0)
-    assert not seconds or f" {seconds} " in reported(result.stderr)
+    assert not seconds or f" {seconds} " in problem_message(result.stderr)

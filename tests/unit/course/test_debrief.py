@@ -73,7 +73,7 @@ def test_stage_1_takes_an_afternoon_and_the_path_fits_a_lab_of_containers() -> N
 )
 def test_what_comes_next_goes_by_the_learners_own_order(done: list[str], target: str) -> None:
     chosen = COURSE.find(done[-1])
-    assert next_exercise.following(COURSE, record(*done), LAB, chosen) == target
+    assert next_exercise.suggestion_after(COURSE, record(*done), LAB, chosen) == target
 
 
 def test_the_path_is_listed_with_its_times(

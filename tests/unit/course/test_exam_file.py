@@ -39,7 +39,7 @@ def with_task(**changes):
 def test_every_paper_has_ten_tasks_for_containers_and_the_same_total(final):
     for paper in (draw.draw(final, seed, LAB) for seed in range(8)):
         assert (len(paper.tasks), paper.total, paper.pass_mark, paper.minutes) == (10, 300, 210, 180)
-        assert needs.unmet(paper.as_exercise(), LAB) == ""
+        assert needs.unmet_needs(paper.as_exercise(), LAB) == ""
         assert all(task.repeat and task.solution and task.text.ko for task in paper.tasks)
 
 

@@ -16,7 +16,7 @@ from labctl.course.checks.guarantees import fencing, nodes, resources
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import IntactCheck, UnitCheck
 from labctl.diagnose.checks.roster import rosters
-from labctl.diagnose.gather import request
+from labctl.diagnose.gather import probe_request
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine.base import PCSD_TIMER
 from labctl.nodes.facts import parse_node
@@ -34,7 +34,7 @@ CHAIN = """<rsc_order id='o1' first='fs' then='vip'/><rsc_order id='o2' first='v
 
 def losses(before, now, **keys):
     held = [guarantee for guarantee, problem in before.items() if not problem]
-    return intact.losses(held, now, IntactCheck(type="intact", **keys))
+    return intact.lost_guarantees(held, now, IntactCheck(type="intact", **keys))
 
 
 def broken(assessments):
@@ -148,7 +148,7 @@ def test_a_pcsd_that_waits_for_its_timer_in_a_rebooted_vm_fails_no_check(state, 
         "pcsd": f"Id=pcsd.service\nActiveState={state}\nUnitFileState={enabled}",
         PCSD_TIMER: f"Id={PCSD_TIMER}\nActiveState=active\nSubState={timer}",
     }
-    asked = request(lab, lab.node("node1"), list(lab.nodes))["units"]
+    asked = probe_request(lab, lab.node("node1"), list(lab.nodes))["units"]
     document = recorded.document("healthy", "node1")
     blocks = [f"{shown[unit]}\nLoadState=loaded\n" for unit in asked if unit in shown]
     document["commands"]["units"]["out"] = "\n".join(blocks)

@@ -49,13 +49,13 @@ def test_the_advised_lab_offers_the_exercise(family, mode):
     distinct = {
         (exercise.needs, exercise.nodes): exercise
         for exercise in COURSE.exercises
-        if needs.unmet(exercise, poor)
+        if needs.unmet_needs(exercise, poor)
     }
     assert DRBD in distinct.values()
     for exercise in distinct.values():
         options = advised(exercise, poor)
         assert options["family"] != "auto"
-        assert not needs.unmet(exercise, lab_with(**options)), options
+        assert not needs.unmet_needs(exercise, lab_with(**options)), options
 
 
 def test_the_family_changes_only_for_a_capability_that_it_lacks():
@@ -86,7 +86,7 @@ def test_a_failed_preparation_leads_to_a_proven_family():
     for exercise in (APACHE, LVM):
         plan = needs.proven_lab(exercise, lab_with(family="centos"))
         assert plan.options["family"] == "debian"
-        assert not needs.unmet(exercise, lab_with(**plan.options))
+        assert not needs.unmet_needs(exercise, lab_with(**plan.options))
 
 
 def test_the_command_for_a_teachers_exercise_names_its_directory(tmp_path):
@@ -115,7 +115,7 @@ def test_the_exercises_of_a_day_share_one_lab_of_small_machines(name):
     first = COURSE.find(name)
     lab = lab_with(**advised(first, lab_with(family="debian"), course=COURSE.exercises))
     sharing = filter(needs.needs_vms, COURSE.of_day(first.day))
-    assert [exercise.id for exercise in sharing if needs.unmet(exercise, lab)] == []
+    assert [exercise.id for exercise in sharing if needs.unmet_needs(exercise, lab)] == []
     assert {node.memory_mib for node in lab.nodes} == {1024}
     assert [node.memory_mib for node in lab_with(mode="vm").nodes] == [4096] * 4
 
@@ -152,7 +152,7 @@ def test_a_damaged_lab_keeps_its_name(monkeypatch, tmp_path):
 
 def test_the_highest_node_decides_the_size():
     exercise = APACHE.model_copy(update={"nodes": ("node1", "node5")})
-    assert needs.unmet(exercise, lab_with()) == "node5"
+    assert needs.unmet_needs(exercise, lab_with()) == "node5"
     assert advised(exercise, lab_with())["nodes"] == 5
 
 
@@ -161,7 +161,7 @@ def test_an_exercise_that_a_lab_can_run_has_no_variable_without_a_value(options)
     lab = lab_with(family="debian", **options)
     known = {*described_variables(lab), "case.name", "case.names"}
     for exercise in COURSE.exercises:
-        assert needs.unmet(exercise, lab) or set(used(exercise.model_dump_json())) <= known, exercise.id
+        assert needs.unmet_needs(exercise, lab) or set(used(exercise.model_dump_json())) <= known, exercise.id
 
 
 def test_the_built_in_lab_can_run_everything_that_needs_only_containers():
@@ -169,7 +169,7 @@ def test_the_built_in_lab_can_run_everything_that_needs_only_containers():
     assert [
         exercise.id
         for exercise in COURSE.exercises
-        if set(exercise.needs) <= {"block"} and needs.unmet(exercise, lab)
+        if set(exercise.needs) <= {"block"} and needs.unmet_needs(exercise, lab)
     ] == []
 
 
@@ -183,13 +183,13 @@ def test_a_lab_with_another_cluster_is_refused(name, options):
 
 def test_an_exercise_that_counts_four_keys_refuses_a_fifth_member():
     exercise = COURSE.find("fence-scsi")
-    assert needs.unmet(exercise, lab_with(mode="vm", nodes=5))
-    assert not needs.unmet(exercise, lab_with(mode="vm"))
+    assert needs.unmet_needs(exercise, lab_with(mode="vm", nodes=5))
+    assert not needs.unmet_needs(exercise, lab_with(mode="vm"))
 
 
 def test_a_lab_without_an_address_of_the_exercise_is_refused():
     exercise, lab = COURSE.find("first-resource"), lab_with().model_copy(update={"vips": ()})
-    assert not needs.unmet(exercise, lab_with(**advised(exercise, lab)))
+    assert not needs.unmet_needs(exercise, lab_with(**advised(exercise, lab)))
 
 
 @pytest.mark.parametrize("scenario", needs.NEED_SCENARIO)

@@ -52,12 +52,12 @@ def test_a_day_of_which_only_the_rest_needs_another_lab() -> None:
 @pytest.mark.parametrize("track", ["path", "day1"])
 def test_the_track_that_was_asked_for_is_suggested(track: str) -> None:
     known = passed(DAY1[0].id).model_copy(update={"track": track})
-    assert next_exercise.following(COURSE, known, CONTAINERS, DAY1[0]) == track
+    assert next_exercise.suggestion_after(COURSE, known, CONTAINERS, DAY1[0]) == track
 
 
 def test_a_day_goes_on_in_the_second_lab() -> None:
     known = passed(*IN_CONTAINERS, DAY3[0].id)
-    assert next_exercise.following(COURSE, known, CONTAINERS, DAY3[0]) == "day3"
+    assert next_exercise.suggestion_after(COURSE, known, CONTAINERS, DAY3[0]) == "day3"
 
 
 def test_what_is_under_way_comes_first_until_it_is_passed() -> None:
@@ -90,7 +90,7 @@ def next_on_path(known):
 
 def test_the_path_continues_after_a_jump_and_returns_to_the_rest_at_its_end():
     known = passed("day2/first-resource")
-    assert next_exercise.following(COURSE, known, CONTAINERS, COURSE.find("first-resource")) == "path"
+    assert next_exercise.suggestion_after(COURSE, known, CONTAINERS, COURSE.find("first-resource")) == "path"
     assert next_on_path(known) == "day2/fence-ipmi"
     assert next_on_path(passed(COURSE.of_day("path")[-1].id)) == next_on_path(NOTHING) == "concepts/failover"
 

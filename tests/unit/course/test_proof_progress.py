@@ -7,7 +7,7 @@ import pytest
 from labctl.base.language import load
 from labctl.base.run import run
 from labctl.base.text import translate
-from labctl.course.checks.problem import reason
+from labctl.course.checks.problem import failure_message
 from labctl.course.files.shell import programs
 from labctl.course.proofs import proof_progress
 from labctl.course.proofs.proof_progress import run_script
@@ -50,7 +50,7 @@ def test_a_step_is_reported_once_and_while_the_script_runs(tmp_path, directory):
 )
 def test_a_step_is_not_the_reason_of_a_failure(end, found):
     answer = run_script(HostShell(), f"progress fencing 펜싱; {end}", lambda _: None, timeout=60)
-    assert (answer.rc, reason(answer.stderr)) == (1, found)
+    assert (answer.rc, failure_message(answer.stderr)) == (1, found)
 
 
 def test_a_step_that_cannot_be_written_does_not_end_the_script(directory):

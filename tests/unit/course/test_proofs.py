@@ -7,7 +7,7 @@ import pytest
 from labctl.base.language import load
 from labctl.base.run import run
 from labctl.base.text import translate
-from labctl.course.checks.problem import PROBLEM, reason
+from labctl.course.checks.problem import PROBLEM, failure_message
 
 
 @pytest.mark.parametrize(
@@ -24,5 +24,5 @@ from labctl.course.checks.problem import PROBLEM, reason
 )
 def test_a_reason_in_the_learners_language(command: str, english: str, korean: str) -> None:
     ended = run(["bash", "-c", PROBLEM + command], check=False, timeout=30)
-    found = reason(ended.stderr)
+    found = failure_message(ended.stderr)
     assert (ended.rc != 0, ended.stdout, found, translate(found, load("ko"))) == (True, "", english, korean)

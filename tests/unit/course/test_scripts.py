@@ -11,7 +11,7 @@ from labctl.base.language import load
 from labctl.base.run import run
 from labctl.base.text import translate
 from labctl.course import catalog, lint
-from labctl.course.checks.problem import PROBLEM, reason
+from labctl.course.checks.problem import PROBLEM, failure_message
 from labctl.course.files import script_files
 from labctl.course.files.variables import fill
 
@@ -69,7 +69,7 @@ def test_korean_falls_back_to_english(course):
 
 def test_a_proof_may_report_a_problem_in_english_only():
     result = run(["bash", "-c", f"{PROBLEM}problem 'no luck'"], timeout=30, check=False)
-    assert translate(reason(result.stderr), load("ko")) == "no luck"
+    assert translate(failure_message(result.stderr), load("ko")) == "no luck"
 
 
 @pytest.mark.parametrize(

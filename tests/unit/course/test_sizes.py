@@ -22,9 +22,9 @@ def lab_of(nodes):
 def test_an_exercise_runs_on_three_nodes_and_is_unchanged_on_four(exercise):
     three, four = lab_of(3), lab_of(4)
     assert sizes.fitted(exercise, four) == exercise
-    assert not needs.unmet(exercise, four)
-    assert not needs.unmet(exercise, three)
-    assert needs.unmet(exercise, lab_of(2))
+    assert not needs.unmet_needs(exercise, four)
+    assert not needs.unmet_needs(exercise, three)
+    assert needs.unmet_needs(exercise, lab_of(2))
     smaller = sizes.fitted(exercise, three)
     assert smaller.nodes == ("node1", "node2", "node3")
     assert "node4" not in smaller.model_dump_json()

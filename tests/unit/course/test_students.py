@@ -41,7 +41,7 @@ def lab(name, old=None):
 def begin(paths, exercise=SSH):
     """What attempt.start() records."""
     name = progress.student_of(progress.of_lab(paths))
-    fields = {"active": exercise, "owner": name, "assigned": bool(student.named())}
+    fields = {"active": exercise, "owner": name, "assigned": bool(student.named_student_name())}
     progress.change(
         paths,
         lambda now: now.with_record(exercise, **record.changes_at_start(now.of(exercise))).model_copy(
@@ -116,7 +116,7 @@ def test_a_check_fails_since_it_was_first_seen_failing(monkeypatch):
     steps = [({"a": 1, "b": 2}, ()), ({"a": 1}, ["b"]), ({"b": 2}, ()), ({"a": 1, "b": 2}, ())]
     for time, (failed, skipped) in enumerate(steps):
         monkeypatch.setattr(record, "now", lambda time=time: str(time))
-        history = record.ExerciseRecord(failing=record.failing(history, failed, skipped))
+        history = record.ExerciseRecord(failing=record.failing_checks(history, failed, skipped))
     assert {name: failure.since for name, failure in history.failing.items()} == {"a": "3", "b": "0"}
 
 
@@ -125,7 +125,7 @@ def test_the_teacher_sees_failing_checks_and_solutions(tmp_path, capsys):
     with Context(student="kim").active():
         begin(paths)
     then(paths, record.changes_after_help, solved=True)
-    then(paths, lambda now: {"failing": record.failing(now, {"key": 2}, ())})
+    then(paths, lambda now: {"failing": record.failing_checks(now, {"key": 2}, ())})
     Lab("kim").course().progress().write(tmp_path / "kim.json")
     for report in (offline.class_report(), offline.class_report(tmp_path)):
         [kim] = report.summaries

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from labctl.diagnose.checks.gaps import placement_gaps
-from labctl.diagnose.checks.resource_state import stopped, unpromoted
-from labctl.diagnose.checks.resources import moved, units_of
+from labctl.diagnose.checks.resource_state import stopped_resources_in, unpromoted_clones
+from labctl.diagnose.checks.resources import check_leftover_constraints, units_of
 from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.cib.policy import ClusterPolicy, parse_configuration
 from labctl.pacemaker.status import ClusterView, authoritative_node, parse_crm_mon
@@ -34,7 +34,14 @@ def told() -> ClusterPolicy:
 
 
 def test_what_runs_somewhere_is_not_stopped(view) -> None:
-    assert [instance.id for instance in stopped(view)] == ["web", "vip", "badvip", "off", "d1", "d2"]
+    assert [instance.id for instance in stopped_resources_in(view)] == [
+        "web",
+        "vip",
+        "badvip",
+        "off",
+        "d1",
+        "d2",
+    ]
 
 
 def test_a_group_is_one_gap_and_a_disabled_resource_none(view, told) -> None:
@@ -95,7 +102,7 @@ def test_a_promotable_clone_without_its_ticket_is_well() -> None:
     )
     assert view is not None
     assert held is not None
-    assert unpromoted(view, held) == []
+    assert unpromoted_clones(view, held) == []
 
 
 def test_a_ban_with_a_lifetime_names_its_node() -> None:
@@ -113,7 +120,7 @@ def test_a_ban_with_a_lifetime_names_its_node() -> None:
         ("x", "node1", True),
         ("x", "node2", True),
     }
-    assert "node2" in moved("node1", NodeFacts("node1", 1.0, configuration=told)).message
+    assert "node2" in check_leftover_constraints("node1", NodeFacts("node1", 1.0, configuration=told)).message
 
 
 def test_the_units_behind_an_agent() -> None:

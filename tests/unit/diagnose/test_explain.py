@@ -18,7 +18,7 @@ from labctl.diagnose.why.limits import with_limits
 from labctl.diagnose.why.links import DependencyGraph
 from labctl.diagnose.why.resource import ResourceExplainer, of_live
 from labctl.diagnose.why.search import MAX_PARTS, Goal, Search
-from labctl.diagnose.why.suspect import without
+from labctl.diagnose.why.suspect import cib_without
 from labctl.diagnose.why.suspects import Suspects
 from labctl.labfile.kernel_features import FEATURES
 from labctl.nodes.facts import NodeFacts, ProbeFailure
@@ -264,7 +264,7 @@ def test_the_original_cib_is_not_changed():
         clone("c", disabled("a"), promotable="true"), location("c", "n1"), node("n1", standby="on")
     )
     before = ET.tostring(cluster.cib)
-    changed = ET.tostring(without(cluster.cib, Suspects(cluster).all))
+    changed = ET.tostring(cib_without(cluster.cib, Suspects(cluster).all))
     assert ET.tostring(cluster.cib) == before
     assert not [word for word in (b"Stopped", b"rsc_location", b"standby") if word in changed]
 

@@ -12,7 +12,7 @@ import pytest
 
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import RunResult
-from labctl.diagnose.gather import gather, request, why_no_outside
+from labctl.diagnose.gather import gather, probe_request, why_no_outside
 from labctl.guest import scripts
 from labctl.guest.scripts import probe as script
 from labctl.labfile.load import load_lab
@@ -52,10 +52,10 @@ def test_a_host_without_a_default_route_has_no_outside(tmp_path: Path) -> None:
 def test_each_bmc_is_asked_once_and_not_by_its_own_node(lab: LabSpec) -> None:
     for off in ("", "node1", "node4"):
         on = [node for node in lab.nodes if node.name != off]
-        asked = {node.name: [bmc["node"] for bmc in request(lab, node, on)["bmcs"]] for node in on}
+        asked = {node.name: [bmc["node"] for bmc in probe_request(lab, node, on)["bmcs"]] for node in on}
         assert sorted(target for targets in asked.values() for target in targets) == list(NODES)
         assert not [name for name, targets in asked.items() if name in targets]
-    assert request(lab, lab.nodes[0], [lab.nodes[0]])["bmcs"][0]["node"] == "node2"
+    assert probe_request(lab, lab.nodes[0], [lab.nodes[0]])["bmcs"][0]["node"] == "node2"
 
 
 def answers(name: str = "healthy") -> FakeEngine:

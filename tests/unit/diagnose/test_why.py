@@ -12,7 +12,7 @@ from labctl.api.common.cluster_events import ClusterEvent
 from labctl.cli.output.status_text import print_events
 from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.lab_checks import validate
-from labctl.diagnose.checks.timeline import concerning, last_fencing, sentence
+from labctl.diagnose.checks.timeline import event_sentence, events_concerning, last_fencing
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import NodeFacts, ProbeFailure
@@ -50,7 +50,7 @@ def test_the_journals_of_all_nodes_are_one_story(events) -> None:
     assert order == sorted(order)
     # Whom a node meets when it starts has not joined.
     assert ("joined", N1) not in told
-    assert all(sentence(event) for event in events)
+    assert all(event_sentence(event) for event in events)
 
 
 FENCED = f"Peer {N3} was terminated (reboot) by {N1} on behalf of pacemaker-controld.7: OK"
@@ -84,7 +84,7 @@ def test_who_was_fenced_and_why(events) -> None:
         assert found is not None
         assert (found[0].node, found[0].reason) == (N1, asked)
     assert last_fencing(events, N1) is None
-    assert {event.about for event in concerning(events, "lostvip")} == {"lostvip"}
+    assert {event.about for event in events_concerning(events, "lostvip")} == {"lostvip"}
 
 
 def test_a_request_that_a_fencer_has_passed_on_keeps_the_reason_of_the_scheduler() -> None:

@@ -9,9 +9,9 @@ import pytest
 
 from labctl.base.errors import BadFile, UsageError
 from labctl.cli.output.status_text import cluster_lines, headline, node_table
-from labctl.diagnose.checks.arbitration import qnetd
+from labctl.diagnose.checks.arbitration import check_qnetd
 from labctl.diagnose.checks.lab_checks import validate
-from labctl.diagnose.gather import request
+from labctl.diagnose.gather import probe_request
 from labctl.lab.up.observe import ObservedLab
 from labctl.lab.up.plan import ClusterSetup, Do, PlanAction, Until, plan
 from labctl.labfile.load import load_lab
@@ -217,8 +217,8 @@ def test_the_clusters_that_are_there_count_and_not_those_of_the_file() -> None:
 
 def test_a_qnetd_that_a_member_cannot_reach_is_named() -> None:
     lab = lab_of("qdevice")
-    assert not qnetd(lab, with_host(), lab.node("qdevice")).failed
-    result = qnetd(lab, with_host(node2="no route"), lab.node("qdevice"))
+    assert not check_qnetd(lab, with_host(), lab.node("qdevice")).failed
+    result = check_qnetd(lab, with_host(node2="no route"), lab.node("qdevice"))
     assert result.failed
     assert "node2" in result.message
     assert "node1" not in result.message
@@ -229,7 +229,7 @@ def test_nobody_asks_a_machine_outside_of_the_cluster_for_it() -> None:
     of_host = {result.id for result in validate(lab, facts) if result.node == "qdevice"}
     assert {"node.running", "daemons", "pcs.hosts", "qnetd.answers"} <= of_host
     assert not {"corosync.links", "corosync.members", "fencing.devices", "bmc.answers"} & of_host
-    asked = {node.name: request(lab, node, list(lab.nodes)) for node in lab.nodes}
+    asked = {node.name: probe_request(lab, node, list(lab.nodes)) for node in lab.nodes}
     assert [name for name, document in asked.items() if not document["member"]] == ["qdevice"]
     assert asked["qdevice"]["bmcs"] == asked["qdevice"]["disks"] == []
     assert sorted(bmc["node"] for document in asked.values() for bmc in document["bmcs"]) == [

@@ -197,8 +197,8 @@ def test_only_a_lab_with_a_cluster_lists_its_daemons(ask, monkeypatch, capsys, t
 
 def test_no_exercise_takes_such_a_lab_as_its_second_lab(lab):
     exercise = catalog.load().find("day1/cluster")
-    assert needs.unmet(exercise, lab)
-    assert not needs.unmet(exercise, load_lab("x", environment={}))
+    assert needs.unmet_needs(exercise, lab)
+    assert not needs.unmet_needs(exercise, load_lab("x", environment={}))
 
 
 def test_the_timeline_waits_for_no_recovery(lab):

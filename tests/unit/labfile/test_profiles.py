@@ -5,8 +5,8 @@ import json
 import pytest
 
 from labctl.base.errors import BadFile, UsageError
-from labctl.diagnose.checks.cluster import coordinator
-from labctl.diagnose.checks.nodes import resolve
+from labctl.diagnose.checks.cluster import check_dc
+from labctl.diagnose.checks.nodes import check_name_resolution
 from labctl.diagnose.checks.roster import rosters
 from labctl.lab.up.changes import compare
 from labctl.lab.up.options import LabOptions
@@ -107,10 +107,10 @@ def test_only_a_newer_pacemaker_waits_for_the_others():
 def test_a_plain_node_needs_only_one_name_for_each_node(describe, first, of_b, passes):
     lab = describe(first)
     facts = NodeFacts(names={"a": ("10.77.1.110",), "b": of_b, "c": ("10.77.1.130",)})
-    assert (resolve(lab, lab.node("a"), facts).status == "passed") == passes
+    assert (check_name_resolution(lab, lab.node("a"), facts).status == "passed") == passes
 
 
 @pytest.mark.parametrize(("error", "is_missing"), [("crm_mon: No such file or directory", True), ("", False)])
 def test_a_missing_crm_mon_is_not_blamed_on_pacemaker(describe, error, is_missing):
     lab, facts = describe(PLAIN), {"a": NodeFacts(silent={"crm_mon": error})}
-    assert ("pacemaker-cli" in coordinator(rosters(lab, facts)[0], facts).hint) == is_missing
+    assert ("pacemaker-cli" in check_dc(rosters(lab, facts)[0], facts).hint) == is_missing

@@ -13,7 +13,7 @@ import pytest
 
 from labctl.base.run import run
 from labctl.course.checks import journal
-from labctl.diagnose.gather import request
+from labctl.diagnose.gather import probe_request
 from labctl.guest import scripts
 from labctl.lab.channel import HostTerminal
 from labctl.lab.watch import feed
@@ -114,7 +114,7 @@ def test_an_exercise_gets_the_events_of_the_probe_and_its_own_programs(tools):
 
 def test_the_probe_runs_the_commands_and_applies_the_markers_of_its_argument(tools):
     nothing_else = {"names": [], "ping": [], "disks": [], "bmcs": [], "since": 60, "pace": 10.0}
-    argument = json.dumps({**BASIC_REQUEST, **request(LAB, LAB.nodes[0], []), **nothing_else})
+    argument = json.dumps({**BASIC_REQUEST, **probe_request(LAB, LAB.nodes[0], []), **nothing_else})
     [document] = output_of(["python3", "-IS", "-c", scripts.source("probe.py")], tools, argument)
     outputs = {name: done["out"] for name, done in document["commands"].items()}
     assert outputs["journal"].splitlines() == marked(EVENT_MARKERS)

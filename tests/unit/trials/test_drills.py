@@ -44,18 +44,18 @@ def test_a_ledger_without_its_unfinished_line() -> None:
 def test_acknowledged_writes_missing_from_the_disk_are_lost() -> None:
     answers = [ServiceReply(number, 100 + number) for number in (0, 1, 2, 5, 6)]
     kept = [Run("a", "node1", 0, 2), Run("b", "node2", 5, 9)]  # 7 to 9 were never acknowledged
-    assert ledger.lost(answers, kept) == []
-    assert ledger.lost(answers, [Run("a", "node1", 0, 1), Run("b", "node2", 6, 9)]) == [2, 5]
+    assert ledger.lost_requests(answers, kept) == []
+    assert ledger.lost_requests(answers, [Run("a", "node1", 0, 1), Run("b", "node2", 6, 9)]) == [2, 5]
 
 
 def test_two_writers_at_a_time_leave_their_traces() -> None:
     first, other = Run("a", "node1", 0, 9), Run("b", "node2", 10, 12)
-    assert ledger.interleaved([first, other]) == []
+    assert ledger.interleaved_runs([first, other]) == []
     assert (
-        ledger.interleaved([first, replace(first, first=11, last=20), other]) == []
+        ledger.interleaved_runs([first, replace(first, first=11, last=20), other]) == []
     )  # it only missed a question
     back = Run("a", "node1", 13, 20)
-    assert ledger.interleaved([first, other, back]) == [back]
+    assert ledger.interleaved_runs([first, other, back]) == [back]
 
 
 def test_the_longest_gap_counts_from_the_fault_to_the_end() -> None:

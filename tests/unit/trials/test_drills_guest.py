@@ -92,9 +92,9 @@ def test_two_services_on_one_disk_lose_writes_and_are_seen(disk) -> None:
     for position in range(10, 13):
         log.write(position, position, "a", "node1")
     answers = [ServiceReply(number, 0.0) for number in (*range(13), *range(100, 110))]
-    assert ledger.lost(answers, written(disk)) == [100, 101, 102]
+    assert ledger.lost_requests(answers, written(disk)) == [100, 101, 102]
     log.write(15, 13, "a", "node1")
-    assert {run.node for run in ledger.interleaved(written(disk))} == {"node1", "node2"}
+    assert {run.node for run in ledger.interleaved_runs(written(disk))} == {"node1", "node2"}
 
 
 def test_a_service_answers_what_is_on_the_disk(disk, tmp_path) -> None:

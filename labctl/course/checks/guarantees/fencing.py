@@ -10,7 +10,7 @@ from labctl.course.attempt_notes import Guarantee
 from labctl.course.checks.fact_checks import FENCING_DISABLED, QUORUM_IGNORED, ExerciseFacts
 from labctl.course.checks.guarantees import Assessment
 from labctl.diagnose.checks.fencing import fencer_of, reported_fence_setup
-from labctl.diagnose.checks.resource_state import find
+from labctl.diagnose.checks.resource_state import find_instances
 from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.labfile.model import LabSpec
 from labctl.pacemaker.fencer import FencerModel, seconds
@@ -42,10 +42,12 @@ def of_fencing(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
         text = Text("{option} is off, so a resource may run twice after the cluster starts", option=option)
         yield Guarantee("startup", option), text if is_off else ""
     fencer = fencer_of(roster, observed.facts, reporting_machine, fence_setup)
-    yield from _fenceable(observed.lab, roster, view, fencer)
+    yield from _assess_fencing_of_nodes(observed.lab, roster, view, fencer)
 
 
-def _fenceable(lab: LabSpec, roster: Roster, view: ClusterView, fencer: FencerModel) -> Iterator[Assessment]:
+def _assess_fencing_of_nodes(
+    lab: LabSpec, roster: Roster, view: ClusterView, fencer: FencerModel
+) -> Iterator[Assessment]:
     """Predict whether each node of a cluster can be fenced, and yield its guarantee with the problem or "".
 
     roster: the cluster's nodes.
@@ -73,7 +75,7 @@ def _is_broken(lab: LabSpec, view: ClusterView, fencer: FencerModel, device: str
         return True
     if fencer.timeout(device) < seconds(options.get("delay")) + 1:  # the delay leaves the agent under 1 s
         return True
-    is_started = any(instance.is_started and not instance.failed for instance in find(view, device))
+    is_started = any(instance.is_started and not instance.failed for instance in find_instances(view, device))
     return view.has_failed(device) and not is_started
 
 

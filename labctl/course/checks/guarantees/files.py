@@ -33,7 +33,7 @@ def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roste
     Yields each guarantee with its problem, which is "" if the guarantee holds.
     """
     programs = {
-        name: sorted(set(_programs(roster_of(clusters, name), name, facts)))
+        name: sorted(set(_needed_programs(roster_of(clusters, name), name, facts)))
         for name, facts in observed.facts_by_responding_node.items()
     }
 
@@ -68,7 +68,7 @@ def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roste
         yield from of_keys({name: answers[name].get("authkey", "") for name in members})
 
 
-def _programs(roster: Roster | None, machine: str, facts: NodeFacts) -> Iterator[str]:
+def _needed_programs(roster: Roster | None, machine: str, facts: NodeFacts) -> Iterator[str]:
     """Yield the programs that a node needs: the agents of the enabled resources that may run on it."""
     if not (roster and roster.view and facts.configuration):
         return

@@ -33,11 +33,11 @@ def of_machines(observed: ExerciseFacts) -> Iterator[Assessment]:
         yield Guarantee("responds", name), no_answer_finding(observed, name)
     for name, facts in observed.facts_by_responding_node.items():
         node = lab.node(name)
-        yield _of_check("addresses", name, network.addresses(lab, node, facts))
-        yield _of_check("peers", name, network.reachable(observed.facts, lab, node, facts))
-        yield _of_check("hostname", name, nodes.hostname(node, facts, None, lab.nodes))
-        yield _of_check("names", name, nodes.resolve(lab, node, facts))
-        yield from _services(name, facts, observed.units)
+        yield _of_check("addresses", name, network.check_addresses(lab, node, facts))
+        yield _of_check("peers", name, network.check_reachable(observed.facts, lab, node, facts))
+        yield _of_check("hostname", name, nodes.check_hostname(node, facts, None, lab.nodes))
+        yield _of_check("names", name, nodes.check_name_resolution(lab, node, facts))
+        yield from _assess_services(name, facts, observed.units)
 
 
 def _of_check(aspect: str, node: str, result: CheckResult) -> Assessment:
@@ -45,7 +45,7 @@ def _of_check(aspect: str, node: str, result: CheckResult) -> Assessment:
     return Guarantee(aspect, node), Joined(": ", [node, result.problems[0].text]) if result.failed else ""
 
 
-def _services(node: str, facts: NodeFacts, units: Mapping[str, str]) -> Iterator[Assessment]:
+def _assess_services(node: str, facts: NodeFacts, units: Mapping[str, str]) -> Iterator[Assessment]:
     """Assess whether each of a node's SERVICES runs and is enabled, and whether its cluster starts at boot.
 
     Yields each guarantee with its problem, which is "" if the guarantee holds.
@@ -87,7 +87,7 @@ def of_members(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
     token_hosts = pcs.wanted_hosts(observed.lab, roster, labs_own=False)
     for node in responding:
         facts = observed.facts_by_responding_node[node.name]
-        yield _of_check("tokens", node.name, pcs.hosts(observed.lab, node, facts, token_hosts))
+        yield _of_check("tokens", node.name, pcs.check_tokens(observed.lab, node, facts, token_hosts))
         yield _of_check(
             "configuration", node.name, settings.corosync_conf(roster.lab, with_sorted_conf, node)
         )
@@ -95,7 +95,7 @@ def of_members(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
             yield Guarantee("configuration", node.name), Text("{name} has no corosync.conf", name=node.name)
         # The links to an absent member are down anyway, so they are judged only if all members are present.
         if facts.corosync and len(facts.corosync.members) == len(roster.members):
-            links = corosync.links(roster, observed.facts, node, facts, labs_own=False)
+            links = corosync.check_links(roster, observed.facts, node, facts, labs_own=False)
             yield _of_check("links", node.name, links)
 
 

@@ -31,7 +31,9 @@ UNORDERED: Final = Text("{name} no longer has to start after {other}")
 SEPARABLE: Final = Text("{name} no longer has to run with {other}")
 
 
-def _running(view: ClusterView, cib: CibConfiguration) -> Iterator[tuple[str, Resource, ET.Element]]:
+def _running_instances(
+    view: ClusterView, cib: CibConfiguration
+) -> Iterator[tuple[str, Resource, ET.Element]]:
     """Yield the id, the status and the CIB element of each running instance, except fence devices."""
     elements = cib.resources()
     for resource in view.resources:
@@ -48,7 +50,7 @@ def of_primitives(view: ClusterView, cib: CibConfiguration) -> Iterator[Assessme
     """
     in_maintenance = {node.name for node in view.nodes if node.maintenance}
     instance_count: Counter[str] = Counter()
-    for name, resource, element in _running(view, cib):
+    for name, resource, element in _running_instances(view, cib):
         instance_count[name] += 1
         yield Guarantee("running", name), ""
         if instance_count[name] > 1:
@@ -62,7 +64,7 @@ def of_primitives(view: ClusterView, cib: CibConfiguration) -> Iterator[Assessme
             text = Text("the cluster no longer manages {name}", name=name)
             yield Guarantee("managed", name), "" if resource.managed else text
         monitors = list(_monitors(cib, element))
-        yield Guarantee("monitored", name), _unmonitored(name, monitors)
+        yield Guarantee("monitored", name), _monitoring_problem(name, monitors)
         yield Guarantee("timeouts", name), _short_timeout(name, cib, element, monitors)
         requires = cib.meta(element).get("requires", "")
         text = Text(
@@ -80,7 +82,7 @@ def _monitors(cib: CibConfiguration, primitive: ET.Element) -> Iterator[CibOptio
             yield options
 
 
-def _unmonitored(name: str, monitors: list[CibOptions]) -> str:
+def _monitoring_problem(name: str, monitors: list[CibOptions]) -> str:
     """Return why the cluster would not notice or repair the resource's failure in time, or ""."""
     if not monitors:
         return Text(
@@ -133,7 +135,7 @@ def of_placement(runner: CommandRunner, view: ClusterView, live: ET.Element) -> 
     next_year = "next year"  # the name of that scenario; each of the others is named after its standby node
     scenarios: dict[str, ET.Element] = {}
     to_simulate: list[tuple[Guarantee, str, str]] = []  # a guarantee, its scenario, and its possible problem
-    for name, resource, element in _running(view, cib):
+    for name, resource, element in _running_instances(view, cib):
         if not resource.managed or resource.disabled or not resource.is_settled:
             continue
         if live.find(".//date_expression") is None:  # no rule depends on the date
@@ -208,14 +210,14 @@ def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
             for pair in combinations(reversed(members[name]), 2)
         }
 
-    ordered = _transitive(linked(policy.orders) | grouped(unless_off="ordered"))
+    ordered = _transitive_closure(linked(policy.orders) | grouped(unless_off="ordered"))
     for name, other in ordered | grouped():
         text = UNORDERED.with_values(name=name, other=other)
         yield Guarantee("ordered", name, other), "" if (name, other) in ordered else text
 
     mandatory_colocations = [link for link in policy.together if link.score >= INFINITY]
     colocated = linked(mandatory_colocations) | grouped(unless_off="collocated")
-    together = _transitive(colocated | {(other, name) for name, other in colocated})
+    together = _transitive_closure(colocated | {(other, name) for name, other in colocated})
     for name, other in map(sorted, together | grouped()):
         text = SEPARABLE.with_values(name=name, other=other)
         yield Guarantee("together", name, other), "" if (name, other) in together else text
@@ -225,7 +227,7 @@ def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
         yield Guarantee("apart", *sorted(pair)), ""
 
 
-def _transitive(pairs: set[tuple[str, str]]) -> set[tuple[str, str]]:
+def _transitive_closure(pairs: set[tuple[str, str]]) -> set[tuple[str, str]]:
     """Return the transitive closure, which with (a, b) and (b, c) also has (a, c), but never has (a, a)."""
     closure = set(pairs)
     for middle in {first for first, _ in pairs}:

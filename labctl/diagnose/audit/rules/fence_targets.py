@@ -16,7 +16,7 @@ from labctl.diagnose.audit.rules.rule import (
 )
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
-from labctl.diagnose.audit.simulation.reasons import reason
+from labctl.diagnose.audit.simulation.reasons import cause_without_edit
 from labctl.pacemaker.cib.policy import TARGET_PARAMETERS, fence_hosts, host_map, nodes_in
 from labctl.pacemaker.fencer import FenceAttempt
 
@@ -49,7 +49,9 @@ def _unfenceable_node(baseline: Baseline, node: str, attempt: FenceAttempt) -> R
     attempt: the simulated fencing. Its `succeeds` is False, or None if the result is unknown.
     """
     # Scenarios use the same two codes, so this report and theirs are grouped into one finding.
-    cause = reason("unfenceable" if attempt.succeeds is False else "fencing", attempt.obstacle, node)
+    cause = cause_without_edit(
+        "unfenceable" if attempt.succeeds is False else "fencing", attempt.obstacle, node
+    )
     fix: str
     if attempt.is_pretended:  # a test agent reports success without fencing anything
         fix = Text("Replace the test agent with a real fence device.")
@@ -131,7 +133,7 @@ def _nodes_sharing_a_machine(baseline: Baseline) -> list[dict[str, str]]:
         address = (fencer.agents[name], *(device.options.get(key, "") for key in ADDRESS_PARAMETERS))
         targets = [node for node in baseline.cluster.nodes if node.lower() in fencer.targets[name]]
         for node in targets:
-            for plug in _plugs(baseline, name, node):
+            for plug in _plugs_for_node(baseline, name, node):
                 machines.setdefault((*address, plug), {})[node] = name
     shared: list[dict[str, str]] = []
     for device_by_node in machines.values():
@@ -141,7 +143,7 @@ def _nodes_sharing_a_machine(baseline: Baseline) -> list[dict[str, str]]:
     return shared
 
 
-def _plugs(baseline: Baseline, device: str, node: str) -> list[str]:
+def _plugs_for_node(baseline: Baseline, device: str, node: str) -> list[str]:
     """Return the plugs that a device switches to fence a node. A BMC has one, without a name.
 
     Unless the device has a fixed plug, the fencer passes the node's entry in pcmk_host_map, or else its name

@@ -30,13 +30,13 @@ def _unknown_node(run: AuditRun) -> Iterator[RuleBreach]:
                 "The node {name} in constraint {subjects} does not exist{nearest}.",
                 name=name,
                 subjects=constraint.get("id", ""),
-                nearest=_suggestion(name, nodes),
+                nearest=_suggest_node(name, nodes),
             )
             fix = Text("Use the name that the node has in the cluster, or remove the constraint.")
             yield RuleBreach(constraint.get("id", ""), text, fix)
 
 
-def _suggestion(name: str, nodes: list[str]) -> str:
+def _suggest_node(name: str, nodes: list[str]) -> str:
     """Suggest the node that was probably meant: one that differs only in its domain, or a similar one."""
     for node in nodes:
         if short(node).lower() == short(name).lower():

@@ -27,7 +27,9 @@ def _unwatched(run: AuditRun) -> Iterator[RuleBreach]:
     candidates = [
         service
         for service in baseline.services
-        if not service.is_cloned and _addresses(baseline, service) and not _may_be_watched(run, service)
+        if not service.is_cloned
+        and _address_resources(baseline, service)
+        and not _may_be_watched(run, service)
     ]
     behaviors = baseline.agents.behaviors
     # A watcher, such as ping or ethmonitor, writes a node's connectivity into a node attribute.
@@ -38,7 +40,7 @@ def _unwatched(run: AuditRun) -> Iterator[RuleBreach]:
             yield from _without_watcher(baseline, service)
 
 
-def _addresses(baseline: Baseline, service: AuditedService) -> list[str]:
+def _address_resources(baseline: Baseline, service: AuditedService) -> list[str]:
     """Return the parts of a service that are IP addresses."""
     return [part for part in service.parts if baseline.agents.behavior(part).is_address]
 
@@ -50,7 +52,7 @@ def _may_be_watched(run: AuditRun, service: AuditedService) -> bool:
 
 def _without_watcher(baseline: Baseline, service: AuditedService) -> Iterator[RuleBreach]:
     """Report that nothing watches a service's network, unless its loss certainly splits the cluster."""
-    sharing = {_sharing_with_corosync(baseline, address) for address in _addresses(baseline, service)}
+    sharing = {_sharing_with_corosync(baseline, address) for address in _address_resources(baseline, service)}
     if sharing == {"shared"}:  # corosync uses the same network, so the scenarios of splits cover its loss
         return
     # If corosync's nodelist is known, "unknown" implies one link: a second one would make it "separate".

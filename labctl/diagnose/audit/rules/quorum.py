@@ -8,11 +8,11 @@ from labctl.base.text import Text
 from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, cite_pacemaker_explained
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
-from labctl.diagnose.audit.simulation.reasons import reason
+from labctl.diagnose.audit.simulation.reasons import cause_without_edit
 from labctl.pacemaker.cib.changes import SetProperty
 
 RULES = RuleList()
-ONE_LINK = reason("one-link", "")  # connects the findings that follow from corosync's single link
+ONE_LINK = cause_without_edit("one-link", "")  # connects the findings that follow from corosync's single link
 
 
 def _has_dlm(baseline: Baseline) -> bool:

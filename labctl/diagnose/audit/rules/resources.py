@@ -61,7 +61,7 @@ def _unmanaged(run: AuditRun) -> Iterator[RuleBreach]:
     for suspect in run.baseline.suspects.all:
         if suspect.code in UNMANAGED_CODES:
             names = (*suspect.resources, *suspect.nodes)
-            yield _breach(run.baseline, suspect, subject=names[0] if names else "")
+            yield _breach_of_suspect(run.baseline, suspect, subject=names[0] if names else "")
 
 
 @RULES.rule("resource.failed", cite_pacemaker_explained("Failure Counts"))
@@ -69,7 +69,7 @@ def _failed(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the failures that have not been cleaned up."""
     for suspect in run.baseline.suspects.all:
         if suspect.code == "failed":
-            yield _breach(run.baseline, suspect, subject=suspect.resources[0])
+            yield _breach_of_suspect(run.baseline, suspect, subject=suspect.resources[0])
 
 
 @RULES.rule("constraint.leftover", cite_pacemaker_explained("Moving Resources Manually"))
@@ -77,7 +77,7 @@ def _leftover(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the constraints that `ban` and `move` have left."""
     for suspect in run.baseline.suspects.all:
         if suspect.code in ("ban", "preference") and suspect.id.startswith(MOVE_AND_BAN_PREFIXES):
-            yield _breach(run.baseline, suspect, subject=suspect.id)
+            yield _breach_of_suspect(run.baseline, suspect, subject=suspect.id)
 
 
 @RULES.rule("node.unavailable", cite_pacemaker_explained("Special node attributes"))
@@ -89,10 +89,10 @@ def _unavailable(run: AuditRun) -> Iterator[RuleBreach]:
             continue
         for node in suspect.nodes:
             if node not in run.baseline.cluster.guest_providers:
-                yield _breach(run.baseline, suspect, subject=node)._replace(advice=fix)
+                yield _breach_of_suspect(run.baseline, suspect, subject=node)._replace(advice=fix)
 
 
-def _breach(baseline: Baseline, suspect: Suspect, *, subject: str) -> RuleBreach:
+def _breach_of_suspect(baseline: Baseline, suspect: Suspect, *, subject: str) -> RuleBreach:
     """Report one of the possible causes that `why` knows, with its text, its advice and its remedy."""
     message = Joined("", [suspect.text], end=".")
     changes = tuple(remedies.of_cause(baseline, suspect))

@@ -23,7 +23,7 @@ class BatchScheduler:
     def __init__(self, runner: CommandRunner) -> None:
         self.runner = runner
         self.runs = 0
-        self._remembered: dict[bytes, Transition | None] = {}
+        self._transition_by_digest: dict[bytes, Transition | None] = {}
         self._lock = threading.Lock()
 
     def drive(self, calculations: Sequence[Steps[None]]) -> None:
@@ -47,7 +47,11 @@ class BatchScheduler:
         """Return the transition of each CIB. The scheduler runs only for those that are not remembered."""
         digests = [hashlib.sha256(cib.encode()).digest() for cib in cibs]
         with self._lock:
-            results = {digest: self._remembered[digest] for digest in digests if digest in self._remembered}
+            results = {
+                digest: self._transition_by_digest[digest]
+                for digest in digests
+                if digest in self._transition_by_digest
+            }
         new_cibs = {digest: cib for digest, cib in zip(digests, cibs, strict=True) if digest not in results}
         if new_cibs:
             new_results = transitions(self.runner, list(new_cibs.values()), BATCH_SECONDS)
@@ -62,11 +66,11 @@ class BatchScheduler:
 
         cib_bytes: the size of a typical CIB, from which the number of entries to keep is estimated.
         """
-        self._remembered.update(results)
+        self._transition_by_digest.update(results)
         capacity = max(1, REMEMBERED_BYTES // cib_bytes)
-        oldest_digests = list(self._remembered)[:-capacity]
+        oldest_digests = list(self._transition_by_digest)[:-capacity]
         for digest in oldest_digests:
-            del self._remembered[digest]
+            del self._transition_by_digest[digest]
 
 
 def _next_cib(calculation: Steps[None], answer: Transition | None) -> str | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from xml.etree import ElementTree as ET
 
 from labctl.diagnose.audit.simulation.partition import ClusterSide
-from labctl.diagnose.audit.simulation.reasons import reason
+from labctl.diagnose.audit.simulation.reasons import cause_without_edit
 from labctl.diagnose.audit.simulation.timing import FENCING_SECONDS, OPERATION_SECONDS, Span, last_of
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import INFINITY, is_true
@@ -168,13 +168,13 @@ class SimulatedController:
         priority_delay = FenceAttempt(succeeds=True, earliest=delay, latest=delay, deadline=delay)
         attempt = side.fence(node, side.members).after(priority_delay)
         if attempt.succeeds is False:
-            side.blockers.append(reason("unfenceable", attempt.obstacle, node))
+            side.blockers.append(cause_without_edit("unfenceable", attempt.obstacle, node))
             return False
         if node in side.spared:
             side.planned_fencing[node] = attempt
             return False
         if attempt.succeeds is None:  # it may work, so the simulation continues as if it did
-            side.doubts.append(reason("fencing", attempt.obstacle, node))
+            side.doubts.append(cause_without_edit("fencing", attempt.obstacle, node))
         self.end_times[action_id] = self.end_times[action_id].plus(
             least=attempt.earliest,
             most=attempt.deadline,

@@ -8,7 +8,7 @@ from typing import TypeAlias
 
 from labctl.base.text import Text
 from labctl.diagnose.audit.simulation.attributes import AgentAttributes
-from labctl.diagnose.audit.simulation.reasons import reason
+from labctl.diagnose.audit.simulation.reasons import cause_without_edit
 from labctl.diagnose.audit.simulation.timing import OPERATION_SECONDS, Span
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Suspect
@@ -85,7 +85,7 @@ class ClusterSide:
             is_quorate = self.keeps_quorum(self.members, members_before)
             if is_quorate is None:  # it depends on timing; continue without quorum, and note the doubt
                 text = Text("last_man_standing keeps quorum only if the nodes leave far enough apart")
-                self.doubts.append(reason("race", text))
+                self.doubts.append(cause_without_edit("race", text))
             self.set_quorum(bool(is_quorate))
 
     def timeout(self, resource: str, operation: str, interval: int = 0) -> float:

@@ -7,7 +7,7 @@ from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.policy import FenceSetup
 
 
-def reason(code: str, text: str, *nodes: str) -> Suspect:
+def cause_without_edit(code: str, text: str, *nodes: str) -> Suspect:
     """Create a cause that has a code and a text, but no edit of the CIB that would remove it."""
     return Suspect(code, text, edits=(), nodes=nodes)
 
@@ -23,7 +23,7 @@ def unknown_attribute_doubt(attribute: str) -> Suspect:
     return Suspect("attribute", text, edits=(), id=attribute)
 
 
-UNKNOWN_CAUSE = reason("unknown", Text("the cause is unknown"))
+UNKNOWN_CAUSE = cause_without_edit("unknown", Text("the cause is unknown"))
 FENCE_RACE = Suspect(
     "race",
     Text("both sides try to fence each other, and no delay decides which one wins"),

@@ -11,7 +11,7 @@ from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.failures import Failures
 from labctl.diagnose.audit.simulation.injection import FailureInjector
 from labctl.diagnose.audit.simulation.partition import ClusterSide
-from labctl.diagnose.audit.simulation.reasons import FENCE_RACE, reason
+from labctl.diagnose.audit.simulation.reasons import FENCE_RACE, cause_without_edit
 from labctl.diagnose.audit.simulation.settling import Steps, settle
 from labctl.diagnose.why.suspect import Suspect
 
@@ -145,7 +145,7 @@ class PlayedScenario:
         doubts = self._sbd_doubts(endings)
         if len(quorum_outcomes) > 1:
             text = Text("the quorum device's heuristics or tie breaker decide which side keeps quorum")
-            doubts.insert(0, reason("race", text))
+            doubts.insert(0, cause_without_edit("race", text))
         for ending in endings:
             ending.doubts += doubts
         return endings
@@ -231,7 +231,7 @@ class PlayedScenario:
         loses_a_node = any(side.members != baseline.members for side in _all_sides(endings))
         if loses_a_node and baseline.fencer.is_diskless and baseline.quorum.is_two_node:
             text = Text("with two_node and no disk, SBD may also reset the node that remains")
-            return [reason("fencing", text)]
+            return [cause_without_edit("fencing", text)]
         return []
 
 

@@ -9,7 +9,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.text import Text
 from labctl.diagnose.audit.simulation.controller import SimulatedController
 from labctl.diagnose.audit.simulation.partition import ClusterSide
-from labctl.diagnose.audit.simulation.reasons import reason
+from labctl.diagnose.audit.simulation.reasons import cause_without_edit
 from labctl.diagnose.audit.simulation.timing import last_of
 from labctl.pacemaker.fencer import seconds
 from labctl.pacemaker.scheduler.decision import Transition
@@ -40,14 +40,14 @@ def settle(side: ClusterSide) -> Steps[None]:
         side.last_transition = yield side.cib.text()
         if side.last_transition is None:
             text = Text("Pacemaker's scheduler failed on a modified copy of the CIB")
-            side.doubts.append(reason("not-examined", text))
+            side.doubts.append(cause_without_edit("not-examined", text))
             return
         has_changed = _carry_out(side, side.last_transition.graph)
         plans.append(_planned_actions(side.last_transition.graph))
         if not has_changed or _keeps_repeating(plans):
             break
     else:
-        side.doubts.append(reason("unstable", Text("the scheduler does not come to rest")))
+        side.doubts.append(cause_without_edit("unstable", Text("the scheduler does not come to rest")))
     _check_self_fencing(side)
     # A start that is retried forever is already reported as a blocker, so do not call it unstable as well.
     side.unstable -= _retried_forever(side)
@@ -83,7 +83,7 @@ def _check_self_fencing(side: ClusterSide) -> None:
     has_unfenceable_node = any(blocker.code == "unfenceable" for blocker in side.blockers)
     if fences_itself and not side.is_quorate and has_unfenceable_node:
         text = Text("the nodes without quorum must fence themselves, but the last one cannot")
-        side.doubts.append(reason("race", text))
+        side.doubts.append(cause_without_edit("race", text))
 
 
 def _retried_forever(side: ClusterSide) -> set[str]:

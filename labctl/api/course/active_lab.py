@@ -9,7 +9,8 @@ from labctl.api.course.links import other_names
 @operation
 def active_elsewhere(lab: LabHandle) -> str | None:
     """Return the name of the second lab that holds this lab's active exercise, if there is one."""
-    if not other_names(lab, linked=True):
+    may_have_second_lab = bool(other_names(lab, linked=True))
+    if not may_have_second_lab:  # the usual case, which is spared a slow import
         return None
     from labctl.api.course.other_labs import working_lab
 

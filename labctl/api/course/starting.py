@@ -46,7 +46,7 @@ class Choice:
     no_mirror: HostLacks | None = None
 
     @property
-    def elsewhere(self) -> Exercise | None:
+    def second_lab_exercise(self) -> Exercise | None:
         """The exercise that comes next, if the chosen lab cannot run it; else None.
 
         If no exercise was chosen, the next one is the first skipped one that some lab on this host can run.
@@ -129,7 +129,7 @@ def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabO
     reset: the exercise is to be restarted, even if it is active in the second lab.
     other_lab: the name that the user has given for the second lab, if any.
     """
-    if (exercise := choice.elsewhere) is None:
+    if (exercise := choice.second_lab_exercise) is None:
         return None
     home = choice.home
     record = selection.load_record(home, choice.student)
@@ -144,7 +144,7 @@ def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabO
 
 def restart_offer(choice: Choice, *, reset: bool) -> results.LabOffer | None:
     """Return the offer to start the chosen exercise's lab, if that can run it but is powered off."""
-    if choice.exercise is None or choice.elsewhere or choice.lab.running:
+    if choice.exercise is None or choice.second_lab_exercise or choice.lab.running:
         return None
     return _offer(choice, choice.exercise, needs.OtherLab(choice.lab.name, {}), reset=reset)
 
@@ -160,7 +160,7 @@ def _offer(choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: b
         needs=needs.unmet_needs(exercise, choice.lab.description()),
         lab=plan.name,
         exists=not plan.options,  # only a lab that must be created has options for `up`
-        resumes=_only_resumes(lab, exercise, reset=reset),
+        resumes=_is_already_open(lab, exercise, reset=reset),
         machines=plan.options.get("mode") == "vm",
         forecast=room.forecast,
         up=plan.up,
@@ -169,7 +169,7 @@ def _offer(choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: b
     )
 
 
-def _only_resumes(lab: LabHandle, exercise: Exercise, *, reset: bool) -> bool:
+def _is_already_open(lab: LabHandle, exercise: Exercise, *, reset: bool) -> bool:
     """Whether starting the exercise would only take up its active attempt, and replace nothing."""
     return not reset and lab.exists and cases.is_active(exercise, selection.load_record(lab))
 
@@ -204,7 +204,7 @@ def _provide_lab(
             if must_create:
                 _announce_creation(choice, report, exercise, plan)
                 return other_labs.create(home, exercise, plan, lock_timeout)
-            if _only_resumes(lab, exercise, reset=options.reset):
+            if _is_already_open(lab, exercise, reset=options.reset):
                 fitted = sizes.fitted(exercise, lab.description())
                 active = cases.last_started(fitted, selection.load_record(lab))
                 report.announce(environment_of(lab), active, ["boot"])
@@ -252,7 +252,7 @@ def saved_work(choice: Choice, other_lab: str | None) -> results.SavedWork | Non
     """
     from labctl.api.course.unfinished import to_continue  # slow to import
 
-    if exercise := choice.elsewhere:
+    if exercise := choice.second_lab_exercise:
         second_lab = LabHandle(choice.plan(exercise, other_lab).name, choice.home.context)
         return to_continue(second_lab, exercise, choice.student)
     return to_continue(choice.lab, choice.exercise, choice.student) if choice.exercise else None
@@ -271,10 +271,10 @@ def work_at_risk(
 
     lab = choice.lab
     exercise = choice.exercise
-    if second_lab_exercise := choice.elsewhere:
+    if second_lab_exercise := choice.second_lab_exercise:
         lab = LabHandle(choice.plan(second_lab_exercise, other_lab).name, choice.home.context)
         exercise = second_lab_exercise
-    if exercise is None or _only_resumes(lab, exercise, reset=reset):
+    if exercise is None or _is_already_open(lab, exercise, reset=reset):
         return None
     continued = saved_work(choice, other_lab) if resume else None
     return saving.work_at_risk(lab, continued.snapshot if continued else "")
@@ -312,14 +312,14 @@ def _start(choice: Choice, options: StartOptions, report: StartReport) -> result
     if error := choice.no_mirror:  # an exercise was passed over for lack of a package mirror
         warning = Text("{reason} It is left out. To do it, {fix}.", reason=error.message, fix=error.fix)
         home.context.warn(warning)
-    # `choice.elsewhere` is the next exercise if it needs a second lab. Naming `other_lab` accepts such a lab.
-    if other_lab and (elsewhere := choice.elsewhere):
+    # By naming `other_lab`, the caller accepts a second lab for an exercise that needs one.
+    if other_lab and (elsewhere := choice.second_lab_exercise):
         other_labs.require_usable(home, elsewhere, choice.student, other_lab, choice.plan(elsewhere))
         created = _provide_lab(choice, report, elsewhere, choice.plan(elsewhere, other_lab), options)
         lab = LabHandle(other_lab, home.context)
         exercise = elsewhere
         skipped = ()
-    elif exercise and choice.elsewhere:
+    elif exercise and choice.second_lab_exercise:
         _refuse_unfit_lab(choice, exercise)
     elif exercise and (options.power_off or other_lab == lab.name):  # the lab fits, but may be off
         _provide_lab(choice, report, exercise, needs.OtherLab(lab.name, {}), options)
@@ -348,7 +348,7 @@ def _enter_exercise(
 
     Returns fields for the result Started. is_new: the lab was just created for this exercise.
     """
-    if _only_resumes(lab, exercise, reset=options.reset):
+    if _is_already_open(lab, exercise, reset=options.reset):
         return _resume_attempt(choice, lab, exercise)
     from labctl.api.course import saving  # slow to import
     from labctl.api.course.unfinished import to_continue
@@ -356,7 +356,7 @@ def _enter_exercise(
     with saving.locked(lab, f"labctl exercise {exercise.id}{lab.flag}", options.lock_timeout):
         refuse_during_exam(lab)
         # Test again: another command may have started the exercise while this one waited for the lock.
-        if _only_resumes(lab, exercise, reset=options.reset):
+        if _is_already_open(lab, exercise, reset=options.reset):
             fields = _resume_attempt(choice, lab, exercise)
         elif options.resume and (work := to_continue(lab, exercise, choice.student)):
             report.announce(environment_of(lab), _in_saved_case(lab, exercise, work), ["reset", "boot"])

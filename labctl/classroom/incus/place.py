@@ -387,7 +387,11 @@ def _leftover_instances(student: Student, instances: Mapping[int, ListedInstance
 def _observation(
     student: Student, instances: Mapping[int, ListedInstance], members: Mapping[str, str]
 ) -> PlacedLab:
-    """Derive the state of a student's lab from their instances (by number) and the members' states."""
+    """Return the state of a student's lab, its host, and the time of its standby copy on another host.
+
+    instances: the student's Incus instances by number, which include that copy.
+    members: the state of each server of the Incus cluster.
+    """
     if student.instance is None:
         return PlacedLab("absent")
     instance = instances.get(student.instance.number)

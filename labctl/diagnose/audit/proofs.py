@@ -182,6 +182,7 @@ class FixProver:
 
         The comparison needs both results to tell whether the fix has caused that harm.
         """
+        # A failure can be tried on the original placement, or after a failover. Both variants share this key.
         harmful_keys = set()
         for scenario in new.verdicts.values():
             if any(verdict.outcome not in SURVIVED for verdict in scenario.services):

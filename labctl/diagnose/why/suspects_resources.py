@@ -154,9 +154,8 @@ def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Eleme
     The suspect's edits set the stickiness of the resource, and of all its primitives, to INFINITY.
     """
     members = cluster.primitives_in(name)
-    leaves_a_node = not set(cluster.current_placement.any_nodes(members)) <= set(
-        cluster.scheduled_nodes(name)
-    )
+    current_nodes = cluster.current_placement.any_nodes(members)
+    leaves_a_node = not set(current_nodes) <= set(cluster.scheduled_nodes(name))
     if cluster.runs(name) and leaves_a_node:
         default_stickiness = 1 if cluster.is_clone(name) else 0
         value = cluster.numeric_meta(name, "resource-stickiness", default=default_stickiness)
@@ -165,10 +164,10 @@ def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Eleme
         )
         owners = [part for part in element.iter() if part.tag == "primitive" or part is element]
         edits = [overriding_options(owner, META, {"resource-stickiness": "INFINITY"}) for owner in owners]
-        # The search may remove a failure at the same time. That deletes the resource's history on the node,
-        # so stickiness no longer applies there. A small preference for the present nodes takes its place.
+        # The edits of several suspects are tried together. Those of a failure delete the resource's history
+        # on its node, and with it the effect of stickiness. A small preference for that node replaces it.
         section = cluster.configuration.section("constraints")
-        for node in cluster.current_placement.any_nodes(members):
+        for node in current_nodes:
             preference = ET.Element("rsc_location", id="labctl-why", rsc=name, node=node, score="1")
             edits.append(Edit(section, child=preference))
         yield Suspect(

@@ -29,6 +29,12 @@ def loose_parts(run: AuditRun, used_storage: Collection[str]) -> Iterator[RuleBr
         service: colocated(baseline, service.id, least_score=1).running for service in baseline.services
     }
     applications = [service for service in baseline.services if _is_application(baseline, service)]
+    # These are the services to which a loose address or loose storage may belong.
+    applications_without_address = [other for other in applications if addresses.isdisjoint(neighbors[other])]
+    applications_without_storage = [other for other in applications if storage.isdisjoint(neighbors[other])]
+    bare_storage = [
+        other for other in baseline.services if not other.is_cloned and neighbors[other] <= storage
+    ]
     for service in baseline.services:
         has_only_addresses_and_storage = neighbors[service] <= addresses | storage
         if not has_only_addresses_and_storage:
@@ -38,24 +44,17 @@ def loose_parts(run: AuditRun, used_storage: Collection[str]) -> Iterator[RuleBr
             if applications and _is_lone_replica(baseline, service, used_storage):
                 yield _lone_replica(service, applications)
         elif addresses.intersection(service.parts):
-            # The possible owners are the applications without an address.
-            owners = [other for other in applications if addresses.isdisjoint(neighbors[other])]
-            if not applications and neighbors[service] <= addresses:
-                # Without applications, a bare address may belong to storage that an unmanaged server exports.
-                owners = [
-                    other
-                    for other in baseline.services
-                    if not other.is_cloned and neighbors[other] <= storage
-                ]
+            is_bare_address = neighbors[service] <= addresses
+            # Without applications, the address may belong to storage that an unmanaged server exports.
+            owners = bare_storage if is_bare_address and not applications else applications_without_address
             # The rule constraint.role covers an address that is ordered after a promotion.
             starts_after_promotion = bool(started_before(baseline, service.id).promoted)
             if owners and not starts_after_promotion:
                 yield _lone_address(baseline, service, owners)
-        elif run.designs.get(service.id) != "auxiliary" and _is_unclaimed(baseline, service, used_storage):
-            # The possible owners are the applications without storage.
-            owners = [other for other in applications if storage.isdisjoint(neighbors[other])]
-            if owners:
-                yield _lone_storage(service, owners)
+        elif applications_without_storage and _is_unclaimed(baseline, service, used_storage):
+            only_supports_another_service = run.designs.get(service.id) == "auxiliary"
+            if not only_supports_another_service:
+                yield _lone_storage(service, applications_without_storage)
 
 
 def late_storage(baseline: Baseline, used_storage: Collection[str]) -> Iterator[RuleBreach]:

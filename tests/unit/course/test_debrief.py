@@ -12,6 +12,7 @@ from labctl.base.paths import lab_paths
 from labctl.cli.main import run
 from labctl.course import catalog, next_exercise, shell_history
 from labctl.course.catalog import PATH
+from labctl.course.needs import unmet_needs
 from labctl.course.records.progress import CourseProgress
 from labctl.host import capacity
 from labctl.labfile.load import load_lab
@@ -57,7 +58,7 @@ def test_stage_1_takes_an_afternoon_and_the_path_fits_a_lab_of_containers() -> N
     assert 12 <= sum(exercise.stage == "basics" for exercise in exercises) <= 15
     assert all(exercise.minutes and exercise.debrief for exercise in exercises)
     assert len({exercise.path for exercise in exercises}) == len(exercises)
-    assert [exercise.id for exercise in exercises if next_exercise.unmet(exercise, LAB)] == []
+    assert [exercise.id for exercise in exercises if unmet_needs(exercise, LAB)] == []
 
 
 @pytest.mark.parametrize(

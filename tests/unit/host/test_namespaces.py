@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 import time
 from pathlib import Path
@@ -78,6 +79,8 @@ def test_a_bubble_is_found_whoever_started_it(
 
     settings = tmp_path / "lab/conf/bubble.json"
     inner = [sys.executable, "-m", start.MODULE, str(settings)]
-    monkeypatch.setattr(processes, "owned", lambda: iter([(41, [*way, *ALL, "--", *inner]), (42, inner)]))
-    monkeypatch.setattr(processes, "parent_of_init", lambda pid: {42: 41}.get(pid, 0))
-    assert start.find(LabPaths("lab", tmp_path / "lab")) == start.Bubble("lab", 41, 42)
+    starter, init = os.getppid(), os.getpid()  # a bubble whose processes are gone is not found
+    running = [(starter, [*way, *ALL, "--", *inner]), (init, inner)]
+    monkeypatch.setattr(processes, "owned", lambda: iter(running))
+    monkeypatch.setattr(processes, "parent_of_init", lambda pid: {init: starter}.get(pid, 0))
+    assert start.find(LabPaths("lab", tmp_path / "lab")) == start.Bubble("lab", starter, init)

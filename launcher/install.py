@@ -123,6 +123,7 @@ class Installer:
             if not self._pip_install(extra):
                 self._explain_pip_failure()
                 return False
+            self._escape_path_of_clone()
             self._compile_in_background(f"{self._directory}/lib")
             (self._directory / MADE).write_bytes(os.fsencode(f"{self._venv.recipe()}{extra}\n"))
             remove(self._directory / MAKING)
@@ -237,6 +238,17 @@ class Installer:
             "If a pinned version is not available, set LABCTL_CONSTRAINTS=/dev/null.",
             "고정된 버전을 구할 수 없으면 LABCTL_CONSTRAINTS=/dev/null을 설정하세요.",
         )
+
+    def _escape_path_of_clone(self) -> None:
+        """Write a path such as ~/문서/labctl in ASCII in the .pth file through which Python finds the clone.
+
+        Before 3.12.4, Python decodes that file by the locale (addpackage() in Lib/site.py). With LC_ALL=C,
+        or a locale that is not installed, it would not start.
+        """
+        for file in self._directory.glob("lib/python*/site-packages/*labctl*.pth"):
+            path = file.read_bytes().removesuffix(b"\n")
+            if not path.isascii():
+                file.write_text(f"import os, sys; sys.path.append(os.fsdecode({path!r}))\n", encoding="ascii")
 
     def _compile_in_background(self, *directories: str) -> None:
         """Write the bytecode, which a user without write access would have to compile on each call."""

@@ -62,6 +62,15 @@ def test_a_lab_outlives_a_clone_that_is_moved_and_changed_offline(clone):
     assert not daemon()
 
 
+def test_a_clone_in_a_korean_directory_starts_in_every_locale(tmp_path):
+    directory = tmp_path / "문서"
+    directory.mkdir()
+    clone = Clone(directory)
+    clone.sh("LC_ALL=C ./lab ls")
+    for locale in ("C", "C.UTF-8", "xx_XX.UTF-8"):
+        assert "pip" not in clone.sh(f"LC_ALL={locale} ./lab ls").stderr
+
+
 def test_the_manual_removes_all_that_labctl_has_added(clone, tmp_path_factory):
     state = tmp_path_factory.mktemp("s")
     paths = LabPaths("a", state / "labs/a")

@@ -216,7 +216,10 @@ class CauseReader:
             *self.draft.of(events.FenceDecided),
             *self.draft.of(events.FenceRequested),
         ]
-        if any(request.at <= fencing.at for request in requests):
+        # The steps can be in the right order where the times are not, because a log has whole seconds.
+        records = [step.record for step in self.draft.steps]
+        earlier_records = set(records[: records.index(fencing)])
+        if any(request in earlier_records or request.at <= fencing.at for request in requests):
             return None  # the logs show what came first, so nothing needs to be inferred
         # The difference is negative if the result was logged before the loss.
         is_too_early_for_reaction = fencing.at - loss.at < MIN_FENCING_SECONDS

@@ -13,7 +13,7 @@ from labctl.diagnose.incidents.losses import NodeLoss, find_losses
 from labctl.diagnose.incidents.membership import membership_changes
 from labctl.diagnose.incidents.node_conditions import NodeConditions
 from labctl.diagnose.incidents.node_links import NodeLinker
-from labctl.diagnose.incidents.order import Occurrence, with_plans_before_stops
+from labctl.diagnose.incidents.order import Occurrence, with_plans_before_fencings, with_plans_before_stops
 from labctl.diagnose.incidents.outages import OutageTracker
 from labctl.diagnose.incidents.plans import LoggedPlan, find_plans
 from labctl.diagnose.incidents.resource_links import ResourceLinker
@@ -116,7 +116,7 @@ def _occurrences(index: RecordIndex, ids: Mapping[int, str]) -> list[Occurrence]
     occurrences += [record for record in joins_and_losses if has_event(record, events.PeerJoined)]
     occurrences += [record for record in index.logs.records if not isinstance(record.event, COMBINED)]
     occurrences += find_plans(index)
-    return with_plans_before_stops(sorted(occurrences, key=ORDER))
+    return with_plans_before_fencings(with_plans_before_stops(sorted(occurrences, key=ORDER)))
 
 
 def _is_unfinished_change(draft: IncidentDraft, index: RecordIndex) -> bool:

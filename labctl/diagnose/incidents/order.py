@@ -1,13 +1,19 @@
-"""Puts a plan before the stops that it has caused, which logs with whole seconds can merge ahead of it."""
+"""Puts a plan before its stops and fencings, which logs with whole seconds can merge ahead of it."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from labctl.diagnose.incidents.index import has_event, resource_of
+from labctl.diagnose.incidents.index import has_event, node_of, resource_of
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.plans import LoggedPlan
-from labctl.pacemaker.logs.events import OperationSucceeded
+from labctl.pacemaker.logs.events import (
+    FenceDecided,
+    FenceResult,
+    OperationSucceeded,
+    PeerJoined,
+    outside_program,
+)
 from labctl.pacemaker.logs.records import LogRecord
 
 Occurrence = NodeLoss | LoggedPlan | LogRecord
@@ -44,6 +50,46 @@ def with_plans_before_stops(occurrences: Sequence[Occurrence]) -> list[Occurrenc
     return ordered
 
 
+def with_plans_before_fencings(occurrences: Sequence[Occurrence]) -> list[Occurrence]:
+    """Reorder the occurrences so that each plan precedes the reports of the fencing that it has decided.
+
+    A fast fence device acts within the second of the decision. Another node's report with a time in whole
+    seconds can then be sorted before the decision, and would look like a fencing without a cause.
+    """
+    ordered: list[Occurrence] = []
+    to_be_fenced: set[str] = set()  # a node stays in this set until it rejoins
+    undecided_reports: list[LogRecord] = []
+    for occurrence in occurrences:
+        ordered.append(occurrence)
+        if isinstance(occurrence, NodeLoss):
+            continue
+        if isinstance(occurrence, LoggedPlan):
+            plan = occurrence
+            recent_reports = [report for report in undecided_reports if plan.at - report.at < SAME_SECOND]
+            early_reports = [
+                report
+                for report in recent_reports
+                if report.host != plan.host and node_of(report) in to_be_fenced
+            ]
+            if early_reports:
+                _move_behind_plan(ordered, early_reports)
+            undecided_reports = [report for report in recent_reports if report not in early_reports]
+        elif has_event(occurrence, FenceDecided):
+            to_be_fenced.add(node_of(occurrence))
+        elif has_event(occurrence, PeerJoined):
+            to_be_fenced.discard(node_of(occurrence))
+        elif _is_fencing_by_cluster(occurrence) and node_of(occurrence) not in to_be_fenced:
+            undecided_reports.append(occurrence)
+    return ordered
+
+
+def _is_fencing_by_cluster(record: LogRecord) -> bool:
+    """Whether a record reports a successful fencing that Pacemaker itself has asked for."""
+    if not has_event(record, FenceResult):
+        return False
+    return not record.event.error and not outside_program(record.event.client)
+
+
 def _stopped_placement(record: LogRecord) -> Placement | None:
     """Tell which resource a record reports as stopped or demoted, and where."""
     if has_event(record, OperationSucceeded) and record.event.operation in ("stop", "demote"):
@@ -61,24 +107,24 @@ def _early_stops(plan: LoggedPlan, stops: Sequence[LogRecord]) -> list[LogRecord
     return [stop for stop in stops if stop.host != plan.host and resource_of(stop) in resources]
 
 
-def _move_behind_plan(occurrences: list[Occurrence], stops: Sequence[LogRecord]) -> None:
-    """Move these stops, and the later records of their hosts, behind the plan that ends `occurrences`."""
-    first_stop_position: dict[str, int] = {}  # by host
-    for stop in stops:
-        first_stop_position.setdefault(stop.host, stop.position)
+def _move_behind_plan(occurrences: list[Occurrence], records: Sequence[LogRecord]) -> None:
+    """Move these records, and the later ones of their hosts, behind the plan that ends `occurrences`."""
+    first_position: dict[str, int] = {}  # by host
+    for record in records:
+        first_position.setdefault(record.host, record.position)
 
-    # Take everything from the earliest stop up to the plan off the list.
+    # Take everything from the earliest record up to the plan off the list.
     tail = [occurrences.pop()]
-    stops_to_take: set[Occurrence] = set(stops)
-    while stops_to_take:
+    still_to_take: set[Occurrence] = set(records)
+    while still_to_take:
         tail.append(occurrences.pop())
-        stops_to_take.discard(tail[-1])
+        still_to_take.discard(tail[-1])
     tail.reverse()
 
     def is_moved(occurrence: Occurrence) -> bool:
-        if isinstance(occurrence, NodeLoss | LoggedPlan) or occurrence.host not in first_stop_position:
+        if isinstance(occurrence, NodeLoss | LoggedPlan) or occurrence.host not in first_position:
             return False
-        return occurrence.position >= first_stop_position[occurrence.host]
+        return occurrence.position >= first_position[occurrence.host]
 
     occurrences += [occurrence for occurrence in tail if not is_moved(occurrence)]
     occurrences += [occurrence for occurrence in tail if is_moved(occurrence)]

@@ -74,6 +74,17 @@ def test_a_failure_with_a_precise_time_precedes_the_reaction_in_its_second(tmp_p
     assert len(overview_of(tmp_path, of_dc, of_node).incidents) == 1
 
 
+@pytest.mark.parametrize("dc", ["b", "c"])
+@pytest.mark.parametrize("fraction", [0, 0.4])
+def test_a_fencing_within_the_second_of_its_decision_keeps_its_cause(tmp_path, dc, fraction):
+    other = "c" if dc == "b" else "b"
+    decision = (lost("a"), to_fence("a", "peer is no longer part of the cluster"), MOVE, transition(1))
+    of_dc = log_text((-4, dc, SILENCE), (fraction, dc, *decision), (fraction * 2, dc, fenced("a", dc)))
+    of_other = log_text((-4, other, SILENCE), (0, other, fenced("a", dc), result("start", "db", other)))
+    incidents = overview_of(tmp_path, of_dc, of_other).incidents
+    assert [(incident.cause.code, incident.cause.node) for incident in incidents] == [("node-lost", "a")]
+
+
 @pytest.mark.parametrize(("start_at", "has_crashed"), [(0.9, False), (60, True)])
 def test_only_a_later_start_shows_that_a_stopped_node_ran_again(tmp_path, start_at, has_crashed):
     messages = log_text((-900, "a", BOOT), (0, "a", EXIT), (5000, "a", BOOT))

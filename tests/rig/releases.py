@@ -24,6 +24,7 @@ class Release:
     has_faults: bool = True
     has_classes: bool = True
     has_exams: bool = True
+    copies_server_code: bool = False
 
 
 RELEASES = (
@@ -34,8 +35,8 @@ RELEASES = (
     Release("145d06f", "0.3.0"),
     Release("80cd56b", "0.4.0"),
     Release("64dbd4c", "0.5.0"),
-    Release("268a64c", "0.6.0"),
-    Release("87223c0", "0.6.1"),
+    Release("268a64c", "0.6.0", copies_server_code=True),
+    Release("87223c0", "0.6.1", copies_server_code=True),
 )
 PREVIOUS = RELEASES[-1]
 

@@ -23,7 +23,7 @@ from labctl.image.store import ImageStore
 from tests.rig import host_snapshot
 from tests.rig.classroom import PageClient, free_port
 from tests.rig.driver import FQDN, TIMEOUT, Driver, labctl
-from tests.rig.releases import RELEASES
+from tests.rig.releases import RELEASES, Release
 from tests.rig.upgrade import CLASS, FAMILY, answer, installed, upgrade_in_place
 
 # The minutes include the first build of each release's image.
@@ -76,7 +76,7 @@ class Left:
     links: dict | None
     record: dict
     faults: list[str]
-    version: str
+    release: Release
 
 
 @pytest.mark.timeout(3600)  # the first run builds the release's image
@@ -147,7 +147,7 @@ def use(old: Checkout, release, directory):
         faults = [json.loads(injected.stdout)["fault"]["id"]]
     record = json.loads(export.read_text())["exercises"][EXERCISE]
     assert (record["state"], record["hints"]) == ("done", 1)
-    return Left(directory, Driver(name), links, record, faults, release.version)
+    return Left(directory, Driver(name), links, record, faults, release)
 
 
 def marks(lab):
@@ -165,7 +165,7 @@ def assert_healthy(lab):
 
 def the_lab_is_found(left):
     [listed] = answer("ls")["labs"]
-    assert (listed["lab"], listed["state"], listed["version"]) == (left.lab.name, "up", left.version)
+    assert (listed["lab"], listed["state"], listed["version"]) == (left.lab.name, "up", left.release.version)
     status = left.lab.json("status", check=False)
     assert status["cluster"]["online"] == [node + FQDN for node in NODES]
     assert [fault["id"] for fault in status["faults"]] == left.faults
@@ -222,8 +222,12 @@ def the_class_goes_on(left):
     assert answer("class", "links", "--class", CLASS) == left.links
     [student] = answer("class", "status", "--class", CLASS)["students"]
     assert (student["state"], student["exercise"], student["passed"]) == ("running", EXERCISE, True)
-    # The old gateway imports from the clone, whose modules have moved.
-    assert f"class up --class {CLASS}" in labctl("class", "status", "--class", CLASS).stderr
+    warning = labctl("class", "status", "--class", CLASS).stderr
+    if left.release.copies_server_code:
+        assert not warning
+        assert_pages_open(left)
+    else:  # the old gateway imports from the clone, whose modules have moved
+        assert f"class up --class {CLASS}" in warning
     old_gateway = gateway.find(Store(CLASS)).pid
     started = answer("class", "up", str(left.directory / "class.yaml"), "--class", CLASS)
     assert [(student["id"], student["step"]) for student in started["students"]] == [("01", "none")]

@@ -22,7 +22,12 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
         names = [word for word in dict.fromkeys(arguments) if word in resources]
         for first, second in combinations(names, 2):
             edit = _last_attempt(evidence, subcommand, {first, second})
-            if edit is None or tokens(edit.text).index(first) < tokens(edit.text).index(second):
+            if edit is None:
+                continue
+            typed = tokens(edit.text)
+            # The order in a resource set has another meaning: `colocation set A B` is `add B with A`.
+            has_same_form = ("set" in typed) == ("set" in command)
+            if not has_same_form or typed.index(first) < typed.index(second):
                 continue
             subject = frozenset(evidence.work.context(edit))
             if failure := evidence.failure_for(subcommand):

@@ -109,9 +109,14 @@ def not_restarted(evidence: CheckEvidence) -> Iterator[Lead]:
 
 
 def _changed_since_start(work: NodeWork) -> Iterator[tuple[str, str]]:
-    """Yield each file with new settings that is newer than the start of its service, and that service."""
+    """Yield each file with new settings that is newer than the start of its service, and that service.
+
+    Only a file that a typed command names counts. Tools such as pcs and iscsiadm put their changes in effect.
+    """
+    typed_words = words(*work.commands)
     for file in work.files.values():
-        if file.lines and (program := PROGRAM.match(file.path)):
+        is_edited_by_hand = PurePosixPath(file.path).name in typed_words
+        if file.lines and is_edited_by_hand and (program := PROGRAM.match(file.path)):
             for service in (program[1], f"{program[1]}d"):
                 started = work.services.get(service)
                 if started is not None and started < file.modified:

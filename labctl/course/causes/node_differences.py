@@ -49,14 +49,20 @@ def _differences(evidence: CheckEvidence, failure: FailedCheck, node: str) -> It
     """Yield a lead for each relevant configuration file in which a node differs from the other nodes."""
     nodes = evidence.work.nodes
     peers = [name for name in failure.passed_on or nodes if name in nodes and name != node]
+    # A client, for example, gets none of the solution's steps for the servers.
+    is_like_peers = any(
+        node in targets and not set(peers).isdisjoint(targets)
+        for targets, _ in evidence.vocabulary.solution_steps
+    )
     for path in _comparable_paths(nodes[node], [nodes[peer] for peer in peers]):
         is_configuration = CONFIGURATION.match(path) or path in evidence.vocabulary.paths
-        if not is_configuration or not _relevance(evidence, failure, path):
+        is_runtime_state = path.startswith("/run/")  # only the node that runs a service has it
+        if not is_configuration or is_runtime_state or not _relevance(evidence, failure, path):
             continue
         peers_with_file = [peer for peer in peers if path in nodes[peer].files]
         # The solution tells which nodes need a file. For another file, all passing nodes must agree.
         is_on_all_passing = len(failure.passed_on) > 1 and peers_with_file == peers
-        is_agreed = is_on_all_passing and path not in evidence.vocabulary.solution_names
+        is_agreed = is_on_all_passing and is_like_peers and path not in evidence.vocabulary.solution_names
         if not is_agreed and not _is_needed_on_both(evidence, path, node, peers_with_file):
             continue
         others = [nodes[peer].files[path] for peer in peers_with_file]

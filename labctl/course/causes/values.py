@@ -90,6 +90,9 @@ def _missing_values(
     if any(_is_same(setting.value, value) for value in expected):
         return []
     edit, shape = setting.edit, _kind_of_value(setting.value)
+    # The solution may show a value such as an initiator name for one node only.
+    if not shape and any(re.sub(r"node\d+", edit.node, value) == setting.value for value in expected):
+        return []
     comparable = [value for value in expected if _kind_of_value(value) == shape]
     if edit.kind == "command" and shape in ("address", "node"):
         # Many commands name these, so only the same command counts: with the node elsewhere, or typed again.

@@ -195,6 +195,15 @@ def test_another_way_to_write_the_solution_has_no_wrong_value(solved, alternativ
     assert explained({"user": "none"}, typed(alternative), exercise=exercise)[1][0] == "none"
 
 
+@pytest.mark.parametrize(("value", "is_shown"), [("iqn.lab:node1.init", False), ("iqn.other:disk", True)])
+def test_a_value_may_have_the_name_of_the_node_that_it_is_for(value, is_shown):
+    tasks = [{"en": "Set `InitiatorName` on each node, e.g. to `iqn.lab:node2.init`."}, *TASKS[1:]]
+    solution = [{"on": ["all"], "run": "echo InitiatorName=iqn.lab:node2.init", "why": TEXT}]
+    exercise = made(tasks=tasks, checks=CHECKS, solution=solution)
+    _, findings = explained({"user": "none"}, typed(f"echo InitiatorName={value}"), exercise=exercise)
+    assert (value in findings[0]) is is_shown
+
+
 def test_a_mistake_in_a_task_that_passes_is_not_shown_for_another():
     _, findings = explained({"user": "none"}, configured(resource(migration_threshold=70)))
     assert findings[0] == "none"
@@ -212,6 +221,24 @@ def test_resources_in_the_wrong_order_are_shown():
     for names, is_shown in [("portal then portal_disk", True), ("portal_disk then portal", False)]:
         student = replace(typed(f"pcs constraint location {names}"), cib=cib)
         assert ("portal_disk" in explained({"rule": "none"}, student, exercise=exercise)[1][3]) is is_shown
+
+
+def test_a_resource_set_is_not_compared_with_a_plain_constraint():
+    solution = [{"on": ["all"], "run": "pcs constraint location add portal with portal_disk", "why": TEXT}]
+    exercise = made(tasks=TASKS, checks=CHECKS, solution=solution)
+    cib = configured(resource() + resource("portal_disk")).cib
+    student = replace(typed("pcs constraint location set portal_disk portal"), cib=cib)
+    assert explained({"rule": "none"}, student, exercise=exercise)[1][3] == "none"
+
+
+@pytest.mark.parametrize(
+    ("command", "is_shown"), [("vi /etc/sshd/site.conf", True), ("sshd-tool add", False)]
+)
+def test_only_a_file_that_was_edited_by_hand_needs_a_restart(command, is_shown):
+    file = work.FileChange("/etc/sshd/site.conf", False, "-rw-r--r-- root", 200.0, ["Port 22"], ())
+    node = NodeWork({file.path: file}, commands=[command], services={"sshd": 100.0})
+    _, findings = explained({"user": "sshd refuses the key"}, StudentWork({"node1": node}))
+    assert (file.path in findings[0]) is is_shown
 
 
 def test_a_path_or_a_list_in_a_script_is_no_mistake():
@@ -272,6 +299,17 @@ def test_a_line_that_only_the_failing_node_lacks_is_shown(node_files):
     _, findings = explained({"user": {"node1": "", "node2": "denied", "node3": ""}}, student)
     assert "allowed.keys" in findings[0]
     assert "new key" in findings[0]
+
+
+def test_a_client_does_not_need_the_files_of_the_servers(node_files):
+    done, client = node_files({}, {"sshd/allowed.keys": "key\n"}), node_files({}, {})
+    student = StudentWork({"node1": done, "node2": client, "node3": done})
+    solution = [{"on": ["node1", "node3"], "run": SOLUTION, "why": TEXT}]
+    exercise = made(tasks=TASKS, checks=CHECKS, solution=solution)
+    _, findings = explained(
+        {"user": {"node1": "", "node2": "denied", "node3": ""}}, student, exercise=exercise
+    )
+    assert findings[0].endswith("denied")
 
 
 def test_a_difference_between_nodes_does_not_explain_a_failure_on_all(node_files):

@@ -23,8 +23,8 @@ SHAPES = {
     "path": re.compile(r"/.*"),
     "node": re.compile(r"node\d+(?:\..*)?"),
 }
-# It does not match a value that the shell completes, as in `iqn.2023-02.com.example:$name`.
-WRITTEN = r"""(?P<dashes>-*){name}(?P<separator>[\s=:]+)["']?{value}(?![\w./:-]*\$)"""
+# It does not match a value that the shell completes, as in `iqn.2023-02.com.example:$name` or `10.0.0."$n"`.
+WRITTEN = r"""(?P<dashes>-*){name}(?P<separator>[\s=:]+)["']?{value}(?![\w./:"'-]*[$`])"""
 OPTION_NAME = re.compile(r"\w+[-_.][\w.-]+")
 
 

@@ -183,6 +183,7 @@ def test_another_name_of_a_device_is_no_wrong_value():
         ("sleep 7", "sleep 1"),
         ("cat /etc/courier", "cat /etc/hosts"),
         ("echo name=courier:node1", "echo name=courier:$(hostname -s)"),
+        ("echo name=courier:node1", 'echo name=courier:node"$number"'),
     ],
 )
 def test_another_way_to_write_the_solution_has_no_wrong_value(solved, alternative):

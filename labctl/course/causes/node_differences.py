@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 import textwrap
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import PurePosixPath
 
 from labctl.base.text import Text
@@ -50,10 +50,7 @@ def _differences(evidence: CheckEvidence, failure: FailedCheck, node: str) -> It
     nodes = evidence.work.nodes
     peers = [name for name in failure.passed_on or nodes if name in nodes and name != node]
     # A client, for example, gets none of the solution's steps for the servers.
-    is_like_peers = any(
-        node in targets and not set(peers).isdisjoint(targets)
-        for targets, _ in evidence.vocabulary.solution_steps
-    )
+    is_like_peers = bool(_names_of_shared_steps(evidence, node, peers))
     for path in _comparable_paths(nodes[node], [nodes[peer] for peer in peers]):
         is_configuration = CONFIGURATION.match(path) or path in evidence.vocabulary.paths
         is_runtime_state = path.startswith("/run/")  # only the node that runs a service has it
@@ -75,12 +72,20 @@ def _differences(evidence: CheckEvidence, failure: FailedCheck, node: str) -> It
 def _is_needed_on_both(evidence: CheckEvidence, path: str, node: str, peers: Sequence[str]) -> bool:
     """Whether the solution writes this file, or one beside it, on the node and on one of the peers."""
     directory = PurePosixPath(path).parent
-    for targets, names in evidence.vocabulary.solution_steps:
+    for names in _names_of_shared_steps(evidence, node, peers):
         beside = (PurePosixPath(name).parent == directory for name in names if name.startswith("/"))
-        is_written = path in names or (directory.name not in COMMON_DIRECTORIES and any(beside))
-        if is_written and node in targets and not set(peers).isdisjoint(targets):
+        if path in names or (directory.name not in COMMON_DIRECTORIES and any(beside)):
             return True
     return False
+
+
+def _names_of_shared_steps(evidence: CheckEvidence, node: str, peers: Sequence[str]) -> list[Collection[str]]:
+    """Return the names in each step of the solution that runs on the node and on one of the peers."""
+    return [
+        names
+        for targets, names in evidence.vocabulary.solution_steps
+        if node in targets and not set(peers).isdisjoint(targets)
+    ]
 
 
 def _comparable_paths(node: NodeWork, peers: Sequence[NodeWork]) -> list[str]:

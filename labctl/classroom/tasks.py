@@ -118,7 +118,7 @@ class StartExamTask(ReplacingTask):
             save=not self.discard,
             lock_timeout=LOCK_SECONDS,
         )
-        # assign() starts nothing for a student who has already had this exam. Their exercise then goes on.
+        # assign() starts nothing for a student who has already had this exam. Their exercise continues.
         return last_grading if in_exam(lab) else None
 
 

@@ -46,7 +46,7 @@ def grade(
     Raises ActionFailed if labctl itself fails, because the results would blame the student.
 
     proofs: also run the proofs, which are the checks that disturb the lab, e.g. by a reboot. All facts are
-    then gathered anew, instead of being reused from the nodes' monitors.
+    then gathered again, instead of being reused from the nodes' monitors.
     wait: while checks fail and the lab is still changing, evaluate them again.
     say: receives each step of the grading; a long one is repeated as a reminder.
     warn: receives warnings that fail no check by themselves, such as a stray address.
@@ -67,7 +67,7 @@ def _grade(
     """Evaluate the checks that change nothing, and explain their failures. Then run the proofs.
 
     A proof is a check that disturbs the lab. It is skipped unless the checks that it needs have passed.
-    proofs: run the proofs, and gather all facts anew. False is a quick check.
+    proofs: run the proofs, and gather all facts again. False is a quick check.
     wait: while checks fail and the lab is still changing, evaluate them again.
     """
     say(Text("inspecting the lab"))
@@ -144,7 +144,7 @@ def _evaluate_once(
     """Observe the lab and evaluate each check once. Returns the facts, and the results in the checks' order.
 
     The checks run in parallel, in rounds: a check waits until those in its `requires` have their results.
-    fresh: gather all facts anew, instead of reusing those of the nodes' monitors.
+    fresh: gather all facts again, instead of reusing those of the nodes' monitors.
     """
     observed = observe(env, exercise, fresh=fresh)
     results_by_id: dict[str, list[PointResult]] = {}
@@ -176,7 +176,7 @@ def _evaluate_until_stable(
 ) -> tuple[ExerciseFacts, list[PointResult]]:
     """Evaluate the checks until all pass or the lab has stopped changing. Returns the last facts and results.
 
-    fresh: gather all facts anew, instead of reusing those of the nodes' monitors.
+    fresh: gather all facts again, instead of reusing those of the nodes' monitors.
     """
     observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)  # empty until the first evaluation
     results: list[PointResult] = []

@@ -302,7 +302,7 @@ def start(choice: Choice, options: StartOptions) -> results.Started:
 
 
 def _start(choice: Choice, options: StartOptions, report: StartReport) -> results.Started:
-    """Provide the exercise's lab, and then resume its attempt, continue saved work, or begin anew."""
+    """Provide the exercise's lab, and then resume its attempt, continue saved work, or start over."""
     home = choice.home
     lab = choice.lab
     exercise = choice.exercise

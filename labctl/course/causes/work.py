@@ -156,7 +156,7 @@ def describe_place(edit: StudentEdit, nodes: Sequence[str]) -> str:
         return Text("{path} on {nodes}", path=edit.place, nodes=names)
     if edit.kind == "command":
         return Text("your command `{command} …` on {nodes}", command=edit.place, nodes=names)
-    if edit.text == f"id={edit.place}":  # the sentence goes on to quote this id
+    if edit.text == f"id={edit.place}":  # the rest of the sentence quotes this id
         return Text("the cluster's configuration")
     return Text("{name} in the cluster's configuration", name=edit.place)
 

@@ -19,7 +19,7 @@ def observe(env: ExerciseEnv, exercise: Exercise, *, fresh: bool = True) -> Exer
     """Gather the facts that the exercise's checks judge.
 
     They cover the exercise's nodes, or all nodes of the lab if its closing check looks for side effects.
-    fresh: run every tool anew. Otherwise, the nodes' monitors reuse the results that cannot have changed.
+    fresh: run every tool again. Otherwise, the nodes' monitors reuse the results that cannot have changed.
     """
     nodes = env.node_names if exercise.has_closing_check else exercise.nodes
     facts = _gather(env, nodes, _judged_units(env, exercise), fresh=fresh)

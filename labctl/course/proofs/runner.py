@@ -229,7 +229,7 @@ class Prover:
     def _commands_pass(self, checks: Sequence[Check]) -> bool:
         """Whether all of these checks are command checks, and pass now.
 
-        The facts from before the proofs are enough for that, because each command is run anew.
+        The facts from before the proofs are enough for that, because each command is run again.
         """
         commands = [check for check in checks if isinstance(check, CommandCheck)]
         if len(commands) < len(checks):

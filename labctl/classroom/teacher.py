@@ -178,6 +178,9 @@ class Teacher:
         action = parsed(ACTION, await body_of(request))
         record = self._store.load()
         students = record.select(action.students)
+        if self._job_task and self._job and not self._job.waiting:
+            # The page shows an action as ended with its last outcome, a moment before its thread ends.
+            await asyncio.wait([self._job_task])
         if self._job_task and not self._job_task.done():
             raise Busy(Text("The previous action is still running."), code="class.busy")
         self._job = Job(step=action.step, waiting=[student.id for student in students])

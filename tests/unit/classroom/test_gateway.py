@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import csv
 import json
+import threading
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -12,9 +13,13 @@ import pytest
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
 from labctl.base.context import Context
-from labctl.classroom import grades, lifecycle, process
+from labctl.base.errors import Busy
+from labctl.classroom import grades, labs, lifecycle, process
 from labctl.classroom.gateway import Gateway
+from labctl.classroom.place import outcome
 from labctl.classroom.record import GatewaySettings, Store
+from labctl.classroom.roster import RosterEntry
+from labctl.classroom.teacher import Teacher
 from labctl.cli.output import class_output
 from labctl.course.records import student
 from labctl.course.records.record import ExerciseRecord, Failure, now
@@ -198,6 +203,47 @@ def test_a_failed_action_names_each_students_error(context):
         ("01", "02"), "lab.not_found"
     )
     assert teacher.act(step="exercise", name="nothing")["error"]["code"] == "exercise.not_found"
+
+
+@pytest.mark.parametrize(("reported", "status"), [(1, 409), (2, 202)])
+def test_the_next_action_is_accepted_once_every_outcome_is_shown(tmp_path, monkeypatch, reported, status):
+    has_reported, may_end = threading.Event(), threading.Event()
+
+    def act_and_linger(*_, on_outcome):
+        for enrolled in record.enrolled[:reported]:
+            on_outcome(outcome(record, enrolled, "heal"))
+        has_reported.set()
+        may_end.wait(60)
+
+    async def post(teacher):
+        async def receive():
+            return {"type": "http.request", "body": b'{"step": "heal"}'}
+
+        async def send(message):
+            sent.append(message)
+
+        sent, headers = [], [(b"content-type", b"application/json")]
+        scope = {"type": "http", "method": "POST", "path": "/actions", "query_string": b""}
+        try:
+            await teacher.router({**scope, "headers": headers}, receive, send)
+        except Busy:
+            return 409
+        return sent[0]["status"]
+
+    async def second_answer():
+        teacher = Teacher(store, labs.place_of(store, record), context)
+        assert await post(teacher) == 202
+        await asyncio.to_thread(has_reported.wait, 60)
+        asyncio.get_running_loop().call_later(0.2, may_end.set)
+        answer = await post(teacher)
+        await teacher.close()
+        return answer
+
+    monkeypatch.setattr(labs, "act", act_and_linger)
+    with (context := Context(state_dir=tmp_path)).active():
+        store = Store(NAME)
+        record = store.change(lambda new: new.with_roster([RosterEntry("Kim"), RosterEntry("Oh")])[0])
+        assert asyncio.run(second_answer()) == status
 
 
 def test_a_removed_student_has_grades_but_no_link(private_context):

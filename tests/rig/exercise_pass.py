@@ -24,7 +24,7 @@ from labctl.bubble import start as bubble
 from labctl.course import catalog
 from labctl.course.checks.fingerprint import Fingerprint
 from labctl.course.files.exercise import AlsoRight, Exercise
-from tests.rig import outages
+from tests.rig import deprecations, outages
 from tests.rig.course import EXERCISES, IN_DEFAULT_LAB, IN_MACHINES, IN_SCENARIOS, assert_contract
 from tests.rig.driver import ROOT
 from tests.rig.exercise_changes import CourseVersion, changed_keys, released_course
@@ -238,5 +238,7 @@ def _test_id(exercise: Exercise) -> str:
 def assert_pass(tester: ExerciseTester, exercise: Exercise, attempts: Attempts) -> TestedExercise:
     # Without attempts, `near-misses` adds only the respelling to the solution.
     depth = "near-misses" if attempts == "none" else "thorough"
-    with patch("labctl.api.course.tester.Contract", ExtendedContract):
-        return assert_contract(tester, with_attempts(exercise, attempts), depth)
+    with patch("labctl.api.course.tester.Contract", ExtendedContract), deprecations.watched() as warnings:
+        result = assert_contract(tester, with_attempts(exercise, attempts), depth)
+    assert not warnings, f"The exercise passes, but its commands draw deprecation warnings: {warnings}"
+    return result

@@ -25,6 +25,7 @@ SHAPES = {
 }
 # It does not match a value that the shell completes, as in `iqn.2023-02.com.example:$name` or `10.0.0."$n"`.
 WRITTEN = r"""(?P<dashes>-*){name}(?P<separator>[\s=:]+)["']?{value}(?![\w./:"'-]*[$`])"""
+PLAIN_WORD = re.compile(r"[\w-]+")
 OPTION_NAME = re.compile(r"\w+[-_.][\w.-]+")
 
 
@@ -54,7 +55,8 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
             place = describe_place(setting.edit, _nodes_with(setting, settings))
             text = Text("{place} has `{setting}`", place=place, setting=setting.written)
             # A finding may well have a plain word, such as a resource's id, without being about this setting.
-            quoted = setting.value if _kind_of_value(setting.value) else setting.name
+            is_plain_word = not _kind_of_value(setting.value) and PLAIN_WORD.fullmatch(setting.value)
+            quoted = setting.name if is_plain_word else setting.value
             subject = frozenset(evidence.work.context(setting.edit))
             yield Lead(failure.id, text, quoted, is_mistake=True, subject=subject)
 

@@ -47,7 +47,7 @@ def nearest_entries(cib: CibConfiguration, xpath: str) -> list[str]:
         wanted_tags = frozenset({"group"})  # its members are part of its description
     ranked = []
     for entry in cib.element.iter():
-        if entry.tag not in wanted_tags:
+        if entry.tag not in wanted_tags or _is_unrelated_fence_device(entry, terms):
             continue
         shared = terms.values & {value for element in entry.iter() for value in element.attrib.values()}
         is_related = shared or (entry.tag in terms.elements and entry.tag not in UBIQUITOUS)
@@ -59,8 +59,17 @@ def nearest_entries(cib: CibConfiguration, xpath: str) -> list[str]:
                 details=Joined(", ", details[:MAX_DETAILS]),
             )
             ranked.append((len(shared), text))
-    ranked.sort(key=lambda candidate: -candidate[0])
-    return [text for _, text in ranked[:MAX_ENTRIES]]
+    most_shared = max((shared_count for shared_count, _ in ranked), default=0)
+    return [text for shared_count, text in ranked if shared_count == most_shared][:MAX_ENTRIES]
+
+
+def _is_unrelated_fence_device(entry: ET.Element, terms: XPathTerms) -> bool:
+    """Whether an entry is a fence device that the query names neither by class or type, nor by id.
+
+    Its options have the names of other agents' options, such as `ip`.
+    """
+    identity = {entry.get("class"), entry.get("type"), entry.get("id")}
+    return entry.get("class") == "stonith" and identity.isdisjoint(terms.values)
 
 
 def _details(entry: ET.Element, terms: XPathTerms) -> Iterator[str]:

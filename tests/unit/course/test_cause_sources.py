@@ -203,6 +203,9 @@ def test_a_value_may_have_the_name_of_the_node_that_it_is_for(value, is_shown):
     exercise = made(tasks=tasks, checks=CHECKS, solution=solution)
     _, findings = explained({"user": "none"}, typed(f"echo InitiatorName={value}"), exercise=exercise)
     assert (value in findings[0]) is is_shown
+    specific = f"the name is {value}"
+    work_done = typed(f"echo InitiatorName={value}")
+    assert explained({"user": specific}, work_done, exercise=exercise)[1][0] == specific
 
 
 def test_a_mistake_in_a_task_that_passes_is_not_shown_for_another():

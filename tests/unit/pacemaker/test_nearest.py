@@ -13,7 +13,9 @@ CIB = read_configuration("""<configuration>
     <node id="2" uname="n2"/>
   </nodes>
   <resources>
-    <primitive id="fence" class="stonith" type="fence_ipmilan"/>
+    <primitive id="fence" class="stonith" type="fence_ipmilan">
+      <instance_attributes id="e"><nvpair id="f" name="ip" value="192.0.2.1"/></instance_attributes>
+    </primitive>
     <group id="site"><primitive id="disk" class="ocf" type="Filesystem"/></group>
   </resources>
   <alerts><alert id="log" path="/bin/agent">
@@ -29,6 +31,7 @@ CIB = read_configuration("""<configuration>
         ("//alert[@path='/bin/agent']/recipient[@value='/var/log/a']", ["log", "recipient=/var/log/a"]),
         ("//alert[@path='/bin/other']", ["log", "path=/bin/agent"]),
         ("//group[primitive[@type='Filesystem']][primitive[@type='apache']]", ["site", "disk"]),
+        ("//primitive[@class='stonith']//nvpair[@name='ip'][@value='192.0.2.9']", ["fence", "192.0.2.1"]),
     ],
 )
 def test_the_existing_entry_is_described(xpath, words):
@@ -37,7 +40,12 @@ def test_the_existing_entry_is_described(xpath, words):
 
 
 @pytest.mark.parametrize(
-    "xpath", ["//primitive[@class='ocf'][@type='apache']", "//node[@uname='n2']/utilization"]
+    "xpath",
+    [
+        "//primitive[@class='ocf'][@type='apache']",
+        "//node[@uname='n2']/utilization",
+        "//primitive[@id='vip']//nvpair[@name='ip']",
+    ],
 )
 def test_an_unrelated_or_empty_entry_is_not(xpath):
     assert nearest_entries(CIB, xpath) == []

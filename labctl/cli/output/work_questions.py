@@ -74,7 +74,7 @@ def may_remove(unfinished: Sequence[str], keep_command: str) -> bool:
 
 
 def _may_delete(question: str) -> bool:
-    """Enter declines. No answer agrees, because the terminal may belong to a script."""
+    """Ask the question. Enter declines, but silence agrees, because the terminal may belong to a script."""
     is_agreed = console.confirm_within(question, ANSWER_SECONDS, default=False)
     if is_agreed is False:
         console.note(Text("Nothing was changed."))

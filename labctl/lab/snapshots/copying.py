@@ -310,7 +310,7 @@ def _is_unshared_file(info: os.stat_result) -> bool:
 
 
 def _try_update(source: Path, target: Path, ranges: Sequence[ByteRange] | None) -> bool:
-    """Update the earlier copy of a file in place. Returns False if the file must be copied anew.
+    """Update the earlier copy of a file in place. Returns False if the file needs a new copy.
 
     That is also the case if the update fails, e.g. because the file system cannot punch holes.
     """

@@ -136,11 +136,12 @@ class Node:
         A virtual machine that does not accept ssh is reached through the engine instead.
         """
         transport = transport_of(self._lab)
-        command, kill_command = marked(argv)  # the second command kills the processes of the first
+        # `command` marks its processes, so that `kill_command` can find and kill them.
+        command, kill_command = marked(argv)
         if not transport.reaches(self._spec):
-            self._require_on()
+            self._require_on()  # the node may be unreachable simply because it is off
             with self._lab.engine() as engine:
-                limit = WallSeconds(timeout)
+                limit = WallSeconds(timeout)  # so that the engine does not scale it by its timeout factor
                 done = engine.node(self.name).run(command, timeout=limit, check=False, stdin=stdin)
             if done.timed_out:
                 raise TimedOut(done.stderr)

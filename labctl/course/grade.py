@@ -72,13 +72,13 @@ def _grade(
     """
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
+    fresh = proofs  # only a quick check may reuse cached facts and diagnoses
     if wait:
-        observed, plain_results = _evaluate_until_stable(env, exercise, plain, say, fresh=proofs)
+        observed, plain_results = _evaluate_until_stable(env, exercise, plain, say, fresh=fresh)
     else:
-        observed, plain_results = _evaluate_once(env, exercise, plain, fresh=proofs)
-    plain_results = explain(
-        env, exercise, observed, plain_results, since=observed.began if wait else None, fresh=proofs
-    )
+        observed, plain_results = _evaluate_once(env, exercise, plain, fresh=fresh)
+    logs_since = observed.began if wait else None  # a live grading, which does not wait, reads no logs
+    plain_results = explain(env, exercise, observed, plain_results, since=logs_since, fresh=fresh)
     for warning in stray_addresses(env.lab, observed.facts):
         warn(warning)
 

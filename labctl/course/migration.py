@@ -25,8 +25,9 @@ SUGGESTED = re.compile(rf"({'|'.join([DEFAULT_LAB, 'vm', 'disks', 'nodes', *NEED
 def migrate(paths: LabPaths) -> None:
     """Move the progress in this lab's old-format file into a student's record. Raises OSError, LabError.
 
-    Unless the caller has named a student, the same is done for the caller's other labs whose names labctl has
-    suggested. A lab with any other name may belong to a classmate who shares the login.
+    Unless the caller has named a student, the same is done for the caller's other labs that have one of
+    labctl's standard names, such as `vm` or `disks`. A lab with any other name may belong to a classmate who
+    shares the login.
     """
     named_student = students.named_student_name()
     _migrate(paths, named_student)
@@ -51,11 +52,12 @@ def _migrate(paths: LabPaths, named_student: str) -> None:
         student = named_student or _creator(paths)
         _adopt(paths.lab, old, student)
         ownership = {
-            "student": student,
-            "owner": student if old.exercises else "",
-            "assigned": bool(named_student),
+            "student": student,  # whose record this is
+            "owner": student if old.exercises else "",  # who has started the lab's last exercise
+            "assigned": bool(named_student),  # the student was named, and is not just the login
         }
         new = old.model_copy(update={**ownership, "format": progress.FORMAT})
+        # The new format also keeps the active exercise's attempt, such as its shown hints, in the lab.
         progress.save(paths, progress.with_attempt(new))
 
 
@@ -92,7 +94,8 @@ def _adopt(lab: str, old: CourseProgress, student: str) -> None:
     """
     if not old.exercises:
         return
-    # The old formats do not count the attempts that used the solution (`solves`), so it is 0 or 1.
+    # `solves` counts the attempts that used the solution. The old formats only tell whether the passing or
+    # last attempt (`solved`) or the current one (`helped`) did, so the count becomes 0 or 1.
     converted = {
         name: record.model_copy(update={"solves": int(record.solved or record.helped)})
         for name, record in old.exercises.items()
@@ -110,7 +113,8 @@ def _creator(paths: LabPaths) -> str:
     """The user who last started the lab through sudo (labctl.bubble.settings), or else the caller."""
     with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
         settings = json.loads((paths.conf / "bubble.json").read_text(encoding="utf-8"))
-        uid = max(settings["callers"])  # root is listed, and beside it the user of sudo, if any
+        # The callers are root (0) and, after sudo, the user who ran it. So that user has the highest id.
+        uid = max(settings["callers"])
         if uid:  # not root
             return pwd.getpwuid(uid).pw_name
     return students.login()

@@ -174,15 +174,16 @@ class Diagnostician:
         view = self._reference_facts.cluster
         if view is None:
             return []
-        return [
-            gap for gap in placement_gaps(view, self._policy) if not why_maybe_active(view, gap.resources[0])
-        ]
+        # The status itself explains a resource that may still be active: it is blocked, or on a lost node.
+        all_gaps = placement_gaps(view, self._policy)
+        return [gap for gap in all_gaps if why_maybe_active(view, gap.resources[0]) is None]
 
     def placements(self, intent: Intent) -> Diagnoses:
         """Ask the scheduler why resources do not run as they should, and return a diagnosis for each gap.
 
         A gap is a resource that is stopped, lacks an instance or is not promoted. The answer is cached as
         long as the configuration, the status and the nodes that are meant to be in standby stay the same.
+        intent: says which nodes are meant to be in standby.
         """
         view = self._reference_facts.cluster
         gaps = self.gaps()
@@ -191,8 +192,8 @@ class Diagnostician:
         standby = intent.standby_nodes(self._roster)
         path = self._cache_file(f"diagnoses-{self._machine}")
         configuration_digest = self._reference_facts.cib
-        state = configuration_digest, _placement_state(view), sorted(standby)
-        if not self._is_fresh and (remembered := _recall(path, state)):
+        cache_key = configuration_digest, _placement_state(view), sorted(standby)
+        if not self._is_fresh and (remembered := _recall(path, cache_key)):
             return {key: _placement_from_json(entry) for key, entry in remembered.items()}
         try:
             diagnoses = self._ask_scheduler(view, gaps, standby)
@@ -201,7 +202,7 @@ class Diagnostician:
         # Without a digest, a later change of the configuration would not invalidate the cache.
         if configuration_digest and all(map(_is_lasting, diagnoses.values())):
             _remember(
-                path, state, {key: _placement_as_json(diagnosis) for key, diagnosis in diagnoses.items()}
+                path, cache_key, {key: _placement_as_json(diagnosis) for key, diagnosis in diagnoses.items()}
             )
         return diagnoses
 

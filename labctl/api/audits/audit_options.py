@@ -102,8 +102,9 @@ def planned_scenarios(run: AuditRun, options: AuditOptions, *, is_old: bool) -> 
             code="audit.too_many_scenarios",
         )
     scenarios: list[Failures] = [(failure,) for failure in singles]
+    # Each selected node loss or split is also tried after a failover has moved the services. Reading
+    # `failover_failures` runs the scheduler, so that is skipped if no such failure is selected.
     if any(failure.kind in MEMBERSHIP_KINDS for failure in singles):
-        # Each selected node loss or split is also tried after a failover has moved the services.
         scenarios += [(failure,) for failure in run.failover_failures if failure.without_failover in singles]
     if with_pairs:
         scenarios += pairs(singles)

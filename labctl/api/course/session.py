@@ -65,12 +65,12 @@ class Course:
     @operation
     def revision(self) -> str:
         """Return a value that changes with the active exercise or the student's record. It is cheap."""
-        working = other_labs.working_lab(self.lab)
-        state = progress.of_lab(working.paths)
+        working = other_labs.working_lab(self.lab)  # a second lab if the active exercise runs there
         # The student who has started the exercise may differ from the one whose record the caller sees.
+        started_by = progress.of_lab(working.paths).owner  # "" before the lab's first exercise
         caller = progress.student_of(progress.of_lab(self.lab.paths))
-        student_names = filter(None, (state.owner, caller))
-        return revision_of(self.lab.paths.course, working.paths.course, *map(path_of, student_names))
+        record_files = [path_of(student) for student in (started_by, caller) if student]
+        return revision_of(self.lab.paths.course, working.paths.course, *record_files)
 
     @operation
     def offer(
@@ -201,13 +201,13 @@ class Course:
         lab, exercise = self._active()
         self._refuse_in_lesson(exercise)
         shown_before = hints.revealed(lab.paths, exercise)
-        exhausted = len(shown_before) == len(exercise.hints)
-        if not exhausted:
+        had_none_left = len(shown_before) == len(exercise.hints)
+        if not had_none_left:
             hints.reveal(lab.paths, exercise, _open_points(lab, exercise))
         shown = hints.revealed(lab.paths, exercise)
-        result = convert.hints(environment_of(lab), exercise, shown, exhausted=exhausted)
+        result = convert.hints(environment_of(lab), exercise, shown, exhausted=had_none_left)
         has_revealed_one = shown != shown_before
-        if exhausted or has_revealed_one:
+        if had_none_left or has_revealed_one:
             return result
         notice = Text(
             "None of the remaining hints is about what is open now. `{check}` says what that is.",
@@ -250,7 +250,7 @@ class Course:
                     self.start(exercise.id, reset=True)
                 experiment.run(lab, exercise, exercise.experiment, choice)
             result = convert.experiment_result(environment_of(lab), exercise)
-            grading.check(lab, exercise, proofs=False)
+            grading.check(lab, exercise, proofs=False)  # this records the pass
         assert result is not None  # noqa: S101 - run() has stored it
         return result
 
@@ -305,11 +305,11 @@ class Course:
         if not is_active:  # the active exercise may be another student's, so load the caller's own record
             record = selection.load_record(lab, selection.student_of(lab))
         if not record.of(exercise.id).passed:
+            # The active exercise is checked in the lab that holds it. Any other is started from this lab.
+            fix = f"labctl check{lab.flag}" if is_active else f"labctl exercise {exercise.id}{self.lab.flag}"
             raise UsageError(
                 Text("Exercise {id} has not been passed yet.", id=exercise.id),
-                fix=f"labctl check{lab.flag}"
-                if is_active
-                else f"labctl exercise {exercise.id}{self.lab.flag}",
+                fix=fix,
                 code="exercise.not_passed",
             )
         with connected(lab) as env:
@@ -336,32 +336,34 @@ class Course:
     def _next_steps(self, lab: LabHandle, record: CourseProgress, name: str) -> results.NextSteps:
         """Suggest what to do after the exercise `name`, which ran in `lab`.
 
-        If the home lab can run nothing more of that day, the result lists the rest, which need a second lab.
+        The suggestion is for the home lab, in which the student follows the course. `lab` is either that one,
+        or a second lab that has taken over this exercise. If the home lab can run nothing more of that day,
+        the result lists the day's remaining exercises, which need a second lab.
         """
         home = other_labs.home_of(lab, record)
         resolved_home = home.resolved()
         course = selection.load_catalog(self.context, selection.directories_for(self.directories, record))
         exercise = course.find(name)
         course = mirror.usable_part(course, home.paths)  # drops exercises whose package mirror is missing
-        if home is not lab:  # the suggestion is for the home lab, in which this exercise is not active
+        if home is not lab:  # the exercise is not active in the home lab
             record = record.model_copy(update={"active": ""})
+
         next_of_day = next_exercise.of_day(course.of_day(exercise.day), record, resolved_home.lab)
         is_day_complete = next_of_day.exercise is None
-        flags = home.flag + "".join(f" --course {shlex.quote(folder)}" for folder in record.folders)
-        next_day_or_path = next_exercise.suggestion_after(course, record, resolved_home.lab, exercise)
+        needing_second_lab = next_of_day.skipped if is_day_complete else ()
+
+        suggestions: list[results.Suggestion] = []
+        if next_day_or_path := next_exercise.suggestion_after(course, record, resolved_home.lab, exercise):
+            flags = home.flag + "".join(f" --course {shlex.quote(folder)}" for folder in record.folders)
+            command = f"labctl exercise {next_day_or_path}{flags}"
+            suggestions.append(results.Suggestion(target=next_day_or_path, command=command))
+
         existing_labs = other_labs.candidates(home, record.student)
-        skipped = next_of_day.skipped if is_day_complete else ()
         return results.NextSteps(
             day=exercise.day,
             day_complete=is_day_complete,
-            skipped=convert.unavailable(skipped, resolved_home, existing_labs, course.exercises),
-            suggestions=[
-                results.Suggestion(
-                    target=next_day_or_path, command=f"labctl exercise {next_day_or_path}{flags}"
-                )
-            ]
-            if next_day_or_path
-            else [],
+            skipped=convert.unavailable(needing_second_lab, resolved_home, existing_labs, course.exercises),
+            suggestions=suggestions,
         )
 
     @operation
@@ -378,10 +380,12 @@ class Course:
         with saving.locked(working, f"labctl finish{working.flag}", lock_timeout):
             lab, exercise = self._active()
             next_steps = self._next_steps(lab, selection.load_record(lab), exercise.id)
+            # A Replacement saves the student's work while the lab is reset, and restores it on an error.
             replacement = saving.Replacement(lab, save)
             with replacement.running(), connected(lab) as env:
-                is_work_saved = replacement.label is not None  # a cleanup would alter the work to be saved
-                attempt.finish(env, lab.paths, exercise, clean_up=not is_work_saved)
+                has_work_to_save = replacement.label is not None  # the label describes that work
+                # A cleanup would alter the work before it is saved.
+                attempt.finish(env, lab.paths, exercise, clean_up=not has_work_to_save)
         return results.Finished(lab=lab.name, exercise=exercise.id, next=next_steps, saved=replacement.saved)
 
     @operation
@@ -392,9 +396,10 @@ class Course:
         """
         record = selection.load_record(self.lab, selection.student_of(self.lab))
         course = selection.load_catalog(self.context, self.directories)
-        name = student or (socket.gethostname() if record.student == ROOT else record.student)
+        default_name = socket.gethostname() if record.student == ROOT else record.student
         exams = load_student(record.student).exams
-        return results.Export.model_validate(gradebook.export(course.ids, record, student=name, exams=exams))
+        export = gradebook.export(course.ids, record, student=student or default_name, exams=exams)
+        return results.Export.model_validate(export)
 
     @operation
     def set_language(self, language: str) -> None:
@@ -430,24 +435,21 @@ class Course:
 
 
 def _open_points(lab: LabHandle, exercise: Exercise) -> list[hints.OpenPoint]:
-    """Return the checks that a hint should help with, and the tasks that have no check.
-
-    These checks fail now, or are proofs (checks that disturb the lab) that failed in the last full grading.
-    If none fails, they are the skipped checks. Without a grading, all checks are returned, beginning with
-    those that failed last time.
-    """
-    marks = None
+    """Return the points that a hint should help with. A point is a check, or a task that has no check."""
+    current_grade = None
     has_targeted_hints = any(hint.tasks or hint.checks for hint in exercise.hints)
     if lab.running and has_targeted_hints:
         with contextlib.suppress(ActionFailed):  # a broken lab is no reason to withhold a hint
-            marks = grading.preview(lab, exercise).marks
+            current_grade = grading.preview(lab, exercise).marks
     failed_last_time = progress.load(lab.paths).of(exercise.id).failing
     points = hints.points_of(exercise)
-    if marks is None:
+    if current_grade is None:  # any point may be open, so begin with those that failed last time
         return sorted(points, key=lambda point: point.check not in failed_last_time)
+    failed = {point.id for point in current_grade.points if point.status == "failed"}
+    # A preview skips the proofs, which disturb the lab, so their last results count.
     proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}
-    failed = {point.id for point in marks.points if point.status == "failed"}
     failed |= proofs.intersection(failed_last_time)
-    skipped = {point.id for point in marks.points if point.status == "skipped"}
-    open_checks = failed or skipped
+    skipped = {point.id for point in current_grade.points if point.status == "skipped"}
+    open_checks = failed or skipped  # skipped checks count only if none fails
+    # A task without a check is always open, because nothing shows that it is done.
     return [point for point in points if point.check in open_checks or not point.check]

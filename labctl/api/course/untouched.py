@@ -55,9 +55,10 @@ def _first_change(lab: LabHandle, record: CourseProgress) -> str:
         if change := work.first_change(env):
             return change
         # Some tasks leave no trace in a file, e.g. a repaired firewall rule. Their checks show the progress.
-        exercise = selection.find_started(lab, (), record)
+        exercise = selection.find_started(lab, directories=(), record=record)
         results = grade(env, exercise, proofs=False, wait=False)
-    return ", ".join(sorted(preparation.solved_checks(exercise, results, before=())))
+    solved_since_start = preparation.solved_checks(exercise, results, before=())  # ignore earlier gradings
+    return ", ".join(sorted(solved_since_start))
 
 
 def _change_on_host(lab: LabHandle) -> str:

@@ -101,15 +101,16 @@ def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
     paper = exam.paper
     if exam.handed_in:
         _restore_submitted_work(lab, exam, lock_timeout)
-    lab.require_running()
-    if not exam.handed_in:
+        lab.require_running()  # only now, because the restore starts a lab that is off
+    else:
+        lab.require_running()
         exam = exam.submitted_at(submission_time)
         # The work is saved before the submission is stored. Otherwise a student could press Ctrl-C in
         # between, and keep working on an exam that counts as submitted in time.
         _save_work(lab, exam, lock_timeout)
         lab.context.cancel.check()
         open_exam.save(lab.paths, exam)
-    faults.heal(lab)
+    faults.heal(lab)  # a fault may have been injected since the work was saved
     command = f"labctl exam submit{lab.flag}"
     with (
         lock.held(lab.name, command, lock_timeout=lock_timeout, on_wait=lab.context.say),
@@ -153,7 +154,9 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
        does not also fail later tasks.
     3. All other checks run.
     """
-    paper = exam.paper.with_actual()  # for now, with the names that the tasks ask for
+    # The variables `actual.*` stand for names that the student may have chosen differently. Until as_built()
+    # has looked those up, they have the names that the tasks ask for.
+    paper = exam.paper.with_actual()
     all_losses = list(exam.lost_at_boot)  # from an earlier grading that was interrupted
 
     def judge(exercise: Exercise) -> list[PointResult]:
@@ -169,7 +172,10 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
         return results
 
     def store_losses(results: list[PointResult]) -> None:
-        """Store the losses before their faults are repaired, in case there is no snapshot to return to."""
+        """Store the losses of phases 1 and 2 in the exam's `lost_at_boot`, before their faults are repaired.
+
+        If the grading is repeated without a snapshot to return to, it cannot find these faults again.
+        """
         if losses := list(scoring.losses(paper, results)):
             all_losses.extend(losses)
             open_exam.save(lab.paths, exam.model_copy(update={"lost_at_boot": tuple(all_losses)}))
@@ -177,7 +183,7 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
     lab.context.stage(Text("grading what has survived the reboot"))
     store_losses(judge(paper.as_exercise(at_boot=True)))
     lab.context.stage(Text("grading the tasks"))
-    for step in paper.targeted(paper.recover):
+    for step in paper.targeted(paper.recover):  # a step for all nodes is kept off the exam's servers
         with tolerating_a_broken_lab():
             run_step(env, paper.as_exercise(), step)
     # From here on, the checks look for the names that the student has really used.
@@ -254,7 +260,7 @@ def _grading_slot(lab: LabHandle) -> Iterator[None]:
             for path in (state_root() / f".grading-{number}.lock" for number in range(count)):
                 with contextlib.suppress(TimedOut):
                     stack.enter_context(files.locked(path, what, timeout=0))
-                    stack.callback(path.unlink, missing_ok=True)
+                    stack.callback(path.unlink, missing_ok=True)  # leave no lock file behind
                     return True
             return False
 

@@ -36,7 +36,7 @@ def run_tests(
 ) -> ExamTestReport:
     """Test the paper of each seed, by default of a random one. Raises LabError, e.g. if a step fails."""
     for seed in seeds:
-        require_valid(seed, None)
+        require_valid(seed, minutes=None)
     exam = read_exam(file, directories)
     lab = LabHandle(random_name("exam-test"), context)
     # The test student's record is among the lab's logs, so it is removed with the lab.
@@ -45,8 +45,10 @@ def run_tests(
     options = LabChoice(family=family).options_for(sample_paper.as_exercise())
     temporary = TemporaryLab(lab)
     try:
-        temporary.provide(options, until=STARTS[exam.start].value)
-        progress.update(lab.paths, owner=STUDENT)  # a lab with an owner gets no backup snapshot
+        last_stage = STARTS[exam.start]  # `up` builds the lab only as far as the exam's start state
+        temporary.provide(options, until=last_stage.value)
+        # A lab without an owner would be backed up before its first exercise, which is needless here.
+        progress.update(lab.paths, owner=STUDENT)
         papers = [_test(lab, exam, seed) for seed in seeds or [random_seed()]]
     except ActionFailed as error:
         if lab.name in error.fix:  # the temporary lab will be gone when the user reads the fix

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import socket
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -66,13 +65,13 @@ class AgentConnection:
 
     async def open(self) -> None:
         """Start the agent, and wait until both ends have the student's record. Raises LabError."""
-        setup = await call(self._setup_payload)
+        setup = await call(self._setup_payload)  # in a thread, because it reads files
         gateway_end, agent_end = socket.socketpair()
-        with agent_end:  # it becomes the standard input and output of the agent's process
+        with agent_end:  # converse() starts the agent with this socket as its standard input and output
             process = converse(self._target.argv, agent_end.fileno(), env=self._target.env)
         reader, self._writer = await asyncio.open_unix_connection(sock=gateway_end)
         self.channel = Multiplexer(reader, self._writer.transport)
-        self.channel.write(FrameKind.SETUP, 0, setup)
+        self.channel.write(FrameKind.SETUP, stream=0, payload=setup)
         self._serving = asyncio.create_task(self._serve(process))
         await self._answered_or_ended.wait()
         if self.channel.closed:
@@ -95,18 +94,17 @@ class AgentConnection:
         or a report is invalid, the connection is closed and the reason is raised.
         """
         with self.channel.open(FrameKind.TASK, task.model_dump_json().encode()) as stream:
-            # A stream that has ended gives an empty payload, which fails the validation like a bad report.
-            with contextlib.suppress(ValidationError):
-                while True:
-                    _, payload = await stream.receive()
-                    report = TaskReport.model_validate_json(payload)
-                    if not report.progress:  # the last report has the failure or the result
-                        break
-                    say(report.progress.text)
-                if report.failure:
-                    raise report.failure.error(self._target.fix)
-                return report.result
-            raise await self.lost()
+            while True:
+                _, payload = await stream.receive()
+                report = _parse_report(payload)
+                if report is None:
+                    raise await self.lost()
+                if not report.progress:  # the last report has the failure or the result
+                    break
+                say(report.progress.text)
+            if report.failure:
+                raise report.failure.error(self._target.fix)
+            return report.result
 
     def _setup_payload(self) -> bytes:
         spec, archive = material.pack(self._target.spec)
@@ -144,6 +142,14 @@ class AgentConnection:
             fix=self._target.fix,
             code="class.instance_unreachable",
         )
+
+
+def _parse_report(payload: bytes) -> TaskReport | None:
+    """Return the report in a payload; None if it is invalid, or empty because the stream has ended."""
+    try:
+        return TaskReport.model_validate_json(payload)
+    except ValidationError:
+        return None
 
 
 def run_task(target: AgentEndpoint, task: Task, say: ProgressCallback = lambda _: None) -> JsonValue:

@@ -38,34 +38,46 @@ def _in_files(evidence: CheckEvidence) -> Iterator[Lead]:
                         other_line=_on_one_line(definition.other_line),
                         node=node,
                     )
-                    subject = frozenset(words(*definition))
-                    yield Lead(failure.id, text, definition.other_path, is_mistake=True, subject=subject)
+                    subject = frozenset(
+                        words(definition.path, definition.line, definition.other_path, definition.other_line)
+                    )
+                    yield Lead(
+                        failure.id, text, quoted=definition.other_path, is_mistake=True, subject=subject
+                    )
 
 
 def _is_other_in_effect(
     evidence: CheckEvidence, failure: FailedCheck, node: str, definition: OtherDefinition
 ) -> bool:
-    """Whether the check has seen the other definition's value on this node, instead of the student's.
+    """Whether a failed check has found, on this node, another file's value instead of the student's.
 
-    Which file takes precedence depends on the program, so only the finding can tell.
+    Which file takes precedence depends on the program, so only the check's output can tell.
+    definition: the student's line, and the line of the other file that defines the same setting.
     """
     # Files of different kinds, such as iscsid.conf and a target's record, are not read as one configuration.
     if PurePosixPath(definition.path).suffix != PurePosixPath(definition.other_path).suffix:
         return False
     name, *other_values = tokens(definition.other_line) or [""]
-    found = failure.words_on(node)
-    seen = {value for value in other_values if len(value) > 1 and value in found} - words(definition.line)
-    # A plain word such as `all` may be in the finding by chance, unless the setting's name is there, too.
-    is_distinct = name in found or not all(value.isalpha() for value in seen)
-    return bool(seen) and is_distinct and evidence.vocabulary.is_about(failure.check, name)
+    found_words = failure.words_on(node)
+    only_in_other = set(other_values) - words(definition.line)
+    # A single character, such as 0, is too common to prove anything.
+    found_values = {value for value in only_in_other & found_words if len(value) > 1}
+    # A plain word such as `all` may be in the output by chance, unless the setting's name is there, too.
+    may_be_chance = name not in found_words and all(value.isalpha() for value in found_values)
+    return bool(found_values) and not may_be_chance and evidence.vocabulary.is_about(failure.check, name)
 
 
 def _in_cib(evidence: CheckEvidence) -> Iterator[Lead]:
-    """Yield a lead for each new option of a group, a clone or the defaults that a resource overrides."""
+    """Yield a lead (a possible cause) for each new option that a resource overrides with its own value.
+
+    These are options of a group, a clone or the defaults. The lead goes to the first failed check that
+    mentions the option.
+    """
     work = evidence.work
     for setting in work.new_settings:
+        is_inherited = setting.tag in INHERITING and setting.name != "id"  # ids are listed as settings, too
         failures = [failure for failure in evidence.failures if evidence.mentions(failure, setting.name)]
-        if setting.tag not in INHERITING or setting.name == "id" or not failures:
+        if not is_inherited or not failures:
             continue
         for other in work.cib:
             if _overrides(other, setting) and evidence.mentions(failures[0], other.owner):
@@ -86,11 +98,11 @@ def _overrides(other: CibSetting, setting: CibSetting) -> bool:
 
 
 def not_restarted(evidence: CheckEvidence) -> Iterator[Lead]:
-    """Name a configuration file that is newer than the start of its service, if a check is about that."""
+    """Name a configuration file that is newer than the start of a service that a failed check mentions."""
     if any("reload" in edit.text for edit in evidence.work.edits if edit.kind == "command"):
-        return  # systemd does not know when a service has read its files again
+        return  # a reload puts a file into effect without a new start, so the times prove nothing
     for failure in evidence.failures:
-        if failure.is_specific:
+        if failure.is_specific:  # its findings already say what is wrong
             continue
         subject = {word.lower() for word in evidence.vocabulary.check_words[failure.id] | failure.found_words}
         for node, work in evidence.work.nodes.items():
@@ -116,8 +128,10 @@ def _changed_since_start(work: NodeWork) -> Iterator[tuple[str, str]]:
     typed_words = words(*work.commands)
     for file in work.files.values():
         is_edited_by_hand = PurePosixPath(file.path).name in typed_words
-        if file.lines and is_edited_by_hand and (program := PROGRAM.match(file.path)):
-            for service in (program[1], f"{program[1]}d"):
+        has_new_lines = bool(file.lines)
+        if has_new_lines and is_edited_by_hand and (match := PROGRAM.match(file.path)):
+            program = match[1]  # e.g. chrony for /etc/chrony.conf, whose service is chrony or chronyd
+            for service in (program, f"{program}d"):
                 started = work.services.get(service)
                 if started is not None and started < file.modified:
                     yield file.path, service

@@ -53,10 +53,15 @@ class CauseFinder:
         fresh: bool = True,
         work: StudentWork | None = None,
     ) -> None:
+        """Prepare to explain the failures in the facts `observed`.
+
+        fresh: ask the cluster again, instead of using a diagnosis that an earlier run has cached.
+        work: the student's changes since the start of the exercise.
+        """
         self._env, self._observed, self._is_fresh = env, observed, fresh
         self._work = work or StudentWork()
         self._diagnoses_by_cluster: dict[str, Diagnoses] = {}
-        self._reason_by_resource_and_node: dict[tuple[str, str], str] = {}
+        self._absence_reasons: dict[tuple[str, str], str] = {}  # by primitive and cluster node
         self._is_exam = lab_paths(env.lab.name).exam.exists()
 
     @classmethod
@@ -69,7 +74,7 @@ class CauseFinder:
         """Add the failed actions of stopped resources to a result that shows only a symptom."""
         if not (outcome.failed and outcome.is_symptom):
             return outcome
-        return with_reports(outcome, self._of_down_resources[:MAX_CAUSES], self._env.lab.name)
+        return with_reports(outcome, self._failed_actions_of_down_resources[:MAX_CAUSES], self._env.lab.name)
 
     def with_advice(self, outcome: PointResult) -> PointResult:
         """Add the commands that clear the failed actions and the bans that a result's findings name."""
@@ -107,16 +112,18 @@ class CauseFinder:
         for roster, view in self._clusters:
             needed = self._resources_named(roster, view, mentioned)
             stopped = [resource for resource in needed if not active_nodes_of(view, resource)]
+            # A symptom is a finding, such as a timeout, that any stopped resource may have caused.
+            may_be_due_to_stop = bool(stopped) or failure.is_symptom
             # A failed action that keeps a resource down is the best explanation, so nothing else is reported.
-            if (stopped or failure.is_symptom) and self._of_down_resources:
-                return self._of_down_resources[:MAX_CAUSES]
+            if may_be_due_to_stop and self._failed_actions_of_down_resources:
+                return self._failed_actions_of_down_resources[:MAX_CAUSES]
             if check.judges_live_configuration:
                 causes += self._of_stopped(roster, view, stopped)
             for resource, nodes in self._expected_places(roster, view, failure, vocabulary).items():
                 causes += self._of_misplaced(roster, view, resource, nodes, thorough=thorough)
         if check.needs_movable_resources and intact.has_stranded_resource(self._observed):
             causes += self.bans()
-        return [cause for cause in causes if not self._is_prepared(cause)][:MAX_CAUSES]
+        return [cause for cause in causes if not self._gives_task_away(cause)][:MAX_CAUSES]
 
     def failures(self, *, only_down: bool = False) -> list[ClusterReport]:
         """Report the failed actions, each with the line that its agent or service has logged.
@@ -135,7 +142,7 @@ class CauseFinder:
 
     def bans(self) -> list[ClusterReport]:
         """Report the bans that `pcs resource ban` or `move` has left."""
-        return [cause for roster, _ in self._clusters for cause in self._bans(roster)]
+        return [_report_of_ban(roster, ban) for roster, _ in self._clusters for ban in self._new_bans(roster)]
 
     @cached_property
     def _clusters(self) -> list[tuple[Roster, ClusterView]]:
@@ -143,44 +150,50 @@ class CauseFinder:
         return [(roster, roster.view) for roster in clusters if roster.view]
 
     @cached_property
-    def _of_down_resources(self) -> list[ClusterReport]:
+    def _failed_actions_of_down_resources(self) -> list[ClusterReport]:
         return self.failures(only_down=True)
 
     def _diagnostician(self, roster: Roster) -> Diagnostician:
         return Diagnostician(self._env.engine, roster, self._observed.facts, fresh=self._is_fresh)
 
-    def _bans(
-        self, roster: Roster, resources: Collection[str] = (), nodes: Collection[str] = ()
+    def _bans_from_machines(
+        self, roster: Roster, resources: Collection[str], machines: Collection[str]
     ) -> Iterator[ClusterReport]:
-        """Report the student's bans: all of them, or those of these resources from these machines."""
+        """Report the student's bans that keep one of these resources off one of these machines."""
         for ban in self._new_bans(roster):
-            machines = {roster.machine_of(node) for node in ban.nodes}
-            if not resources or (ban.resource in resources and not machines.isdisjoint(nodes)):
-                yield ClusterReport([ban.text], in_node(roster.reference or "", *SHOW_CONSTRAINTS))
+            if ban.resource in resources and any(roster.machine_of(node) in machines for node in ban.nodes):
+                yield _report_of_ban(roster, ban)
 
     def _new_bans(self, roster: Roster) -> list[LeftOverConstraint]:
-        """Return the bans that the student's commands have left. An exam reveals none."""
+        """Return the bans that the student's `pcs resource ban` or `move` has left. An exam reveals none."""
         if self._is_exam or not roster.reference:
             return []
         policy = self._observed.facts_by_responding_node[roster.reference].configuration or ClusterPolicy()
         new_rules = tuple(rule for rule in policy.locations if rule.id not in self._prepared_names)
-        return [rule for rule in left_over(replace(policy, locations=new_rules)) if rule.kind == "ban"]
+        made_by_commands = left_over(replace(policy, locations=new_rules))
+        return [constraint for constraint in made_by_commands if constraint.kind == "ban"]
 
     @cached_property
     def _prepared_names(self) -> set[str]:
-        """The constraints and properties from the preparation. Naming one would give its task away."""
+        """The constraints and cluster properties that are still as the exercise has prepared them.
+
+        Finding one of them may be the student's task, so no report may name it.
+        """
         unchanged = set(self._work.cib).intersection(self._work.cib_at_start or ())
         changed = {setting.owner for setting in self._work.new_settings}
         constraints = {setting.owner for setting in unchanged if setting.tag in CONSTRAINT_TAGS} - changed
-        properties = {setting.name for setting in unchanged if setting.tag == "crm_config"} - {"id"}
+        properties = {setting.name for setting in unchanged if setting.tag == "crm_config"}
+        properties.discard("id")  # the id of the section itself is listed like a property
         return constraints | properties
 
-    def _is_prepared(self, cause: ClusterReport) -> bool:
+    def _gives_task_away(self, cause: ClusterReport) -> bool:
         return not self._prepared_names.isdisjoint(words(*cause.clauses))
 
     def _resources_named(self, roster: Roster, view: ClusterView, names: Collection[str]) -> list[str]:
         """Return the primitives that the words name by an id, by their agent, or by an address or path."""
-        by_value = {
+        if roster.reference not in self._observed.nodes:
+            return []  # the exercise does not use this cluster
+        named_by_address_or_path = {
             setting.owner
             for setting in self._work.cib
             if setting.value in names and ADDRESS_OR_PATH.match(setting.value)
@@ -188,86 +201,105 @@ class CauseFinder:
         named = []
         for resource in view.resources:
             agent_type = resource.agent.rpartition(":")[2]
-            aliases = (*names_of(resource), agent_type)
-            primitive = aliases[0]
-            if not resource.fences and (primitive in by_value or any(alias in names for alias in aliases)):
+            primitive, *parents = names_of(resource)
+            is_named_directly = any(alias in names for alias in (primitive, *parents, agent_type))
+            if not resource.fences and (is_named_directly or primitive in named_by_address_or_path):
                 named.append(primitive)
-        is_exercise_cluster = roster.reference in self._observed.nodes
-        return list(dict.fromkeys(named)) if is_exercise_cluster else []
+        return list(dict.fromkeys(named))
 
     def _expected_places(
         self, roster: Roster, view: ClusterView, failure: FailedCheck, vocabulary: Vocabulary
     ) -> dict[str, list[str]]:
-        """Return, by primitive, the nodes on which a check requires it to be able to run."""
+        """Return, by primitive, the nodes on which a check requires it to be able to run.
+
+        Some checks list these nodes. Others name a resource and its node only in their `point`, the sentence
+        that describes the expected state to the student.
+        """
         check = failure.check
         places = {}
         for name, nodes in check.expected_places.items():
             for resource in self._resources_named(roster, view, {self._env.fill(name, shell=False)}):
                 places[resource] = [node for node in nodes if node in self._observed.nodes]
         if check.point_names_place:
-            point = vocabulary.point_words(check)
-            nodes = [node for node in self._observed.nodes if node in point]
-            resources = self._resources_named(roster, view, point)
-            # If the check runs on the named node, that is its client, and not the resource's place.
-            if len(nodes) == len(resources) == 1 and check.on != tuple(nodes):
+            point_words = vocabulary.point_words(check)
+            nodes = [node for node in self._observed.nodes if node in point_words]
+            resources = self._resources_named(roster, view, point_words)
+            # A node on which the check itself runs is named as the resource's client, and not as its place.
+            names_client = check.on == tuple(nodes)
+            if len(nodes) == len(resources) == 1 and not names_client:
                 places[resources[0]] = nodes
         return places
 
     def _of_misplaced(
-        self, roster: Roster, view: ClusterView, primitive: str, nodes: Sequence[str], *, thorough: bool
+        self, roster: Roster, view: ClusterView, primitive: str, machines: Sequence[str], *, thorough: bool
     ) -> list[ClusterReport]:
         """Report why a running resource is not on the machines where a check expects it.
 
         thorough: if no ban explains it, also ask the scheduler, which is slow.
         """
         running_on = active_nodes_of(view, primitive)
-        if not running_on or not nodes:
+        if not running_on or not machines:
             return []
-        if bans := list(self._bans(roster, names_of(find_instances(view, primitive)[0]), nodes)):
+        primitive_and_parents = names_of(find_instances(view, primitive)[0])
+        if bans := list(self._bans_from_machines(roster, primitive_and_parents, machines)):
             return bans
-        members = [node.name for node in view.nodes if roster.machine_of(node.name) in nodes]
         # Before the student has changed a setting or caused a failure, the reason would give the task away.
-        has_begun = bool(self._work.new_settings or view.counts)
-        if not thorough or not has_begun or len(members) != 1 or members[0] in running_on:
+        has_fail_counts = bool(view.counts)
+        has_begun = bool(self._work.new_settings) or has_fail_counts
+        if not thorough or not has_begun:
             return []
-        member = members[0]
-        if (primitive, member) not in self._reason_by_resource_and_node:
-            self._reason_by_resource_and_node[primitive, member] = self._diagnostician(roster).absence(
-                primitive, member
-            )
-        reason = self._reason_by_resource_and_node[primitive, member]
+        expected_nodes = [node.name for node in view.nodes if roster.machine_of(node.name) in machines]
+        if len(expected_nodes) != 1 or expected_nodes[0] in running_on:
+            return []  # the scheduler is asked about exactly one node, which lacks the resource
+        reason = self._absence_reason(roster, primitive, expected_nodes[0])
         text = Text(
-            "{resource} does not run on {node}: {reason}", resource=primitive, node=nodes[0], reason=reason
+            "{resource} does not run on {node}: {reason}", resource=primitive, node=machines[0], reason=reason
         )
         return [ClusterReport([text])] if reason else []
+
+    def _absence_reason(self, roster: Roster, primitive: str, node: str) -> str:
+        """Ask the scheduler, at most once, why a primitive is not on a node; "" if it has no answer."""
+        if (primitive, node) not in self._absence_reasons:
+            self._absence_reasons[primitive, node] = self._diagnostician(roster).absence(primitive, node)
+        return self._absence_reasons[primitive, node]
 
     def _of_stopped(
         self, roster: Roster, view: ClusterView, primitives: list[str]
     ) -> Iterator[ClusterReport]:
         """Report why these resources are stopped: they are disabled, or the scheduler cannot place them."""
-        instances = [instance for name in primitives for instance in find_instances(view, name)]
-        if tops := [instance.top for instance in instances if instance.disabled]:
-            disabled = dict.fromkeys(
-                part.id for top in tops for part in find_instances(view, top) if part.disabled
-            )
+        if disabled := _disabled_with_siblings(view, primitives):
             yield ClusterReport(
                 [Text("{name} is disabled (target-role=Stopped)", name=name) for name in disabled]
             )
             return
-        diagnostician = self._diagnostician(roster)
         # A gap is a resource that lacks running instances.
-        gaps = [gap for gap in diagnostician.gaps() if not set(gap.names).isdisjoint(primitives)]
-        if gaps and roster.name not in self._diagnoses_by_cluster:
-            self._diagnoses_by_cluster[roster.name] = diagnostician.placements(
-                intent.load(lab_paths(self._env.lab.name))
-            )
+        gaps = [gap for gap in self._diagnostician(roster).gaps() if set(gap.names).intersection(primitives)]
         for gap in gaps:
-            diagnosis = self._diagnoses_by_cluster[roster.name].get(gap.key)
+            diagnosis = self._diagnoses(roster).get(gap.key)
             codes = {reason.code for reason in diagnosis.reasons} if diagnosis else set()
             if diagnosis and codes - {"busy"}:  # a cluster that is still at work is no cause
                 is_constrained = bool(codes & {"ban", "constraint"})
                 command = in_node(roster.reference or "", *SHOW_CONSTRAINTS) if is_constrained else ""
                 yield ClusterReport([describe_gap(view, gap, diagnosis)], command)
+
+    def _diagnoses(self, roster: Roster) -> Diagnoses:
+        """Ask the scheduler, at most once, why the cluster's resources do not run as they should."""
+        if roster.name not in self._diagnoses_by_cluster:
+            intended_states = intent.load(lab_paths(self._env.lab.name))
+            self._diagnoses_by_cluster[roster.name] = self._diagnostician(roster).placements(intended_states)
+        return self._diagnoses_by_cluster[roster.name]
+
+
+def _disabled_with_siblings(view: ClusterView, primitives: Sequence[str]) -> list[str]:
+    """Return the ids of those primitives that are disabled, and of the disabled members of their groups."""
+    instances = [instance for name in primitives for instance in find_instances(view, name)]
+    outermost_ids = [instance.top for instance in instances if instance.disabled]
+    members = [member for outermost in outermost_ids for member in find_instances(view, outermost)]
+    return list(dict.fromkeys(member.id for member in members if member.disabled))
+
+
+def _report_of_ban(roster: Roster, ban: LeftOverConstraint) -> ClusterReport:
+    return ClusterReport([ban.text], in_node(roster.reference or "", *SHOW_CONSTRAINTS))
 
 
 def _report_of(operation: FailedOperation) -> ClusterReport:

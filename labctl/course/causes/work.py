@@ -112,19 +112,20 @@ class StudentWork:
     def edits(self) -> list[StudentEdit]:
         """Everything that the student has written. Commands come last: their effect may have been undone."""
         edits = [
-            StudentEdit("setting", "", new.owner, f"{new.name}={new.value}") for new in self.new_settings
+            StudentEdit("setting", node="", place=setting.owner, text=f"{setting.name}={setting.value}")
+            for setting in self.new_settings
         ]
-        for name, node in self.nodes.items():
-            edits += [
-                StudentEdit("path", name, path, path) for path, file in node.files.items() if file.is_new
-            ]
-        for name, node in self.nodes.items():
-            for file in node.files.values():
-                edits += [StudentEdit("line", name, file.path, line) for line in file.lines]
-        for name, node in self.nodes.items():
-            for command in _single_commands(node.commands):
-                start = " ".join(command.replace("`", "'").split()[:COMMAND_WORDS])
-                edits.append(StudentEdit("command", name, start, command))
+        for name, work in self.nodes.items():
+            new_paths = [path for path, file in work.files.items() if file.is_new]
+            edits += [StudentEdit("path", node=name, place=path, text=path) for path in new_paths]
+        for name, work in self.nodes.items():
+            for file in work.files.values():
+                edits += [StudentEdit("line", node=name, place=file.path, text=line) for line in file.lines]
+        for name, work in self.nodes.items():
+            for command in _single_commands(work.commands):
+                quotable = command.replace("`", "'")  # messages show the place between backticks
+                first_words = " ".join(quotable.split()[:COMMAND_WORDS])
+                edits.append(StudentEdit("command", node=name, place=first_words, text=command))
         return edits
 
     def is_corrected(self, command: StudentEdit, wrong: str, right: str) -> bool:
@@ -142,9 +143,11 @@ class StudentWork:
         """Return the words that tell what an edit is about, to find the task that it belongs to."""
         if edit.kind != "setting":
             return words(edit.place, edit.text)
-        related = [setting for setting in self.new_settings if setting.owner == edit.place]
-        kinds = (setting.tag.removeprefix("rsc_") for setting in related)
-        return words(edit.place, *kinds, *(f"{setting.name} {setting.value}" for setting in related))
+        owner = edit.place  # the id of the resource, constraint or section that has the setting
+        related = [setting for setting in self.new_settings if setting.owner == owner]
+        # A task says "colocation" for the CIB's tag rsc_colocation.
+        owner_types = (setting.tag.removeprefix("rsc_") for setting in related)
+        return words(owner, *owner_types, *(f"{setting.name} {setting.value}" for setting in related))
 
 
 def describe_place(edit: StudentEdit, nodes: Sequence[str]) -> str:
@@ -198,8 +201,9 @@ def read_work(
     def ask(name: str) -> dict[str, Any]:
         request: dict[str, Any] = {"paths": vocabulary.paths, "cib": name == member}
         if logs_since is not None:
-            least_clock_offset = answered[name].clock[0]  # negative if its clock is behind the host's
-            request["since"] = logs_since + min(least_clock_offset, 0.0)
+            # If the node's clock may be behind the host's, begin that much earlier, so that no line is lost.
+            min_seconds_ahead, _ = answered[name].clock
+            request["since"] = logs_since + min(min_seconds_ahead, 0.0)
             request["units"] = answered[name].failed_units[:MAX_FAILED_UNITS]
         return _run_node_script(MonitorRunner(env.node(name)), request)
 
@@ -207,8 +211,8 @@ def read_work(
     nodes = {name: node_work(answer) for name, answer in answers.items()}
     if not member:
         return StudentWork(nodes)
-    start = answers[member].get("cib")
-    at_start = None if start is None else frozenset(_settings(start))
+    xml_at_start = answers[member].get("cib")
+    at_start = None if xml_at_start is None else frozenset(_settings(xml_at_start))
     return StudentWork(nodes, _settings(answered[member].configuration_xml), at_start)
 
 

@@ -123,8 +123,9 @@ def _write_to_journals(env: ExerciseEnv, exercise: Exercise, line: str, *, scrip
 def lines_of(env: ExerciseEnv, node: str, programs: Collection[str]) -> list[str]:
     """Return a node's journal lines: cluster events, and all from labctl or `programs`. Raises LabError."""
     identifiers = (TAG, *programs)
-    # FILTERED runs the journal command, and keeps the lines that contain one of the markers.
-    markers = "\n".join([*EVENT_MARKERS, *PLACEMENT_MARKERS, *(f" {name}[" for name in identifiers)])
+    program_markers = [f" {name}[" for name in identifiers]  # a line names its program as " NAME[PID]:"
+    markers = "\n".join([*EVENT_MARKERS, *PLACEMENT_MARKERS, *program_markers])
+    # FILTERED gets the markers as $0. It runs the remaining arguments, and keeps the lines with a marker.
     argv = ["bash", "-c", FILTERED, markers, *JOURNAL, *(f"--identifier={name}" for name in identifiers)]
     return env.node(node).run(argv, timeout=SECONDS).stdout.splitlines()
 
@@ -139,33 +140,35 @@ def records(
     journals: lines by node.  members: for each node, the names of its cluster's nodes by corosync's id.
     programs: those whose lines become "logged" events.
     """
-    reports = [
-        (event, node)
-        for node, lines in journals.items()
-        for event in (
+    reports: list[tuple[LogEvent, str]] = []  # each event with the node that has logged it
+    for node, lines in journals.items():
+        node_events = [
             *read_events(lines, members.get(node, {})),
             *read_messages(node, lines, {TAG, *programs}),
             *read_placements(lines),
-        )
-    ]
-    # labctl's own lines mark the exercise's start, and the end of each period of proofs.
+        ]
+        reports += [(event, node) for event in node_events]
+    # labctl's own lines, which have the identifier TAG, mark the exercise's start and each period of proofs.
     marks = [event for event, _ in reports if (event.kind, event.about) == ("logged", TAG)]
     start = max((mark.at for mark in marks if STARTED.fullmatch(mark.reason)), default=0.0)
+    # A period's line is logged at its end, and its text has the time of its beginning.
     proof_periods = [(float(match[1]), mark.at) for mark in marks if (match := TESTED.fullmatch(mark.reason))]
 
-    def counts(at: float) -> bool:
+    def is_in_students_time(at: float) -> bool:
         return at > start and not any(begin <= at <= end for begin, end in proof_periods)
 
     # Several nodes may log the same event. merged() keeps its first report, and sorts by time.
     all_records = (_exercise_event(event, reporter) for event, reporter in merged(reports))
-    return [record for record in _with_running(all_records) if counts(record.event.at)]
+    return [record for record in _with_running(all_records) if is_in_students_time(record.event.at)]
 
 
 def _exercise_event(event: LogEvent, reporter: str) -> ExerciseEvent:
     """Pair an event with the lab's name of the node that it is about. reporter: the node that logged it."""
-    if event.kind == "quorum-lost":  # the journal has the hostname, which the learner may have changed
+    # A loss of quorum is about the reporter itself. Its line names that node only by the journal's hostname
+    # field, which the learner may have changed.
+    if event.kind == "quorum-lost":
         return ExerciseEvent(replace(event, about=reporter), reporter)
-    # An event of a node, such as a fencing, has that node in `about`. Otherwise, `about` is not a node.
+    # An event of a node, such as a fencing, has that node in `about`. Others have a resource or program.
     hostname = event.about if event.kind in NODE_EVENT_KINDS else event.node
     return ExerciseEvent(event, short(hostname))
 

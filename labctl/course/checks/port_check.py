@@ -49,13 +49,15 @@ def try_port(
         return client_port, outcome
 
     try:
-        outcome = connect_from_source()[1] if protocol == "tcp" else ""
+        outcome = ""
+        if protocol == "tcp":  # a plain connection usually settles it
+            _, outcome = connect_from_source()
         # A refusal may come from a firewall or from a port without a service, and UDP need not answer at all.
         # So in both cases, connect while a watcher on the target notes whether the packet gets through.
         if protocol == "udp" or outcome.startswith(REFUSED):
-            watcher = run_port_script(target, "watch", protocol, port)
+            watcher_name = run_port_script(target, "watch", protocol, port)
             client_port, outcome = connect_from_source()
-            if run_port_script(target, "ask", watcher, client_port) == "open":
+            if run_port_script(target, "ask", watcher_name, client_port) == "open":
                 outcome = "open"
     except LabError as error:
         return "untried", error.message

@@ -57,6 +57,7 @@ class ExerciseTrees:
         file_stem = name.rpartition("/")[2]  # the id is DAY/NAME, and the file is NAME.yaml
         for path, folder in self._files:
             if path.stem == file_stem:
+                # Variables are not checked here. Script files are looked for in `folder` itself.
                 exercise, tree, mistakes = catalog.read_file(path, folder, variables=None, day_dirs=False)
                 self.mistakes += mistakes
                 if exercise and exercise.id == name:
@@ -138,8 +139,8 @@ class _Borrower:
     def _sources(self, reference: str, key: str) -> Sequence[Item]:
         """Look up the steps or the check that a reference such as `day1/cluster:2` names.
 
-        key: the exercise's list to search. A check is named by its id, and a step by its number; a reference
-        without a number means all steps.
+        key: the exercise's list to search. After the colon, a check needs its id. A step has its number
+        there, and a reference without one means all steps.
         Raises LookupError with the message for the user.
         """
         match = REFERENCE.fullmatch(reference)
@@ -148,12 +149,12 @@ class _Borrower:
         if tree is None:
             raise LookupError(self._exercises.unknown(exercise_id))
         items = _list(tree, key)
+        if key != "checks" and label is None:
+            return items
         if key == "checks":
             by_label = {
                 str(id_entry.item.value): check for check in items if (id_entry := _entries(check).get("id"))
             }
-        elif label is None:
-            return items
         else:
             by_label = {str(number): step for number, step in enumerate(items, start=1)}
         if label is None or label not in by_label:

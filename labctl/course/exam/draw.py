@@ -49,8 +49,9 @@ def draw(exam: Exam, seed: int, lab: LabSpec) -> Exam:
 def samples(exam: Exam) -> Iterator[Exam]:
     """Yield sample papers for linting. Paper number N takes option N of each value and of each task.
 
-    Together they contain every alternative task, and up to MAX_SAMPLES words of each value's `one_of`. There
-    is no lab, so a value that stands for an address remains a host number.
+    A value's options are a list of words (`one_of`) or a range of numbers. There are enough papers for every
+    alternative task and for up to MAX_SAMPLES words of each list; a range adds no papers. There is no lab, so
+    a value that stands for an address remains a host number.
     """
     options = {name: value.options for name, value in exam.values.items()}
     word_counts = [min(len(value.one_of), MAX_SAMPLES) for value in exam.values.values()]

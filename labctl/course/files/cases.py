@@ -60,10 +60,11 @@ def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
     """Translate a key path in an exercise that was merged with one case to the place in its file.
 
     In the merged exercise (Exercise.in_case()), each list has the common items first, then those of the case.
+    A path into the case's part is returned with the prefix `cases.CASE`; any other path is unchanged.
     """
     key, *rest = at
-    # The merged aim has a common part and the case's part. An error in it is an unknown variable, which is
-    # assumed to be in the case's part if that has any variables.
+    # The text `aim` is merged from a common part and the case's part. Each was valid by itself, so the error
+    # is an unknown variable. That is assumed to be in the case's part if this part has any variables.
     if key == "aim" and (aim := exercise.cases[case].aim) and VARIABLE.search(f"{aim.en} {aim.ko}"):
         return (KEY, case, *at)
     if key not in Case.model_fields or not rest or not isinstance(rest[0], int):
@@ -112,8 +113,10 @@ def is_active(exercise: Exercise, known: CourseProgress) -> bool:
     if known.active != exercise.id or known.of(exercise.id).finished:
         return False
     active_case = known.cases.get(exercise.id, "")
-    # last_started() selects the active case, unless the exercise is already limited to another one.
-    return last_started(exercise, known).case == active_case
+    # Requesting a case removes all others from the exercise. So `selected` is in the requested case if there
+    # is one, and otherwise in the active case.
+    selected = last_started(exercise, known)
+    return selected.case == active_case
 
 
 def to_start(exercise: Exercise, known: CourseProgress) -> Exercise:

@@ -19,11 +19,12 @@ REPEATED: Final = re.compile(r"(?<![\w.{-])([\w.{-]*node\d+[\w.}]*)(?:(?:, ?| )\
 
 
 def smallest(exercise: Exercise) -> Exercise:
-    """Return the exercise for the fewest nodes, with the nodes renamed as its key `fewer_nodes` says."""
+    """Return the exercise's version for a small lab. `fewer_nodes` says which node replaces which."""
     if not exercise.fewer_nodes:
         return exercise
     content = exercise.model_dump(mode="json", exclude={"fewer_nodes"})
-    return Exercise.model_validate(_renamed(content, exercise.fewer_nodes)).from_directory(exercise.directory)
+    renamed = Exercise.model_validate(_renamed(content, exercise.fewer_nodes))
+    return renamed.from_directory(exercise.directory)  # the dump lacks the directory of the exercise's file
 
 
 def fitted(exercise: Exercise, lab: LabSpec) -> Exercise:

@@ -56,21 +56,24 @@ class ServiceProof:
         fails_finally: FinalTest,
         say: ProgressCallback,
     ) -> None:
+        """Prepare the proofs of a service.
+
+        fails_finally: tells whether one of a proof's checks fails on a node in a way that waiting cannot end.
+        """
         self.service = service
         self.client_node = client
         self.has_lost_writes = False
         self._env = env
         self._members = members
-        self._fails_finally = fails_finally
+        self._is_failure_permanent = fails_finally
         self._say = say
         self._client = ProofClient(env, client, service)
         self._tour: ResourceTour | None = None
         self._home = ""  # where the student had the service
         self._fenced_node = ""  # a node that has not rejoined yet
-        self._old_failures: list[str] = []
-        self._passed_nodes_by_checks: dict[
-            tuple[str, ...], set[str]
-        ] = {}  # the nodes on which these checks have passed
+        self._failures_before_proofs: list[str] = []
+        # For the ids of a proof's checks, the nodes on which they have passed.
+        self._passed_nodes_by_checks: dict[tuple[str, ...], set[str]] = {}
 
     def problems(self, check: Proof, recheck: Recheck) -> list[str]:
         """Run one proof of the service, and return its problems.
@@ -103,12 +106,14 @@ class ServiceProof:
         finally:
             tour.end_standby()
         with contextlib.suppress(LabError):
+            # The deletion is retried, because the service may not answer right after its move.
             self._wait(tour, self._client.remove, REMOVE_SECONDS)
 
     def _begin(self) -> list[str]:
         """Find the service and its home node, and return the problems that show without a failover.
 
-        If the service runs and its address follows its parts, this sets `_tour`, and tries a first write.
+        The service's IP address must run, and must be tied to the service's parts, such as its web server.
+        If so, this sets `_tour`, which moves the address between nodes, and tries a first write.
         """
         self._say(Text("test: asking the scheduler whether the address follows the service"))
         member = self.client_node if self.client_node in self._members else self._members[0]
@@ -124,7 +129,7 @@ class ServiceProof:
             return [Text("{resource} is not running on any node", resource=resource)]
         if problems := list(untied_part_problems(node, cib, resource, self._home, self.service.parts)):
             return problems
-        self._old_failures = tour.failures()
+        self._failures_before_proofs = tour.failures()
         self._tour = tour
         return self._write()
 
@@ -140,8 +145,8 @@ class ServiceProof:
         """
         old_node = tour.location() or tour.return_to(self._home)  # an earlier proof may have stopped it
         short_name = short(old_node)
-        # no other node could take over
         if problem := stranded_address_problem(tour.node, tour.resource, old_node):
+            # No other node could take over, which a ban may explain.
             return [problem, *clauses_of(CauseFinder.now(self._env).bans())]
         if check.failover == "fencing":
             if short_name == self.client_node:
@@ -155,19 +160,20 @@ class ServiceProof:
             )
 
         with self._client.working():
-            replies_before = self._await_replies(check)
+            reply_count_before = self._await_replies(check)
+            # Both faults return only when the cluster has reacted, so the client works throughout.
             if check.failover == "standby":
                 tour.leave(old_node)
             elif problem := self._fence(tour, old_node):
                 return [problem]
-            record = self._client.stop()
+            client_log = self._client.stop()
 
         problems = self._judge_recovery(tour, check, recheck, old_node, passed_nodes)
-        if not problems and record.outage > scaled(check.timeout, self._env.engine):
-            problems = [Text("the service did not answer for {seconds:.0f} s", seconds=record.outage)]
+        if not problems and client_log.outage > scaled(check.timeout, self._env.engine):
+            problems = [Text("the service did not answer for {seconds:.0f} s", seconds=client_log.outage)]
         if problems:
             return _with_situation(situation, tour.with_causes(problems))
-        if self.service.write and len(record.replies) <= replies_before:
+        if self.service.write and len(client_log.replies) <= reply_count_before:
             raise _too_few_writes()  # no write was confirmed since the fault began, so nothing was tested
         return []
 
@@ -181,20 +187,20 @@ class ServiceProof:
         """
         new_node = tour.location()
         was_fenced = bool(self._fenced_node)
-        down = [short(old_node)] if was_fenced else []
+        nodes_to_skip = [short(old_node)] if was_fenced else []
         self._say(Text("test: checking the service on {node}", node=short(new_node or old_node)))
         if was_fenced and new_node:
             problems: list[str] = []  # any node will do, even the fenced one if it has already rebooted
         else:
-            problems = tour.misplaced(old_node, new_node)
-        problems = problems or self._judge(tour, check, partial(recheck, down))
+            problems = tour.misplaced(old_node, new_node)  # it has stayed, or runs nowhere
+        problems = problems or self._judge(tour, check, partial(recheck, nodes_to_skip))
         if rejoin_problems := self._await_fenced_node(tour):
             return problems + rejoin_problems
         has_moved_again = tour.location() != new_node
         if problems and has_moved_again and was_fenced:
             # The service's move back to the fenced node may have disturbed the checks, so they are repeated.
             return self._judge(tour, check, partial(recheck, []))
-        if not problems and not has_moved_again:
+        if not problems and not has_moved_again:  # after another move, it is unknown which node has passed
             passed_nodes.add(new_node)
         return problems
 
@@ -219,13 +225,17 @@ class ServiceProof:
             raise _too_few_writes() from None
 
     def _fence(self, tour: ResourceTour, victim: str) -> str:
-        """Reboot a node by fencing, and wait for the recovery. Returns the problem, or ""."""
+        """Reboot a node by fencing, and wait for the recovery. Returns the problem, or "".
+
+        tour: moves and watches the service's resource, by commands that it runs on `tour.node`.
+        """
         if tour.node.name == short(victim):  # the cluster commands must run on a node that survives
             survivors = [name for name in self._members if name != tour.node.name]
             if not survivors:
                 return Text("{resource} would run nowhere", resource=tour.resource)
             tour.node = self._env.node(survivors[0])
         self._fenced_node = victim  # _await_fenced_node() later waits for its return
+        # stonith_admin gets half the time, so that it can report a failure before the command times out.
         timeout_option = f"--timeout={scaled(MOVE_SECONDS / 2, self._env.engine):.0f}"
         answer = tour.node.run(
             ["stonith_admin", "--reboot", victim, timeout_option], timeout=MOVE_SECONDS, check=False
@@ -277,26 +287,29 @@ class ServiceProof:
 
         def judge() -> list[str]:
             self._say(Text("test: checking the service on {node}", node=short(tour.location())))
-            return self._judge(tour, check, partial(recheck, []))
+            return self._judge(tour, check, recheck_on_all_nodes)
+
+        def recheck_on_all_nodes() -> list[str]:
+            return recheck([])
 
         def skip_checks() -> list[str]:
             """The checks passed on the home node before the proofs, so only the data is verified there."""
             return []
 
         problems: list[str] = []
-        current = tour.location()
-        if current and current not in passed_nodes:
-            problems = _with_situation(Text("on {node}", node=short(current)), tour.with_causes(judge()))
+        first_node = tour.location()  # "" if the service is stopped, which visit_all() reports
+        if first_node and first_node not in passed_nodes:
+            problems = _with_situation(Text("on {node}", node=short(first_node)), tour.with_causes(judge()))
         problems = problems or list(tour.visit_all(judge, done=passed_nodes, stay_on_last=True))
         if problems:
             return problems
 
         # The service was already running on its home node, so a start there has not been tested yet.
         self._say(Text("test: moving the service back to {node}", node=short(self._home)))
-        current = tour.return_to(self._home)
+        is_running = bool(tour.return_to(self._home))
         if self._has_new_failures(tour):
             problems = [Text("the service does not start again")]
-        elif current and self.service.write:
+        elif is_running and self.service.write:
             problems = self._judge(tour, check, skip_checks)
         return _with_situation(Text("on {node}", node=short(self._home)), tour.with_causes(problems))
 
@@ -315,7 +328,7 @@ class ServiceProof:
             return answers[-1].ok
 
         def is_hopeless() -> bool:
-            return self._fails_finally(check, short(tour.location()))
+            return self._is_failure_permanent(check, short(tour.location()))
 
         if not self._wait(tour, is_answered, check.timeout, is_hopeless):
             # A failed check says more than the client's error, so it takes precedence.
@@ -367,7 +380,7 @@ class ServiceProof:
 
     def _has_new_failures(self, tour: ResourceTour) -> bool:
         """Whether the cluster has a failed action that it did not have before the proofs."""
-        return not set(tour.failures()) <= set(self._old_failures)
+        return not set(tour.failures()) <= set(self._failures_before_proofs)
 
 
 def _with_situation(situation: str, problems: list[str]) -> list[str]:

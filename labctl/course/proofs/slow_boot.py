@@ -59,6 +59,7 @@ class WatchedBoot:
             return self.has_advanced  # a broken boot would stand still
         # A slow machine delays all units, whereas a broken boot waits for a single one.
         is_spread_over_units = self.longest_unit < MAX_UNIT_SHARE * self.duration
+        # A proof that still had the time of a whole normal boot has not failed for lack of time.
         seconds_left_for_proof = self.age - self.duration
         has_ended_late = self.duration > usual_seconds and seconds_left_for_proof < usual_seconds
         return is_spread_over_units and has_ended_late
@@ -76,17 +77,22 @@ def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Progre
     if gave_up_at - since <= usual_seconds:
         return ""  # the whole proof took no longer than a normal boot
     facts = gather_facts(env, before.facts_by_responding_node)
-    is_lab_changing = bool(why_unsettled(replace(before, facts=facts), wrong=()))
+    reason_to_wait = why_unsettled(replace(before, facts=facts), wrong=())  # no failed check to consider
+    is_lab_changing = bool(reason_to_wait)
 
     def has_rebooted(node_facts: NodeFacts) -> bool:
         return node_facts.uptime < monotonic() - since
 
+    def may_be_starting(node_facts: NodeFacts | ProbeFailure) -> bool:
+        """Whether the node may still be booting, or the lab may still be settling after its reboot."""
+        if isinstance(node_facts, NodeFacts):
+            return has_rebooted(node_facts) and (is_lab_changing or _is_booting(node_facts))
+        return _is_silent(node_facts)
+
     def evidence(name: str) -> str:
         """Watch a node that may still be booting, and return a clause if its boot is slow; else ""."""
         at_failure = facts[name]
-        is_rebooted = isinstance(at_failure, NodeFacts) and has_rebooted(at_failure)
-        is_unsettled_after_reboot = is_rebooted and (is_lab_changing or _is_booting(at_failure))
-        if not _is_silent(at_failure) and not is_unsettled_after_reboot:
+        if not may_be_starting(at_failure):
             return ""
         after_wait = _await_end(env, name, say)
         if not (isinstance(after_wait, NodeFacts) and has_rebooted(after_wait)):
@@ -105,7 +111,7 @@ def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Progre
         text = Text(
             "{node} needed more than {seconds:.0f} s to boot, although nothing failed there",
             node=name,
-            seconds=boot.duration or boot.age,
+            seconds=boot.duration or boot.age,  # an unfinished boot has only its age so far
         )
         return text if boot.is_slow(usual_seconds) else ""
 
@@ -152,13 +158,15 @@ def _measure_boot(
         return env.node(name).run(argv, timeout=COMMAND_SECONDS).stdout.strip().partition("\n")[0]
 
     uptime_at_failure = latest.uptime - (monotonic() - gave_up_at)
-    # The boot has advanced if the node has begun to answer, or if systemd has finished some of its jobs.
-    has_advanced = not isinstance(at_failure, NodeFacts) or set(latest.jobs) < set(at_failure.jobs)
+    has_advanced = True  # if the node did not answer at the failure, its answer now is progress
+    if isinstance(at_failure, NodeFacts):
+        has_advanced = set(latest.jobs) < set(at_failure.jobs)  # some systemd jobs are done, and none is new
     newly_failed_units = set(latest.failed_units) - set(before_proof.failed_units)
     has_errors = bool(newly_failed_units) or bool(first_line_of(*TIMED_OUT_JOBS))
     is_finished = latest.boot in ("running", "degraded")
     if not is_finished:
-        return WatchedBoot(uptime_at_failure, has_advanced and latest.boot in BOOTING, has_errors)
+        is_advancing = has_advanced and latest.boot in BOOTING
+        return WatchedBoot(age=uptime_at_failure, has_advanced=is_advancing, has_errors=has_errors)
     # "Startup finished in 2s (kernel) + 1min 3s (userspace) = 1min 5s". A container prints one time, no "=".
     duration = span_seconds(first_line_of("systemd-analyze", "time").rpartition("=")[2])
     longest_unit = span_seconds(first_line_of("systemd-analyze", "blame"))  # it lists the slowest unit first

@@ -45,12 +45,12 @@ class FaultLab:
         alive = baseline.members - {failure.target for failure in failures if failure.kind == "node"}
         injections = []
         for failure in ordered:
-            lines = list(self._inject(baseline, failure, alive))
-            if not lines:
+            injection = list(self._inject(baseline, failure, alive))
+            if not injection:
                 return []
-            injections += lines
-        # Starts and stops are set to fail before any injection, because the recovery from the first failure
-        # of a pair must already meet the second.
+            injections += injection
+        # Starts and stops are set to fail before any injection. In a scenario with two failures, the cluster
+        # may run that start or stop as soon as it reacts to the first one.
         stub_faults = [
             in_node(self.machines[failure.nodes[0]], "labctl-stub", "fail", failure.target, failure.kind)
             for failure in ordered
@@ -91,8 +91,8 @@ class FaultLab:
             return False
         if failure.is_operation:
             return failure.on_fail(baseline, failure.kind) == "fence"
-        # After a split, a rebooted node only rejoins its own side. That is worth preventing in a twin, the
-        # throwaway copy of a cluster, but no reason to reconfigure a user's lab.
+        # After a split, a rebooted node is still cut off from the other side, so its return matters less.
+        # It is prevented in a twin (a throwaway copy of the cluster), but a user's lab is not reconfigured.
         return failure.kind == "split" and self.is_twin
 
     def _prepare_twin(self, baseline: Baseline) -> Iterator[str]:
@@ -195,16 +195,18 @@ class FaultLab:
         # A failed monitor causes a restart on the same node only with on-fail=restart, and only below the
         # migration-threshold (Pacemaker Explained, "Failure Response").
         would_move_away = failure.kind == "start" and next_failure_bans(baseline, name, node)
-        failure_restarts_it = failure.on_fail(baseline, "monitor") == "restart" and not would_move_away
+        restarts_in_place = failure.on_fail(baseline, "monitor") == "restart" and not would_move_away
         has_monitor = bool(baseline.cib.monitor_interval(node, failure.instance))
-        if failure.kind == "monitor" or (failure_restarts_it and has_monitor):
+        if failure.kind == "monitor" or (restarts_in_place and has_monitor):
             yield in_node(self.machines[node], "labctl-stub", "fail", name, "monitor", NOT_RUNNING)
-        elif not failure_restarts_it and not failure.is_cloned:
+        elif restarts_in_place:  # no monitor would notice a failure, so report one by hand
+            yield self._report_failure(baseline, failure.instance, node)
+        elif not failure.is_cloned:
             # Change a parameter to force the restart. For a clone, that would restart all instances.
             yield self._on_a_member(baseline, "crm_resource", f"--resource={name}", *RESTART)
         elif not would_move_away or failure.on_fail(baseline, "start") == "restart":
-            # Report a failure by hand. If that moves the resource away, the result is the same as that of a
-            # failed start with on-fail=restart.
+            # For a clone, only a reported failure remains. If that takes the instance off its node, the
+            # result is the same as that of a failed start with on-fail=restart.
             yield self._report_failure(baseline, failure.instance, node)
 
     def _report_failure(self, baseline: Baseline, instance: str, node: str) -> str:

@@ -21,8 +21,10 @@ def equal_nodes(baseline: Baseline, service: AuditedService, side: ClusterSide, 
     side: the simulated state after the failure. The baseline is the state before it.
     """
     is_load_unknown = baseline.has_stickiness and not baseline.has_status
-    if not is_load_unknown or baseline.has_placement_strategy or service.is_cloned:
+    if not is_load_unknown:
         return []
+    if baseline.has_placement_strategy or service.is_cloned:
+        return []  # merits() below covers neither utilization nor a service that runs on several nodes
     home = baseline.home(service)
     if chosen in home:  # the service has not moved
         return []
@@ -39,7 +41,7 @@ def equal_nodes(baseline: Baseline, service: AuditedService, side: ClusterSide, 
         state = baseline.cluster.nodes[node]
         return {
             "is unavailable": state.standby or state.maintenance,
-            "has a failure": any((name, node) in side.dead for name in linked),
+            "has a failed instance": any((name, node) in side.dead for name in linked),
             "location scores": [location.scores.get(node) for location in locations],
             "running anchors": [name for name in anchors if node in side.nodes(name)],
             "promoted anchors": [name for name in anchors if node in side.nodes(name, promoted=True)],

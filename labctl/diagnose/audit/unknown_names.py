@@ -111,7 +111,9 @@ def _unknown_hosts(baseline: Baseline) -> list[str]:
     hosts = [target for target in fencer.setup.topology if "%" not in target]
     for device in fencer.devices.values():
         hosts += [*fence_hosts(device.options), *plugin_hosts(device.options)]
-        # Take the names from a delay per node, such as "node1:0s;node2:5s".
+        # Take the names from a delay per node, such as "node1:0s;node2:5s". A name begins the value or
+        # follows a space or a semicolon, and ends at a colon.
         hosts += re.findall(r"(?<![^\s;])([^\s;:]+):", device.options.get("pcmk_delay_base", ""))
-    nodes = {node.lower() for node in (*cluster.nodes, *cluster.guest_providers)}
+    guest_nodes = cluster.guest_providers.keys()
+    nodes = {node.lower() for node in (*cluster.nodes, *guest_nodes)}
     return [host for host in dict.fromkeys(hosts) if host.lower() not in nodes]

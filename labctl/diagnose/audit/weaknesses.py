@@ -106,12 +106,12 @@ def scenario_weaknesses(scenarios: Iterable[ScenarioVerdict], designs: ServiceDe
 def _explaining_design(
     scenario: ScenarioVerdict, verdict: ServiceVerdict, designs: ServiceDesigns
 ) -> ServiceDesign | None:
-    """Return a service's design if that explains its outage in a scenario; otherwise None.
+    """If a service's outage in a scenario is by design, return that design; otherwise None.
 
     designs: the services that are meant to stay down after some failures. Each is "auxiliary" to another
     service, or "confined" to one node.
     """
-    # These causes only hit a service because it has no other node to go to.
+    # DESIGN_CAUSES, such as a constraint, only hit a service because it has no other node to go to.
     design_causes = {(cause.code, cause.id) for cause in verdict.causes if cause.code in DESIGN_CAUSES}
     if not design_causes:
         return None

@@ -36,10 +36,9 @@ def check_links(
             peer = member_by_id.get(peer_id, ClusterMember(f"node {peer_id}", machine=""))
             values = {"number": link.number, "peer": peer.name, "state": state, "port": PORT + link.number}
             text = Text("corosync link {number} to {peer} is {state}", **values)
-            # The slice has the peer's address on this link, or is empty if the nodelist lacks it.
-            addresses = [
-                _resolved_address(name, answer) for name in peer.addresses[link.number : link.number + 1]
-            ]
+            addresses: list[str] = []
+            if link.number < len(peer.addresses):  # the nodelist may lack the peer's address on this link
+                addresses.append(_resolved_address(peer.addresses[link.number], answer))
             if _is_filtered(facts.get(peer.machine), answer, addresses):
                 hint = in_node(node.name if answer.filters else peer.machine, "nft", "list", "ruleset")
                 text = Text(
@@ -113,11 +112,15 @@ def internal_only(roster: Roster, node: NodeSpec, answer: NodeFacts, *, labs_own
             return network_by_address.get(address) != wanted_network_by_link[number]
         return address.startswith("127.")
 
+    def suggested_network(number: int) -> str:
+        """Return the wanted network of a link. A link without one gets the network of the first link."""
+        return wanted_network_by_link.get(number, roster.lab.cluster.links[0])
+
     texts = [
         Text(
             "corosync link {number} uses address {found} instead of {right}",
             number=number,
-            right=node.address(wanted_network_by_link.get(number, roster.lab.cluster.links[0])),
+            right=node.address(suggested_network(number)),
             found=address,
         )
         for number, address in address_by_link.items()
@@ -139,37 +142,31 @@ def check_quorum(roster: Roster, facts: Facts) -> CheckResult:
         for node in roster.lab.nodes
         if isinstance(node_facts := facts.get(node.name), NodeFacts) and node_facts.corosync is not None
     }
-    quorum_part = of_cluster(roster.name, "quorum")
-    voter_parts = any_ring(roster) | QUORUM_DEVICE
     if not corosync_by_node:
         text = Text("corosync is not responding on any node.")
-        return failed("quorum", None, CheckProblem(text, breaks=quorum_part, after=voter_parts), "labctl up")
+        return failed("quorum", None, _lack_of_voters(roster, text), "labctl up")
     problems: list[str | CheckProblem] = []
     hint: str | Fix = "labctl up"
     for names in _nodes_with_same_quorum_state(corosync_by_node):  # each state is reported once
         corosync = corosync_by_node[names[0]]
-        values = {
-            "node": ", ".join(names),
-            "votes": corosync.total_votes,
-            "expected": corosync.expected_votes,
-        }
-        # This happens after a node was removed. With a quorum device, the extra votes are the device's.
-        expects_too_many_votes = 0 < corosync.votes < corosync.expected_votes and not corosync.device
+        present_votes, configured_votes = corosync.total_votes, corosync.votes
+        values = {"node": ", ".join(names), "votes": present_votes, "expected": corosync.expected_votes}
+        # corosync may still expect the vote of a removed node. A quorum device explains extra votes.
+        expects_too_many_votes = 0 < configured_votes < corosync.expected_votes and not corosync.device
         if corosync.waits_for_all:
-            waiting = _waits_for_all_text(roster, corosync, ", ".join(names))
-            problems.append(CheckProblem(waiting, breaks=quorum_part, after=voter_parts))
+            problems.append(_lack_of_voters(roster, _waits_for_all_text(roster, corosync, ", ".join(names))))
         elif expects_too_many_votes:
             text = Text(
                 "{node} expects {expected} quorum votes, but the cluster's nodes have only {count}",
                 **values,
-                count=corosync.votes,
+                count=configured_votes,
             )
-            problems.append(CheckProblem(text, breaks=quorum_part))
-            hint = Fix(names[0], ("corosync-quorumtool", "-e", str(corosync.votes)))
+            problems.append(CheckProblem(text, breaks=of_cluster(roster.name, "quorum")))
+            hint = Fix(names[0], ("corosync-quorumtool", "-e", str(configured_votes)))
         elif not corosync.quorate:
             text = Text("{node} has no quorum ({votes} of {expected} votes)", **values)
-            problems.append(CheckProblem(text, breaks=quorum_part, after=voter_parts))
-    if _ignores_quorum(roster, facts) and roster.reference:
+            problems.append(_lack_of_voters(roster, text))
+    if roster.reference and _ignores_quorum(roster, facts):  # the reference node reports the properties
         problems.append(
             Text(
                 "no-quorum-policy is ignore: isolated nodes would run resources that are also active on"
@@ -184,6 +181,13 @@ def check_quorum(roster: Roster, facts: Facts) -> CheckResult:
     )
     look = in_node(next(iter(corosync_by_node)), "corosync-quorumtool", "-s")
     return judged("quorum", None, problems, good=good, hint=hint, look=look)
+
+
+def _lack_of_voters(roster: Roster, text: str) -> CheckProblem:
+    """Return a problem that breaks quorum, and that a failed member or quorum device would explain."""
+    return CheckProblem(
+        text, breaks=of_cluster(roster.name, "quorum"), after=any_ring(roster) | QUORUM_DEVICE
+    )
 
 
 def _nodes_with_same_quorum_state(corosync_by_node: Mapping[str, Corosync]) -> list[list[str]]:
@@ -210,8 +214,8 @@ def any_ring(roster: Roster) -> frozenset[Part]:
 def _ignores_quorum(roster: Roster, facts: Facts) -> bool:
     """Whether no-quorum-policy is ignore although neither the lab file nor its CIB asks for it."""
     reference_facts = facts.get(roster.reference or "")
-    policy = reference_facts.configuration if isinstance(reference_facts, NodeFacts) else None
-    if policy is None or policy.properties.get("no-quorum-policy") != "ignore":
+    configuration = reference_facts.configuration if isinstance(reference_facts, NodeFacts) else None
+    if configuration is None or configuration.properties.get("no-quorum-policy") != "ignore":
         return False
     lab_cib = read_configuration(roster.lab.cib_text)
     wanted = {**(lab_cib.properties() if lab_cib else {}), **roster.lab.cluster.properties}
@@ -246,7 +250,11 @@ def _lost_contact(text: str, node: NodeSpec, peer: ClusterMember) -> CheckProble
 
 
 def _not_responding(check: str, node: NodeSpec) -> CheckResult:
-    """Return the failure of a check on a node whose corosync does not respond."""
+    """Return the failure of a check on a node whose corosync does not respond.
+
+    Several checks report this. Each marks the node's contact with its peers ("ring") as broken (`breaks`),
+    and counts as a mere consequence if an earlier check has already done so (`after`).
+    """
     ring = of_machine(node.name, "ring")
     return failed(
         check,

@@ -67,6 +67,7 @@ def check_units(
             units=", ".join(facts.failed_units),
         )
         return passed("node.units", node.name, message)
+    # `after` makes a problem a mere consequence if an earlier check has already found that unit broken.
     problems = [
         CheckProblem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit))
         for unit in relevant_units
@@ -149,7 +150,6 @@ def _has_usable_name(node: NodeSpec, resolver_facts: NodeFacts) -> bool:
 def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """time.source: the time server uses its local clock, and every other node synchronises with it."""
     check = "time.source"
-    hint = f"labctl exec {node.name} -- chronyc sources"
     daemon = facts.unit("chronyd", "chrony")
     server = lab.node(lab.time.server)
     for machine in (node, server):
@@ -157,7 +157,7 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
             return skipped(
                 check, node.name, Text("labctl sets up no time service on {node}.", node=machine.name)
             )
-    has_systemd_answered = "units" not in facts.silent
+    has_systemd_answered = "units" not in facts.silent  # `silent` has the probe's queries that have failed
     is_stopped = has_systemd_answered and (daemon is None or daemon.active != "active")
     if is_stopped or facts.stratum is None:  # a chronyd that responds always reports a stratum
         clock_parts = of_machine(node.name, "time")
@@ -166,17 +166,30 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         )
         return failed(check, node.name, not_responding, f"labctl logs {node.name}")
     if node.name == server.name:
-        # In NTP, the strata 0 and 16 mean that the clock is not synchronised (RFC 5905, section 7.3).
-        if 0 < facts.stratum < 16:
-            serves = Text("This node is the lab's time server (stratum {stratum}).", stratum=facts.stratum)
-            return passed(check, node.name, serves)
-        unsynchronised = Text("This node is the lab's time server, but its own clock is not synchronised.")
-        return failed(
-            check, node.name, CheckProblem(unsynchronised, breaks=of_machine(node.name, "time")), hint
-        )
+        return _time_of_server(check, node, facts.stratum)
+    return _time_of_client(check, node, facts, server)
+
+
+def _time_of_server(check: str, node: NodeSpec, stratum: int) -> CheckResult:
+    """Check that the time server's own clock is synchronised."""
+    # In NTP, the strata 0 and 16 mean that the clock is not synchronised (RFC 5905, section 7.3).
+    if 0 < stratum < 16:
+        serves = Text("This node is the lab's time server (stratum {stratum}).", stratum=stratum)
+        return passed(check, node.name, serves)
+    unsynchronised = Text("This node is the lab's time server, but its own clock is not synchronised.")
+    problem = CheckProblem(unsynchronised, breaks=of_machine(node.name, "time"))
+    return failed(check, node.name, problem, f"labctl exec {node.name} -- chronyc sources")
+
+
+def _time_of_client(check: str, node: NodeSpec, facts: NodeFacts, server: NodeSpec) -> CheckResult:
+    """Check that a node's chronyd gets responses from the time server."""
     server_addresses = {str(nic.address) for nic in server.interfaces}
     source = next((source for source in facts.sources if source.address in server_addresses), None)
-    values = {"server": server.hostname, "count": len(facts.sources), "state": source and source.state}
+    values = {
+        "server": server.hostname,
+        "count": len(facts.sources),
+        "state": source.state if source else None,
+    }
     # reach is 0 if none of the last polls was answered. The state "*" marks the selected source (chronyc(1)).
     if source is not None and source.reach > 0:
         selected = Text("The clock is synchronised with {server}.", **values)
@@ -185,6 +198,7 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
             **values,
         )
         return passed(check, node.name, selected if source.state == "*" else not_selected)
+    daemon = facts.unit("chronyd", "chrony")
     if daemon and daemon.age < CHRONY_STARTS:
         too_early = Text(
             "chronyd started only {seconds:.0f} s ago; it is too early to check synchronisation.",
@@ -196,9 +210,8 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
         "The time server {server} is not among the {count} sources configured in chronyd.", **values
     )
     parts_on_path = of_machine(server.name, "reach", "time") | of_machine(node.name, "reach", "names")
-    return failed(
-        check, node.name, CheckProblem(no_response if source else not_configured, after=parts_on_path), hint
-    )
+    problem = CheckProblem(no_response if source else not_configured, after=parts_on_path)
+    return failed(check, node.name, problem, f"labctl exec {node.name} -- chronyc sources")
 
 
 def time_agree(lab: LabSpec, facts: Facts, node: NodeSpec, answer: NodeFacts) -> CheckResult:

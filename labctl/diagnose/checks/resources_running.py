@@ -51,9 +51,11 @@ def check_running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagn
         reasons.append(reason)
         problems.append(CheckProblem(reason.text))
         affected_ids.append(resource.id)
-    look = f"labctl why {affected_ids[0]}" if affected_ids else ""
-    hint = _repair_command(node, reasons) or look
-    return judged("resources.running", None, problems, good=_passed_message(view), hint=hint, look=look)
+    why_command = f"labctl why {affected_ids[0]}" if affected_ids else ""
+    hint = _repair_command(node, reasons) or why_command
+    return judged(
+        "resources.running", None, problems, good=_passed_message(view), hint=hint, look=why_command
+    )
 
 
 def _diagnosis_of_gap(view: ClusterView, gap: PlacementGap, diagnoses: Diagnoses) -> PlacementDiagnosis:
@@ -85,13 +87,15 @@ def describe_gap(view: ClusterView, gap: PlacementGap, diagnosis: PlacementDiagn
 
 
 def _explaining_parts(roster: Roster, gap: PlacementGap, diagnosis: PlacementDiagnosis) -> frozenset[Part]:
-    """Return the parts whose repair would remove one of the reasons, and so let the resources start."""
+    """Return the parts of the lab, such as a node or quorum, whose failure would explain the gap.
+
+    If an earlier check has found one of them broken, the gap is reported as a consequence of that.
+    """
     view = roster.view or EMPTY_VIEW
     parts = [of_cluster(roster.name, aspect) for aspect in ("quorum", "maintenance", "unfencing")]
     for name in gap.names:
-        parts.append(of_name("kernel", name))
-        # the resource may be the connection to a remote node of this name
-        parts.append(of_name("node", name))
+        parts.append(of_name("kernel", name))  # a kernel feature that the resource needs
+        parts.append(of_name("node", name))  # the resource may be the connection to this remote node
     # Bringing a node back does not help if another reason also keeps the resources off that node.
     barred_nodes: set[str] = set()
     for reason in diagnosis.reasons:
@@ -117,12 +121,15 @@ def _unmanaged_reason(resource: Resource) -> PlacementReason:
 
 
 def _repair_command(node: str, reasons: Sequence[PlacementReason]) -> str | Fix:
-    """Return the command that ends the most important of these reasons; empty if there is none."""
+    """Return the command that ends the most important of these reasons; empty if there is none.
+
+    A string is only shown to the user. A Fix is harmless, so `labctl up` also runs it by itself.
+    """
     reason = most_important(reasons)
     if reason is None:
         return ""
     if reason == BUSY:
-        return Fix(node, BUSY.argv)  # the command only waits for the cluster, so `up` may run it
+        return Fix(node, BUSY.argv)  # the command only waits for the cluster
     if reason.argv:
         return in_node(node, *reason.argv)
     return "labctl up" if reason.code in REPAIRED_BY_UP else ""

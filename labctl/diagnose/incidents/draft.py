@@ -224,11 +224,12 @@ class IncidentGraph:
         if link:
             incident = link.cause.incident
         else:
-            incident = IncidentDraft(before=self.last_plan, last=record.at)
+            preceding_transition = self.last_plan
+            incident = IncidentDraft(before=preceding_transition, last=record.at)
             self.incidents.append(incident)
         step = IncidentStep(record, incident, link)
         incident.steps.append(step)
-        incident.last = record.at
+        incident.last = record.at  # the time of its latest activity
         if is_trigger:
             self.trigger = step
         return step

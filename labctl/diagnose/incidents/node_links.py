@@ -40,14 +40,15 @@ class NodeLinker:
     def on_loss(self, loss: NodeLoss) -> None:
         """Add the loss of nodes as a step, and tell the outage tracker about these nodes.
 
-        Their resources end with the loss, except after a clean shutdown or in a network partition.
+        A node's resources end with the loss, with two exceptions. In a network partition they keep running.
+        After a requested shutdown, so does each resource that the node has not stopped.
         """
         if loss.kind == "node-left":
             self._add_simultaneous_shutdowns(loss)  # first, so that the loss can be linked to them
         link = self._cause_of_loss(loss)
-        # An orderly leave is the end of a known shutdown or fault, and no new event to react to.
-        is_orderly = loss.kind == "node-left" and link is not None
-        step = self._graph.add(_report_of_affected_node(loss), link, is_trigger=not is_orderly)
+        # A clean leave with a known cause only completes that shutdown or fault, so it triggers nothing new.
+        is_expected = loss.kind == "node-left" and link is not None
+        step = self._graph.add(_report_of_affected_node(loss), link, is_trigger=not is_expected)
         step.loss = loss
         self._last_loss = step
         for name in loss.affected:
@@ -69,13 +70,14 @@ class NodeLinker:
 
     def _cause_of_loss(self, loss: NodeLoss) -> CauseLink | None:
         """Find the step that has taken one of the affected nodes out of the cluster, if any."""
-        if not loss.pause:  # no step of the cluster pauses a node
+        was_node_paused = loss.pause is not None  # its corosync was not scheduled, which no step can cause
+        if not was_node_paused:
             for name in loss.affected:
                 if link := _reason_to_leave(self._nodes[name], loss):
                     return link
         # The loss of quorum can be logged just before the loss of nodes. Both belong to one incident.
         if self._last_loss and isinstance(self._last_loss.event, events.QuorumLost):
-            return link_by_time(self._last_loss, loss.at, 1)
+            return link_by_time(self._last_loss, loss.at, seconds=1)
         return None
 
     def on_join(self, record: LogRecord) -> None:
@@ -83,21 +85,27 @@ class NodeLinker:
         name = node_of(record)
         node = self._nodes[name]
         if name == record.host and not node.shutdown:
-            return  # a node's report of its own join does not show that the others see it again
+            # A node's report of its own join counts only after a shutdown. After any other absence, it does
+            # not show that the others see the node again.
+            return
         self._tracker.node_returned(name)
         absence = node.fenced or node.loss or node.shutdown
         if absence:
             self._graph.add(record, CauseLink(absence, "membership"))
-            # The DC may still react to a loss that was neither a fencing nor a shutdown.
+            # The DC may still react to a loss that was neither a fencing nor a shutdown, so remember that.
             node.former_loss = None if node.fenced or node.shutdown else node.loss
             node.loss = node.shutdown = node.fenced = node.crash = None
+        self._end_self_reported_loss(record.host)
 
-        # The host that has logged this join sees a peer again. If it was cut off, and only its own log says
-        # so, no other log will report its return. So its loss ends here, too.
-        observer = self._nodes[record.host]
-        if observer.loss_reports and observer.loss_reports.observers == [record.host]:
-            observer.former_loss = observer.loss
-            observer.loss = None
+    def _end_self_reported_loss(self, name: str) -> None:
+        """End the loss of a node that sees a peer again, if only its own log has shown that it was cut off.
+
+        No other log will report its return.
+        """
+        node = self._nodes[name]
+        if node.loss_reports and node.loss_reports.observers == [name]:
+            node.former_loss = node.loss
+            node.loss = None
 
     def on_start(self, record: LogRecord) -> None:
         """Handle the start of a node's kernel or corosync.
@@ -117,37 +125,36 @@ class NodeLinker:
             other.drop_decision_of(name)
 
         if link := _reason_to_restart(node, at):
-            # The node's resources have ended by now, with two exceptions. If the incident begins with a
-            # restart, the time of their end is unknown. And they can outlive a clean restart of corosync.
-            is_end_unknown = isinstance(link.cause.incident.origin.event, events.NodeStarted)
-            may_keep_resources = node.has_left_in_order and isinstance(record.event, events.CorosyncStarted)
-            if not is_end_unknown and not may_keep_resources:
+            if _have_resources_ended(node, record, link.cause):
                 self._tracker.node_died(name, at, link.cause)
             self._graph.add(record, link)
         elif was_running and not node.link_to_shutdown(at):
             # Nodes that restart together are one incident.
             node.crash = self._graph.add(record, link_by_time(self._last_restart, at, PEERS_NOTICE_SECONDS))
             self._last_restart = node.crash
-            self._tracker.forget_roles(name)
+            self._tracker.forget_roles(name)  # no log shows when its resources ended
 
     def on_resource_start(self, record: LogRecord) -> None:
         """Conclude from the start of a resource that its node is back, even if no log shows it joining."""
-        # The host that has logged the start runs the cluster software, unless its corosync has just stopped:
-        # a line of the same second can be sorted after that stop.
-        logging_host = self._nodes[record.host]
-        if record.at - logging_host.stopped_at > SKEW_SECONDS:
-            logging_host.is_running = True
-
-        # In a partition, a lost node keeps running, so a start there does not show its return.
+        self._note_logging_host_runs(record)
         node = self._nodes[node_of(record)]
         absence = node.fenced
-        if absence is None and node.loss_reports and not node.loss_reports.is_partition:
+        # In a partition, a lost node keeps running, so a start there does not show its return.
+        is_lost_and_down = node.loss_reports is not None and not node.loss_reports.is_partition
+        if absence is None and is_lost_and_down:
             absence = node.loss
         # A record just after the loss or fencing may be a late report of a start before it.
         if absence and record.at - absence.at > DUPLICATE_REPORT_SECONDS:
             node.loss = node.fenced = node.crash = None
         elif node.crash and isinstance(node.crash.event, events.NodeStarted | events.SelfReset):
-            node.crash = None  # the node has recovered from its restart
+            node.crash = None  # the node runs resources again, so its restart explains no later event
+
+    def _note_logging_host_runs(self, record: LogRecord) -> None:
+        """Conclude from a line of Pacemaker's that the host that has logged it runs the cluster software."""
+        logging_host = self._nodes[record.host]
+        # A line of the same second as the stop of corosync can be sorted after that stop.
+        if record.at - logging_host.stopped_at > SKEW_SECONDS:
+            logging_host.is_running = True
 
     def on_corosync_stop(self, record: LogRecord) -> None:
         """Note an orderly stop, after which the node's next start is no fault."""
@@ -167,10 +174,11 @@ class NodeLinker:
             link = link_by_time(self._last_loss, at, QUORUM_UPDATE_SECONDS)
         step = self._graph.add(record, link, is_trigger=True)
 
-        # Later events are linked to `node.crash`. The crash of a respawned daemon explains them only for
-        # CRASH_SECONDS, so it must not replace an earlier crash that still applies then, such as corosync's.
-        has_longer_lasting_crash = is_respawned(event) and node.link_to_crash(at + CRASH_SECONDS) is not None
-        if not has_longer_lasting_crash:
+        # Later events are linked to `node.crash`, so keep the crash that explains them for longer. That of a
+        # respawned daemon expires soon, whereas an earlier one, such as corosync's, may still apply then.
+        expiry = at + CRASH_SECONDS
+        earlier_crash_lasts_longer = is_respawned(event) and node.link_to_crash(expiry) is not None
+        if not earlier_crash_lasts_longer:
             node.crash = step
         if is_reset:
             self._tracker.node_died(record.host, at, step)
@@ -203,8 +211,12 @@ class NodeLinker:
         self._last_loss = self._graph.add(record, link, is_trigger=True)
 
     def _stops_with_its_peers(self, quorum_loss: LogRecord) -> bool:
-        """Whether a node loses quorum only because the others' corosync has stopped just before its own."""
-        last_node_loss = self._last_loss.loss if self._last_loss else None
+        """Whether a node loses quorum only because it stops together with its peers, just after them.
+
+        That is so if the peers have left cleanly, and the node's own corosync stops at about the same time.
+        """
+        last_step = self._last_loss  # its `loss` is None if it was a loss of quorum, and not of nodes
+        last_node_loss = last_step.loss if last_step else None
         if last_node_loss and last_node_loss.kind != "node-left":
             return False  # the peers have not left cleanly
         start, end = quorum_loss.at - SKEW_SECONDS, quorum_loss.at + SKEW_SECONDS
@@ -212,17 +224,31 @@ class NodeLinker:
         return bool(corosync_stops)
 
     def on_idle(self, record: LogRecord) -> None:
-        """Forget what a DC has dealt with once it is idle: its fence decisions, former losses and failures.
+        """Forget what a DC has dealt with once it is idle.
 
-        What has happened in the last second is kept, because the DC may not know of it yet.
+        That is its fence decisions, the losses of nodes that have returned, and failed operations. What has
+        happened in the last second is kept, because the DC may not know of it yet.
         """
         at = record.at
         for node in self._nodes.values():
             node.drop_decision_of(record.host)
-            node.former_loss = if_recent(node.former_loss, at, seconds=1)
+            if not if_recent(node.former_loss, at, seconds=1):
+                node.former_loss = None
+            is_failure_handled = node.failure is not None and at - node.failure.at > 1
             # A failed stop is kept, because it explains the fencing that follows.
-            if node.failure and at - node.failure.at > 1 and not node.link_to_failed_stop(at):
+            if is_failure_handled and not node.link_to_failed_stop(at):
                 node.failure = None
+
+
+def _have_resources_ended(node: NodeConditions, start: LogRecord, cause: IncidentStep) -> bool:
+    """Whether the start of a node's kernel or corosync shows that its resources have ended by that time.
+
+    cause: the step that has taken the node down.
+    """
+    if isinstance(cause.incident.origin.event, events.NodeStarted):
+        return False  # the incident begins with a restart, so the time of their end is unknown
+    # Resources can outlive a clean restart of corosync.
+    return not (node.has_left_in_order and isinstance(start.event, events.CorosyncStarted))
 
 
 def _report_of_affected_node(loss: NodeLoss) -> LogRecord:
@@ -259,6 +285,8 @@ def _reason_to_restart(node: NodeConditions, at: float) -> CauseLink | None:
         return CauseLink(node.loss, "membership")
     if link := node.link_to_local_fault(at):
         return link
-    if node.crash and isinstance(node.crash.event, events.SelfReset):  # however long the boot takes
+    # A node's reset of itself has no time limit, because the boot can take any time.
+    if node.crash and isinstance(node.crash.event, events.SelfReset):
         return CauseLink(node.crash, "membership")
+    # The last candidate is a loss from which the node has only just returned.
     return link_by_time(node.former_loss, at, PEERS_NOTICE_SECONDS)

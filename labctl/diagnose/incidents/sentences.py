@@ -122,7 +122,7 @@ def fill_from_record(template: Text, record: LogRecord) -> Text:
         case events.Symptom():
             values["resource"] = event.resource or Text("a resource")
             values["subject"] = event.subject or Text("a program")
-            # Cut only between words, because the mask would not recognise a part of a password.
+            # Cut only between words, because the later masking of passwords would miss a part of one.
             values["words"] = textwrap.shorten(
                 event.words, MAX_QUOTED, placeholder=" …", break_on_hyphens=False, break_long_words=False
             )
@@ -162,17 +162,18 @@ def bare_clause(record: LogRecord) -> str:
 def outage_clause(outage: Outage) -> str:
     """Say how long a resource was down, or that the logs show no end of that."""
     if outage.end is None:
-        if outage.doubt:
+        if outage.doubt:  # a clause that says why it may have ended nevertheless
             return outage.doubt
-        if not outage.is_exact:
+        if not outage.is_exact:  # it may have ended on a node without a log
             return Text("the available logs show no later start of {resource}", resource=outage.resource)
         if outage.promoted:
             return Text("the logs show no later promotion of {resource}", resource=outage.resource)
         return Text("the logs show no later start of {resource}", resource=outage.resource)
-    time = duration_text(outage.end - outage.start)
+    seconds = outage.end - outage.start
+    time = duration_text(seconds)
     if outage.is_timed:  # the lab knows when it began, so tenths of a second are meaningful
-        time = Text("{seconds} s", seconds=round(outage.end - outage.start, 1))
-    if not outage.is_exact and outage.end - outage.start >= 1:
+        time = Text("{seconds} s", seconds=round(seconds, 1))
+    if not outage.is_exact and seconds >= 1:  # "less than 1 s" is already an upper bound
         time = Text("at most {time}", time=time)
     if outage.promoted:
         return Text("{resource} had no promoted instance for {time}", resource=outage.resource, time=time)

@@ -49,7 +49,7 @@ def diagnose(
             diagnoses[gap.key] = PlacementDiagnosis(wait.text, (wait,))
         elif searches < MAX_SEARCHES:
             searches += 1
-            diagnoses[gap.key] = _causes_text(inquiry.find(gap.kind, goal))
+            diagnoses[gap.key] = _diagnosis_of(inquiry.find(gap.kind, goal))
     return diagnoses
 
 
@@ -61,7 +61,7 @@ def diagnose_absence(
     goal = Goal((primitive,), node=node)
     if goal.is_reached(inquiry.cluster.scheduled_placement):
         return ""  # the scheduler does put it on that node
-    diagnosis = _causes_text(inquiry.find("moved", goal))
+    diagnosis = _diagnosis_of(inquiry.find("moved", goal))
     return diagnosis.text if diagnosis.reasons else ""
 
 
@@ -70,28 +70,32 @@ def _goal_of_gap(inquiry: Inquiry, gap: PlacementGap) -> Goal:
 
     The goal leaves out the primitives and nodes that the scheduler is about to start or use anyway.
     """
-    after = inquiry.cluster.scheduled_placement
+    scheduled = inquiry.cluster.scheduled_placement
     if gap.kind == "unpromoted":
         return Goal(gap.names, promoted=True)
     if gap.kind == "missing":
-        still_missing = [node for node in gap.nodes if node not in after.any_nodes(gap.names)]
-        # If no instance will be missing, any of the nodes gives a goal that the scheduler reaches.
-        goal_node = still_missing[0] if still_missing else gap.nodes[0]
-        return Goal(gap.names, node=goal_node)
-    return Goal(tuple(name for name in gap.names if not after.nodes(name)))
+        still_missing = [node for node in gap.nodes if node not in scheduled.any_nodes(gap.names)]
+        if still_missing:
+            return Goal(gap.names, node=still_missing[0])
+        # The scheduler is about to start every missing instance. A goal on any one of these nodes shows that.
+        return Goal(gap.names, node=gap.nodes[0])
+    return Goal(tuple(name for name in gap.names if not scheduled.nodes(name)))
 
 
-def _causes_text(finding: GoalFinding) -> PlacementDiagnosis:
-    """State the causes in one text, after the dependencies that lead to them."""
+def _diagnosis_of(finding: GoalFinding) -> PlacementDiagnosis:
+    """Convert the causes that a search has found to a diagnosis.
+
+    Its text names the dependencies that lead from the resource to each cause, and then the causes.
+    """
     if finding.error:
         return PlacementDiagnosis(not_examined(finding.error))
     clauses: list[str] = []
     for cause in finding.causes:
         clauses += path_clauses(cause.path)
+    # Causes that differ only in their nodes share one clause.
     clauses += [suspect.text for suspect in merge_by_nodes(cause.suspect for cause in finding.causes)]
-    return PlacementDiagnosis(
-        Joined("; ", dict.fromkeys(clauses)), tuple(map(_placement_reason, finding.causes))
-    )
+    reasons = tuple(map(_placement_reason, finding.causes))
+    return PlacementDiagnosis(Joined("; ", dict.fromkeys(clauses)), reasons)
 
 
 def _placement_reason(cause: ConfirmedCause) -> PlacementReason:

@@ -12,6 +12,7 @@ from lxml import etree
 
 
 def matches(path):
+    """Tell whether the XPath in the script's argument matches the compressed CIB in this file."""
     try:
         with bz2.open(path) as file:
             return etree.parse(file).xpath(sys.argv[1])

@@ -27,7 +27,9 @@ def reset_cib(lab: LabHandle, baseline: LabBaseline, *, lock_timeout: float = 0)
     """Heal all faults, stop the added resources, restore each CIB and clear the failures.
 
     Raises LabError if the lab is not as in the baseline afterwards; it then needs a restore.
+    The pytest plugin calls this between tests, so the lab's lock names "pytest" as its holder.
     """
     faults.heal(lab)
+    power_on = partial(power, lab, "on")  # for the nodes that a test has left off
     with lock.held(lab.name, "pytest", lock_timeout=lock_timeout), lab.engine() as engine:
-        cib_reset.reset(engine, lab.resolved(), baseline, partial(power, lab, "on"))
+        cib_reset.reset(engine, lab.resolved(), baseline, power_on)

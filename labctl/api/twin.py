@@ -78,11 +78,11 @@ def import_cluster(
     report = TwinReport()
     for note in source.notes:
         report.warn("import.input", note)
-    with blaming_the_image(sandbox):
-        cib = checked(source.root, sandbox, str(file), report)
+    with blaming_the_image(sandbox):  # a tool that cannot run is the sandbox's fault, not the file's
+        cib = checked(source.root, sandbox, str(file), report)  # validated, and upgraded if it is too old
         promotions = _ensure_status(cib, str(file), sandbox, catalog)
     if family == AUTO and _needs_pacemaker_3(cib):
-        # The sandbox has accepted this CIB, so its family fits, unless the sandbox is the host.
+        # The family whose image has just validated the CIB fits. The host's own tools belong to no family.
         family = families_with("pacemaker3")[0] if sandbox.family == HOST else sandbox.family
     twin = convert(
         cib,
@@ -94,8 +94,6 @@ def import_cluster(
         catalog=catalog,
         promotions=promotions,
     )
-    account = caller_account() if os.geteuid() == 0 else None
-    owner = (account.pw_uid, account.pw_gid) if account else (os.geteuid(), os.getegid())
     twin_output.write(
         directory,
         {
@@ -103,7 +101,7 @@ def import_cluster(
             LIST_FILE: "".join(f"{substitution.line}\n" for substitution in report.substitutions),
             LAB_FILE: twin.lab_file,
         },
-        owner,
+        _output_owner(),
     )
     return ImportResult(
         lab_file=str(directory / LAB_FILE),
@@ -113,6 +111,12 @@ def import_cluster(
         substitutions=report.substitutions,
         warnings=report.warnings,
     )
+
+
+def _output_owner() -> tuple[int, int]:
+    """Return the uid and gid for the twin's files. Under sudo, they are those of the calling user."""
+    account = caller_account() if os.geteuid() == 0 else None
+    return (account.pw_uid, account.pw_gid) if account else (os.geteuid(), os.getegid())
 
 
 def _needs_pacemaker_3(cib: ET.Element) -> bool:
@@ -126,20 +130,23 @@ def _ensure_status(
     """Give a CIB a status section if it has none, and return how its agents set their promotion scores.
 
     The added status is the stable state that the scheduler reaches, from which an audit would start, too.
+    One function does both, because both come from the audit's model of the cluster, its Baseline.
     name: the CIB's name in messages.
     """
     configuration = CibConfiguration(cib)
     had_status = has_status(cib)
     has_promotable_clone = any(map(configuration.is_promotable, configuration.section("resources")))
-    if not configuration.nodes() or (had_status and not has_promotable_clone):
+    needs_baseline = not had_status or has_promotable_clone
+    if not needs_baseline or not configuration.nodes():
         return {}
     cluster = saved_cluster(copy.deepcopy(cib), name, sandbox)
     no_corosync_conf = ""
     baseline = Baseline(cluster, no_corosync_conf, has_status=had_status, catalog=catalog)
     if not had_status:
         BatchScheduler(sandbox).drive([baseline.prepare()])  # runs the scheduler until the cluster is stable
-        child(cib, "status")[:] = child(baseline.cluster.cib, "status")
-        _remove_attributes_of_bundles(cib, baseline.agents.setters)
+        simulated_status = child(baseline.cluster.cib, "status")
+        child(cib, "status")[:] = simulated_status  # replaces the element's children
+        _remove_attributes_of_bundles(cib, baseline.agents.setters)  # the twin's stubs set these themselves
     return baseline.agents.promotions
 
 

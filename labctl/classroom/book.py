@@ -23,7 +23,7 @@ from labctl.classroom.theory import DividedGuide, with_links
 INDEX: Final = "README.md"
 PLACEHOLDER: Final = re.compile(r"<p>SHEET(\d+)</p>")
 # Blocks and links come first, so that the code inside them does not count.
-LITERAL: Final = re.compile(r"<pre\b.*?</pre>|<a\b.*?</a>|<code>(?P<text>[^<]+)</code>", re.DOTALL)
+CODE_OR_LINK: Final = re.compile(r"<pre\b.*?</pre>|<a\b.*?</a>|<code>(?P<text>[^<]+)</code>", re.DOTALL)
 STYLE: Final = """\
 html[lang="ko"] body { word-break: keep-all; overflow-wrap: break-word }
 .md-typeset details[data-search-exclude] { font-size: 0.75rem }
@@ -56,30 +56,30 @@ class BookPage:
     """One page of the book.
 
     name: its path in the book.
-    sheets: the HTML for the placeholders in `markdown`.
+    html_parts: the HTML for the placeholders in `markdown`.
     """
 
     name: str
     title: str
     markdown: str = ""
-    sheets: list[str] = field(default_factory=list)
+    html_parts: list[str] = field(default_factory=list)
 
     def placeholder(self, sheet: str) -> str:
         """Keep this HTML, and return the Markdown paragraph that stands for it."""
-        self.sheets.append(sheet)
-        return f"SHEET{len(self.sheets) - 1}"
+        self.html_parts.append(sheet)
+        return f"SHEET{len(self.html_parts) - 1}"
 
     def filled(self, rendered: str) -> str:
         """Finish the page: replace its placeholders by their HTML, and let a click copy inline code.
 
         rendered: the HTML that the Markdown parser has made of `markdown`.
         """
-        whole = PLACEHOLDER.sub(lambda found: self.sheets[int(found[1])], rendered)
-        return LITERAL.sub(_copy_button, whole)
+        whole = PLACEHOLDER.sub(lambda found: self.html_parts[int(found[1])], rendered)
+        return CODE_OR_LINK.sub(_copy_button, whole)
 
 
 def _copy_button(match: re.Match[str]) -> str:
-    """Turn inline code that LITERAL has matched into a copy button. Blocks and links stay as they are."""
+    """Turn inline code that CODE_OR_LINK has matched into a copy button. Blocks and links stay the same."""
     is_inline_code = bool(match["text"])
     if not is_inline_code:
         return match[0]

@@ -66,17 +66,17 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
 
 
 def _student_status(
-    store: Store, record: ClassRecord, student: Student, observed: PlacedLab, context: Context
+    store: Store, class_record: ClassRecord, student: Student, observed: PlacedLab, context: Context
 ) -> StudentStatus:
     """Return one student's row of the teacher's table."""
-    lab = record.lab_of(student)
-    export = progress.record(context, lab)
+    lab = class_record.lab_of(student)
+    export = progress.record(context, lab)  # the student's results in all exercises and exams
     exercise, exam = _latest_work(export)
     # Without an exercise, `attempt` and `activity` are None.
     attempt = export.exercises.get(exercise)
     activity = export.activity.get(exercise)
     stage = _progress(attempt, activity) if attempt else None
-    outline = exercises.outline(record, exercise) if attempt else None
+    outline = exercises.outline(class_record, exercise) if attempt else None
     failing = _failing_checks(activity, outline) if activity and stage == "failing" else []
     return StudentStatus(
         **student.model_dump(include={"id", "name", "number"}),
@@ -89,6 +89,7 @@ def _student_status(
         passed=bool(exam.passed) if exam else stage == "passed",
         progress=stage,
         failing=failing,
+        # `shown` counts the current attempt's hints, and `helped` says whether it has used the solution.
         hints=attempt.shown if attempt else 0,
         solved=bool(attempt and attempt.helped),
         all_hints=progress.hints_used(export, exercise) if attempt else 0,
@@ -117,7 +118,7 @@ def _failing_checks(activity: Activity, outline: ExerciseOutline | None) -> list
 
     outline: says what each check expects; None if the exercise cannot be read.
     """
-    expected_by_id = outline.points if outline else {}
+    expected_by_id = outline.points if outline else {}  # a point is a check, described by what it expects
     checks = [
         FailingCheck(
             id=check_id, task=failure.task, expected=expected_by_id.get(check_id), since=epoch(failure.since)
@@ -128,7 +129,13 @@ def _failing_checks(activity: Activity, outline: ExerciseOutline | None) -> list
 
 
 def _progress(attempt: Record, activity: Activity | None) -> Progress:
-    """Return how far a student is in an exercise. activity: its last grading, if there was one."""
+    """Return how far a student is in an exercise.
+
+    "unopened" means that it was never graded, as the student's page does while it is open. "ready" means that
+    the quick checks pass, but the student has not run `labctl check` yet.
+    attempt: the exercise's history, which covers all of the student's attempts at it.
+    activity: its last grading, if there was one.
+    """
     if not attempt.is_unfinished:
         return "passed"
     if activity is None:

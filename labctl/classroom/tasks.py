@@ -194,11 +194,12 @@ class ListFaults(Model):
 
     def run(self, lab: Lab, _: ClassLabSpec) -> JsonValue:
         """Return the node names, and the faults that this lab supports and the teacher's page can offer."""
-        kinds = [
-            kind
-            for kind in lab.list_faults().kinds
-            if not kind.lacks and OPTIONS_WITHOUT_FIELD.isdisjoint(kind.options)
-        ]
+        kinds = []
+        for kind in lab.list_faults().kinds:
+            is_supported = not kind.lacks  # `lacks` says why the lab does not support it
+            page_has_all_inputs = OPTIONS_WITHOUT_FIELD.isdisjoint(kind.options)
+            if is_supported and page_has_all_inputs:
+                kinds.append(kind)
         # Encoding translates the texts, and turns the models into plain JSON.
         document: JsonValue = json.loads(
             encoded({"faults": kinds, "nodes": [node.name for node in lab.nodes]}, self.language)

@@ -40,16 +40,16 @@ def reveal(paths: LabPaths, exercise: Exercise, points: Sequence[OpenPoint]) -> 
     points: the checks and tasks that are still open, the most urgent first. Nothing happens if no hint fits.
     """
 
-    def with_hint(known: CourseProgress) -> CourseProgress:
-        shown = _revealed(paths, exercise, known)
+    def with_hint(course_progress: CourseProgress) -> CourseProgress:
+        shown = _revealed(paths, exercise, course_progress)
         unused = {index: hint for index, hint in enumerate(exercise.hints) if index not in shown}
         fitting = [index for point in points for index in _for_point(unused, point)]
         if not fitting:
-            return known
+            return course_progress
+        # The attempt's notes say which hints were shown. The student's record only counts them.
         attempt_notes.update(paths, hints=(*shown, fitting[0]))
-        return known.with_record(
-            exercise.id, **record.changes_after_help(known.of(exercise.id), hints=len(shown) + 1)
-        )
+        changes = record.changes_after_help(course_progress.of(exercise.id), hints=len(shown) + 1)
+        return course_progress.with_record(exercise.id, **changes)
 
     progress.change(paths, with_hint)
 

@@ -112,10 +112,12 @@ class ShopRecords(Frozen):
     def outage(self, began: float) -> ledger.Gap:
         """Return the longest wait for a receipt since the fault at the time `began`.
 
-        It is measured at the last customer, which is on the other side from node1 if the cluster is split.
+        It is measured at the last of CUSTOMERS, which is on the other side from node1 in a split cluster.
+        An outage that begins just after the fault counts from the fault itself.
         """
         replies = (ledger.ServiceReply(receipt.order, receipt.at) for receipt in self.receipts[-1])
-        return ledger.from_fault(ledger.longest_gap(replies, began, self.now), began)
+        longest_wait = ledger.longest_gap(replies, began, self.now)
+        return ledger.from_fault(longest_wait, began)
 
 
 class ShopPeriod(Frozen):
@@ -185,8 +187,9 @@ def customers(seconds: float) -> Iterator[ExerciseStep]:
 
 def read(env: ExerciseEnv) -> ShopRecords:
     """Read the shop's and the customers' disks, through any node that still responds. Raises ActionFailed."""
-    command = env.fill(f"{PROGRAM} read {{disk.sdb}} {' '.join(CUSTOMERS.values())}")
-    for node in reversed(env.node_names):
+    customer_disks = " ".join(CUSTOMERS.values())
+    command = env.fill(f"{PROGRAM} read {{disk.sdb}} {customer_disks}")
+    for node in reversed(env.node_names):  # the lessons' faults hit the first nodes, so those are asked last
         with contextlib.suppress(LabError):
             output = env.node(node).run(["sh", "-c", command], timeout=READ_SECONDS).stdout
             return ShopRecords.model_validate_json(output)
@@ -250,9 +253,10 @@ def save_view(paths: LabPaths, view: ShopView) -> None:
 
 
 def load_view(paths: LabPaths) -> ShopView | None:
-    """The view that was saved last, unless it belongs to an earlier attempt."""
+    """Return the view that was saved last, unless it belongs to an earlier attempt."""
     try:
         stored = StoredShopView.model_validate_json(files.read(paths.logs / VIEW_FILE))
-    except ValidationError:  # no experiment has run yet
+    except ValidationError:  # no experiment has run yet, and the missing file was read as ""
         return None
-    return stored.view if stored.attempt == attempt_notes.preparation_time(paths) else None
+    current_attempt = attempt_notes.preparation_time(paths)  # this time identifies an attempt
+    return stored.view if stored.attempt == current_attempt else None

@@ -46,7 +46,7 @@ def run_steps(
 def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[ExerciseStep]) -> None:
     """Run an exercise's preparation on nodes that were just reset. Raises LabError.
 
-    If a step fails, the error says that the student is not to blame, and does not suggest another reset.
+    If a step fails, the error says that the student is not to blame, and how to report the failure.
     """
     try:
         for number, step in enumerate(steps):
@@ -54,6 +54,7 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
                 flush_system_disks(env.engine, env.node_names)
             run_step(env, exercise, step)
     except StepFailed as error:
+        # If this lab's family is untested, a second lab with a tested family can be suggested.
         if tested_lab := proven_lab(exercise, env.lab):
             error.fix = tested_lab.command(exercise)
             advice = Text(
@@ -80,6 +81,7 @@ def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) 
     try:
         return run_step(env, exercise, step)
     except StepFailed as error:
+        # If this lab's family is untested, a second lab with a tested family can be suggested.
         if tested_lab := proven_lab(exercise, env.lab):
             advice = Text(
                 "If the solution also fails right after a reset, that is not your mistake: the course has not"
@@ -145,7 +147,7 @@ def _on_host(env: ExerciseEnv, command: str) -> StepOutput:
         details = Joined("\n", filter(None, [f"# {command}", error.message, error.details]))
         raise StepFailed(Text("An exercise step failed on the host."), details=details) from error
     finally:
-        env.disconnect()
+        env.disconnect()  # a restore outdates the connection to the engine; the next use opens a new one
     return StepOutput(node=HOST, skipped=False, stdout="", stderr="")
 
 
@@ -166,7 +168,8 @@ def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str
     result = node.run(argv, timeout=step.timeout, check=False)
     if result.ok and step.until:
         condition = env.fill(step.until)
-        awaited = node.run(["bash", "-c", UNTIL, "bash", condition], timeout=step.timeout, check=False)
+        wait_argv = ["bash", "-c", UNTIL, "bash", condition]  # the script UNTIL repeats its $1, the condition
+        awaited = node.run(wait_argv, timeout=step.timeout, check=False)
         if not awaited.ok:
             message = Text("An exercise step on {node} did not have its effect in time.", node=name)
             raise StepFailed(message, details=f"[root@{name}]# {command}\n# until: {condition}")

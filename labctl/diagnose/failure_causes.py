@@ -25,9 +25,9 @@ LOG_DELAY_SECONDS = 2  # the status has whole seconds, and Pacemaker logs an age
 START_SECONDS = 90  # DefaultTimeoutStartSec in systemd-system.conf(5)
 MAX_LINES, MAX_QUOTED = 1000, 300
 JOURNAL = ("journalctl", "--no-pager", "--quiet", "--output=short-unix", f"--lines={MAX_LINES}")
-AGENT_WORDS = ("agent-error", "agent-output")
+AGENT_MESSAGE_CODES = ("agent-error", "agent-output")
 # mount(8) lists these guesses whenever the kernel says EINVAL. They would invite another mkfs.
-GUESSES = ("wrong fs type, bad option, bad superblock", "dmesg(1) may have more information")
+MISLEADING_MOUNT_ERRORS = ("wrong fs type, bad option, bad superblock", "dmesg(1) may have more information")
 
 
 class Remark(NamedTuple):
@@ -128,8 +128,9 @@ def _remarks_of_agent(lines: Sequence[LogLine], resource: str) -> Iterator[Remar
     """Yield the errors that a resource's agent has logged itself, or that Pacemaker has logged for it."""
     for line in lines:
         event = event_of(line.program, line.message)
-        if isinstance(event, Symptom) and event.code in AGENT_WORDS and event.resource == resource:
-            is_error = event.code == "agent-error" or is_warning(event.words)
-            is_guess_of_mount = any(guess in event.words for guess in GUESSES)  # these are misleading
-            if is_error and not is_guess_of_mount:
+        if isinstance(event, Symptom) and event.code in AGENT_MESSAGE_CODES and event.resource == resource:
+            # The agent's other output counts only if it reads like a warning or an error.
+            reports_problem = event.code == "agent-error" or is_warning(event.words)
+            is_misleading = any(phrase in event.words for phrase in MISLEADING_MOUNT_ERRORS)
+            if reports_problem and not is_misleading:
                 yield Remark(line.program, event.words, weight(event.words))

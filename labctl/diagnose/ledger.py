@@ -61,8 +61,10 @@ def from_fault(gap: Gap, fault_at: float) -> Gap:
 
     A fault needs a moment to take effect, in which a last reply may still arrive.
     """
-    is_immediate = gap.seconds >= OUTAGE_SECONDS and gap.begin - fault_at < OUTAGE_SECONDS
-    return Gap(fault_at, gap.end) if is_immediate else gap
+    is_outage = gap.seconds >= OUTAGE_SECONDS
+    # A slow reply takes up to OUTAGE_SECONDS, so one within that time may have been under way at the fault.
+    began_at_fault = gap.begin - fault_at < OUTAGE_SECONDS
+    return Gap(fault_at, gap.end) if is_outage and began_at_fault else gap
 
 
 def lost_requests(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
@@ -82,13 +84,14 @@ def interleaved_runs(runs: Sequence[Run]) -> list[Run]:
     runs: the ranges of records in their order on the disk. A run's `life` is the id of its writer.
     """
     late_runs = []
-    replaced_instances: set[str] = set()
-    current_instance = ""
+    earlier_writers: set[str] = set()
+    previous_writer = ""  # none yet
     for run in runs:
-        if run.life == current_instance:
+        writer = run.life
+        if writer == previous_writer:
             continue
-        if run.life in replaced_instances:
+        if writer in earlier_writers:
             late_runs.append(run)
-        replaced_instances.add(current_instance)
-        current_instance = run.life
+        earlier_writers.add(previous_writer)
+        previous_writer = writer
     return late_runs

@@ -75,14 +75,17 @@ class LocalLab:
 
 
 def environment_of(lab: LabHandle, *, lock_timeout: float = 0.0) -> ExerciseEnv:
-    """The lab as exercises see it. It connects to the engine on first use. Raises UsageError, BadFile."""
-    record = lab.resolved()
-    family_variables = _family_variables(record.lab.family)
-    machine_variables = _machine_variables(record.lab, ClusterTimeouts(record.timeout_factor))
-    variables = of_lab(record.lab, family_variables, machine_variables)
-    unit_names = family_variables["unit"]
-    is_slow = record.timeout_factor > EMULATED
-    return ExerciseEnv(record.lab, LocalLab(lab, lock_timeout), variables, unit_names, is_slow)
+    """Return the lab as exercises see it. It connects to the engine on first use.
+
+    Raises UsageError, BadFile.
+    """
+    resolved = lab.resolved()
+    family_variables = _family_variables(resolved.lab.family)
+    machine_variables = _machine_variables(resolved.lab, ClusterTimeouts(resolved.timeout_factor))
+    all_variables = of_lab(resolved.lab, family_variables, machine_variables)
+    systemd_units = family_variables["unit"]  # by logical name
+    is_slow = resolved.timeout_factor > EMULATED  # above this factor, nodes are treated as emulated ones
+    return ExerciseEnv(resolved.lab, LocalLab(lab, lock_timeout), all_variables, systemd_units, is_slow)
 
 
 @contextmanager
@@ -137,8 +140,9 @@ def _largest_labs() -> tuple[LabSpec, ...]:
     from labctl.labfile.load import load_lab
     from labctl.labfile.sections import MAX_NODES
 
-    scenarios = [load_lab("default", scenario=name) for name in needs.NEED_SCENARIO]
-    return (load_lab("default", nodes=MAX_NODES), *scenarios)
+    # The scenarios that an exercise can need have further machines, such as a quorum device.
+    scenario_labs = [load_lab("default", scenario=scenario) for scenario in needs.NEED_SCENARIO]
+    return (load_lab("default", nodes=MAX_NODES), *scenario_labs)
 
 
 def printed_variables(family: str, scenario: str | None) -> dict[str, str]:
@@ -158,13 +162,17 @@ def described_variables(lab: LabSpec) -> dict[str, str]:
 
 
 def _machine_variables(lab: LabSpec, timeouts: ClusterTimeouts) -> dict[str, str]:
-    """Return the variables for the shared disks' paths, and for timeouts that follow the nodes' speed."""
+    """Return the variables for the shared disks' paths, and for timeouts that follow the nodes' speed.
+
+    operation_seconds() takes the seconds for nodes of normal speed, and extends them for slower ones.
+    """
     return {
         **{f"disk.{disk.name}": saveconfig.stable_path(lab, disk.name) for disk in lab.storage.disks},
-        "pace.operation": str(timeouts.operation_seconds(60)),
-        "pace.start": str(timeouts.operation_seconds(120)),
+        "pace.operation": str(timeouts.operation_seconds(60)),  # for a resource's operation
+        "pace.start": str(timeouts.operation_seconds(120)),  # for a cluster's first start
         "pace.watchdog": str(timeouts.watchdog_seconds),
-        "pace.msgwait": str(2 * timeouts.watchdog_seconds),
+        "pace.msgwait": str(2 * timeouts.watchdog_seconds),  # for SBD
+        # A short wait. Exercises also use it for NFS's grace period. It is at most 90 s on any node.
         "pace.grace": str(min(90, timeouts.operation_seconds(10))),
     }
 

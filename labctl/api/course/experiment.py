@@ -34,7 +34,7 @@ from labctl.nodes.fault_history import MeasuredOutage
 from labctl.pacemaker.log_events import LogEvent
 
 OPENING_SECONDS: Final = 30.0
-STATES: Final = {
+STATE_DESCRIPTIONS: Final = {
     "stays": Text("the shop answers from its first node"),
     "moves": Text("the shop answers from another node"),
     "stops": Text("the shop does not answer"),
@@ -66,10 +66,11 @@ def run(lab: LabHandle, exercise: Exercise, experiment: Experiment, prediction: 
 
     The fault stays active, so that the learner can look around. Raises ActionFailed if the lab does not
     behave as the lesson would explain it.
+    prediction: the number of the outcome that the learner has chosen.
     """
     with (
         lock.held(lab.name, f"labctl exercise predict{lab.flag}"),
-        internal_failures.raising(lab.paths),
+        internal_failures.raising(lab.paths),  # a failure of labctl itself replaces any other result
         connected(lab) as env,
     ):
         attempt_notes.update(lab.paths, prediction=prediction)
@@ -113,16 +114,17 @@ def _observe(
         if records.outcome != state:
             state = records.outcome
             state_since = records.now
-            lab.context.note(Text("Now {state}.", state=STATES[state]))
-        problem: str = STATES[state]  # reported if the deadline expires
-        if state == experiment.outcome and records.now - state_since >= experiment.hold:
+            lab.context.note(Text("Now {state}.", state=STATE_DESCRIPTIONS[state]))
+        missing_evidence = ""
+        has_lasting_outcome = state == experiment.outcome and records.now - state_since >= experiment.hold
+        if has_lasting_outcome:
             events = _events(env, exercise, experiment, fault_time)
             observation = observation_of(records, events, fault_time)
-            problem = _missing_evidence(experiment, events, observation)
-            if not problem:
+            missing_evidence = _missing_evidence(experiment, events, observation)
+            if not missing_evidence:
                 break
         if deadline.expired:
-            raise ActionFailed(problem)
+            raise ActionFailed(missing_evidence or STATE_DESCRIPTIONS[state])
     if state == "moves":
         # Store the outage by the host's clock, so that the web page's timeline agrees with the lesson.
         gap = records.outage(fault_time)
@@ -253,10 +255,11 @@ def _cluster_steps(
     if quorum_losses := [event for event in events if event.kind == "quorum-lost"]:
         nodes = ", ".join(sorted({short(event.about) for event in quorum_losses}))
         yield round(quorum_losses[0].at - fault_time, 1), Text("{node} lost quorum", node=nodes)
+    later_servers = records.servers[1:]  # the first one has served the shop before the fault
     for event in events:
         # For a node that has taken over the shop, the timeline has its first answer instead of the start,
         # which Pacemaker reports up to two seconds later.
-        is_takeover = event.kind == "started" and short(event.node) in records.servers[1:]
+        is_takeover = event.kind == "started" and short(event.node) in later_servers
         if is_takeover:
             continue
         is_fencing = event.kind in ("fenced", "not-fenced")
@@ -271,8 +274,9 @@ def _first_answers(records: ShopRecords, fault_time: float) -> Iterator[tuple[fl
     Each entry is the seconds since the fault, and a sentence.
     """
     for previous_node, node in pairwise(records.servers):
-        # The last customer's receipts are searched before all others, because the outage is measured there.
-        receipts = (*records.receipts[-1], *records.confirmed)
+        # Prefer an answer to the last customer, where the outage is measured. Otherwise take any customer's.
+        receipts_of_last_customer = records.receipts[-1]
+        receipts = (*receipts_of_last_customer, *records.confirmed)
         first_answer_at = next(receipt.at for receipt in receipts if receipt.node == node)
         if any(receipt.node == previous_node and receipt.at > first_answer_at for receipt in receipts):
             text = Text(

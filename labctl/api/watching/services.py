@@ -123,13 +123,16 @@ class _Destination:
 
 def _destination(url: str, lab: LabSpec) -> _Destination:
     """Resolve an http:// URL that names a node or an address of the lab. Raises UsageError for any other."""
+    # A malformed URL or port raises ValueError, and an unknown node UsageError. Both get the error below.
     with contextlib.suppress(ValueError, UsageError):
         parts = urlsplit(url)
         name = parts.hostname or ""
         if parts.scheme == "http" and parts.username is None and parts.netloc.isascii():
-            address = address_in_lab(name, lab) or lab.node(name).address(lab.cluster.links[0])
-            target = quote(urlunsplit(("", "", parts.path or "/", parts.query, "")), URL_CHARACTERS)
-            return _Destination(str(address), parts.port or 80, parts.netloc, target)
+            address = address_in_lab(name, lab)
+            if address is None:  # a node's name stands for its address on the cluster's first link
+                address = lab.node(name).address(lab.cluster.links[0])
+            path_and_query = quote(urlunsplit(("", "", parts.path or "/", parts.query, "")), URL_CHARACTERS)
+            return _Destination(str(address), parts.port or 80, host=parts.netloc, target=path_and_query)
     raise UsageError(
         Text("{url} is not an address in this lab.", url=url),
         fix=Text(

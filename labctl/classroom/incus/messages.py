@@ -56,10 +56,15 @@ class Translated(Payload):
 
     @property
     def text(self) -> str:
-        """The message without control characters, because it is shown in the teacher's terminal."""
-        en, ko = (
-            "\n".join(map(printable, wording[:MAX_TEXT].splitlines())) for wording in (self.en, self.ko)
-        )
+        """The message without control characters, because it is shown in the teacher's terminal.
+
+        English is the original of every message, so without it the message is empty.
+        """
+
+        def sanitized(wording: str) -> str:
+            return "\n".join(printable(line) for line in wording[:MAX_TEXT].splitlines())
+
+        en, ko = sanitized(self.en), sanitized(self.ko)
         return InlineTranslation(en, ko=ko) if en else ""
 
 

@@ -66,7 +66,7 @@ class OnIncus(ClassBackend):
         def is_settled() -> bool:
             """Observe again, and return whether nothing has changed for a round of heartbeats."""
             nonlocal pending_labs, round_end
-            observed = ClassBackend.pending(self, record)
+            observed = ClassBackend.pending(self, record)  # super() does not work in a nested function
             if observed != pending_labs or any(lab.state == "unknown" for lab in observed.values()):
                 pending_labs = observed
                 round_end = Deadline.fixed(round_seconds)  # the round begins again
@@ -76,7 +76,7 @@ class OnIncus(ClassBackend):
         wait_until(
             what,
             is_settled,
-            timeout=Deadline.fixed(6 * round_seconds),
+            timeout=Deadline.fixed(6 * round_seconds),  # the round may begin again several times
             every=2,
             fix="sudo incus cluster list",
         )
@@ -314,8 +314,9 @@ class OnIncus(ClassBackend):
             self._instances.remove(leftover)
 
     def _clean_up(self, *, copy: bool) -> None:
-        """Remove the instances that an interruption or a host's return has left over.
+        """Remove the instances that are no longer in use.
 
+        An interrupted command leaves them behind, and so does a lost host that comes back online.
         copy: also refresh the standby copies that are due.
         """
         online_members = self._online()
@@ -323,8 +324,9 @@ class OnIncus(ClassBackend):
         copy_period = self._incus.settings.copy_minutes * 60
 
         def clean_up_student(student: Student) -> None:
-            """Handle one student. A failure is logged, and postpones their next copy by a period."""
+            """Handle one student. Any failure is logged, and postpones their next copy by a period."""
             instances = self._instances.of(student, class_instances)
+            # The members' states only tell "lost" from "unknown", which makes no difference here.
             observed = _observation(student, instances, members={})
             last_copy_attempt = max(observed.copied or 0, self._copy_failed_at.get(student.id, 0))
             try:

@@ -20,7 +20,7 @@ from labctl.nodes.engine.unsynced_writes import Writes, last_recorded
 SECONDS = 15.0
 CLOCK_SLACK_SECONDS = 5.0
 # Prints how many seconds ago the previous boot logged its last line, unless that boot has shut down.
-ABRUPT_END = """
+PRINT_SECONDS_SINCE_CRASH = """
 last=$(journalctl --boot=-1 --lines=10 --output=short-unix --quiet) || exit
 case $last in '' | *systemd-shutdown* | *'Journal stopped'*) exit ;; esac
 echo $(($(date +%s) - $(echo "$last" | grep -o '^[0-9][0-9]*' | tail -n 1)))
@@ -28,26 +28,29 @@ echo $(($(date +%s) - $(echo "$last" | grep -o '^[0-9][0-9]*' | tail -n 1)))
 
 
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
-    """Yield a lead for each check that fails only on nodes that have lost unsynced writes.
+    """Yield a lead (a possible cause) for each check that fails only on nodes that lost unsynced writes.
 
     If there is no such check, the first one that uses a service gets the lead: the lost file may be on a
     shared disk, and is then missing on every node.
     """
-    lost = evidence.power_losses
-    if not lost:
+    lost_at = evidence.power_losses  # by node
+    if not lost_at:
         return
+    # A check must have passed on some other node. If it fails everywhere, nothing points to the power loss.
     blamed = [
-        failure for failure in evidence.failures if failure.passed_on and set(failure.nodes) <= lost.keys()
+        failure for failure in evidence.failures if failure.passed_on and set(failure.nodes) <= lost_at.keys()
     ]
-    blamed = blamed or [failure for failure in evidence.failures if failure.check.uses_service][:1]
+    if not blamed:
+        blamed = [failure for failure in evidence.failures if failure.check.uses_service][:1]
     for failure in blamed:
-        candidates = lost.keys() & failure.nodes or lost.keys()
-        node = max(candidates, key=lambda name: lost[name])  # the one with the latest loss
+        failing_nodes_with_loss = lost_at.keys() & failure.nodes
+        candidates = failing_nodes_with_loss or lost_at.keys()
+        node = max(candidates, key=lambda name: lost_at[name])  # the one with the latest loss
         text = Text(
             "{node} lost power at {time} without saving its last writes, so a file that you wrote just"
             " before may be empty or missing",
             node=node,
-            time=time.strftime("%H:%M", time.localtime(lost[node])),
+            time=time.strftime("%H:%M", time.localtime(lost_at[node])),
         )
         yield Lead(failure.id, text)
 
@@ -55,7 +58,8 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
 def of_attempt(env: ExerciseEnv, observed: ExerciseFacts, *, reads_logs: bool) -> dict[str, float]:
     """Return when each node has last lost unsynced writes in the open attempt, in seconds since the epoch.
 
-    reads_logs: also ask the VMs, whose own resets bypass the lab's daemon.
+    labctl records the power losses that it causes, but does not see a VM reset itself, as by its watchdog.
+    reads_logs: also search the VMs' journals for such resets.
     """
     paths = lab_paths(env.lab.name)
     started = progress.of_lab(paths).attempt.started
@@ -76,12 +80,15 @@ def last_reset(paths: LabPaths, node: NodeAccess) -> float:
     A boot that ended before the lab's daemon started belongs to a snapshot, or to `down --keep`.
     """
     try:
-        age = node.run(["sh", "-c", ABRUPT_END], timeout=SECONDS).stdout.strip()
+        seconds_ago = node.run(["sh", "-c", PRINT_SECONDS_SINCE_CRASH], timeout=SECONDS).stdout.strip()
     except LabError:  # also if the journal has no previous boot
         return 0.0
-    if not age.isdecimal():
+    if not seconds_ago.isdecimal():  # the script prints nothing after an orderly shutdown
         return 0.0
-    ended = time.time() - int(age)
-    daemon_started = float(str(files.read_object(paths.ready).get("since", 0))) / 1e9
-    last_orderly_end = max(daemon_started, last_recorded(paths, node.name, Writes.SAVED))
-    return ended if ended > last_orderly_end + CLOCK_SLACK_SECONDS else 0.0
+    ended = time.time() - int(seconds_ago)
+    daemon_started_ns = files.read_object(paths.ready).get("since", 0)  # the daemon writes it when it starts
+    daemon_started = float(str(daemon_started_ns)) / 1e9
+    # A power loss in which labctl has saved the node's writes also looks like a crash in the journal.
+    last_harmless_power_loss = last_recorded(paths, node.name, Writes.SAVED)
+    last_harmless_end = max(daemon_started, last_harmless_power_loss)
+    return ended if ended > last_harmless_end + CLOCK_SLACK_SECONDS else 0.0

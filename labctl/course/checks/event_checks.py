@@ -38,6 +38,7 @@ def events(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> lis
 def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> list[str]:
     """Read the nodes' journals, and return how their events differ from the check's patterns."""
     programs = frozenset(event.program for event in (*check.happened, *check.never) if event.program)
+    journal_cache = observed.journals  # shared with the other checks
     journals: dict[str, list[str]] = {}
 
     def read_journal(name: str) -> str:
@@ -45,8 +46,8 @@ def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> 
         if reason := no_answer_finding(observed, name):
             return reason
         try:
-            journals[name] = observed.journals.get(
-                (name, programs), lambda: journal.lines_of(env, name, programs)
+            journals[name] = journal_cache.get(
+                (name, programs), compute=lambda: journal.lines_of(env, name, programs)
             )
         except LabError as error:
             return command_error_finding(name, error)
@@ -60,7 +61,7 @@ def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck) -> 
     if not mismatches and not check.never:
         # The readable journals have all required events. An unread one could only hide a forbidden event.
         return []
-    custom_message = check.found
+    custom_message = check.found  # the author's own words for a failure
     if mismatches and custom_message is not None:
         mismatches = [custom_message.text]
     return [*read_errors, *mismatches]
@@ -114,18 +115,28 @@ def differences(
             yield _describe_missing_event(records[position:], pattern, previous, resolve)
             return
         position = index + 1
-    # Search backwards for the latest occurrence of the whole sequence. Forbidden events count only from its
-    # beginning, so that a learner can try again.
-    sequence_start = len(records) if happened else 0
-    for pattern in reversed(happened):
-        sequence_start = max(
-            index for index in range(sequence_start) if _matches_pattern(records[index], pattern, resolve)
-        )
+    # Forbidden events count only from the beginning of the latest sequence, so that a learner can try again.
+    sequence_start = _start_of_latest_sequence(records, happened, resolve)
     for pattern in never:
         if forbidden := [
             record for record in records[sequence_start:] if _matches_pattern(record, pattern, resolve)
         ]:
             yield _describe_event(forbidden[0])
+
+
+def _start_of_latest_sequence(
+    records: Sequence[ExerciseEvent], patterns: Sequence[EventPattern], resolve: Resolver
+) -> int:
+    """Return the index at which the latest sequence of events with these patterns begins; 0 without patterns.
+
+    The records must contain such a sequence.
+    """
+    if not patterns:
+        return 0
+    start = len(records)
+    for pattern in reversed(patterns):  # go back to each pattern's last match before that of the next pattern
+        start = max(index for index in range(start) if _matches_pattern(records[index], pattern, resolve))
+    return start
 
 
 def _matches_pattern(record: ExerciseEvent, pattern: EventPattern, resolve: Resolver) -> bool:

@@ -58,7 +58,10 @@ def as_built(env: ExerciseEnv, paper: Exam) -> Exam:
 
 
 def closest(expected: str, candidates: Iterable[str]) -> str:
-    """Return the candidate that is most similar to `expected`, or `expected` if none is a plain word."""
+    """Return the candidate that is most similar to `expected`, or `expected` if none is usable.
+
+    The result is inserted into commands without quoting, so only a word without special characters is usable.
+    """
     return max(
         filter(PLAIN_WORD.fullmatch, candidates),
         key=lambda candidate: SequenceMatcher(None, expected, candidate).ratio(),
@@ -72,14 +75,15 @@ def _candidate_words(env: ExerciseEnv, node: str, value: ActualValue, earlier: d
     value: has the query, which is either a command (`run`) or an XPath for the CIB.
     earlier: the values found so far, which the query may contain as variables.
     """
-    # The earlier values are plain words. The lab's variables need quoting in a command, but not in an XPath.
+    # First insert the earlier values, which are plain words and need no quoting.
     query = fill(value.run or value.xpath, earlier, shell=False)
+    # Then insert the lab's variables. They need quoting in a command, but not in an XPath.
     query = env.fill(query, shell=bool(value.run))
     access = env.node(node)
     with tolerating_a_broken_lab():
         if value.run:
             return access.run(["bash", "-c", query], timeout=QUERY_SECONDS, check=False).stdout.splitlines()
-        if value.effective:
+        if value.effective:  # search the CIB with its templates, references and defaults resolved
             matches = xpaths.in_document(access, effective_cib(live_cib(access)), query)
         else:
             matches = xpaths.in_live_cib(access, query)
@@ -90,13 +94,14 @@ def _candidate_words(env: ExerciseEnv, node: str, value: ActualValue, earlier: d
 def judge_and_repair(
     env: ExerciseEnv, paper: Exam, judge: Callable[[Exercise], Sequence[PointResult]]
 ) -> Iterator[list[PointResult]]:
-    """Judge the checks that have a repair, in order, and repair each one that fails.
+    """Judge the exam's checks that have a repair, in order, and repair each one that fails.
 
+    A repair corrects the student's mistake in the lab, so that it does not also cost later tasks' points.
     A check's results are yielded before its repair is made. After a repair, the remaining checks are judged
     again, because they may have failed only as a consequence.
     judge: grades an exercise, and returns the results of its checks.
     """
-    results: Sequence[PointResult] = ()
+    results: Sequence[PointResult] = ()  # empty until the lab is judged in its current state
     for number, repair in enumerate(paper.repairs):
         if not results:
             remaining_checks = [remaining.check for remaining in paper.repairs[number:]]

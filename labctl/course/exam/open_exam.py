@@ -46,7 +46,10 @@ class OpenExam(Frozen):
 
     @property
     def oldest_format(self) -> int:
-        """The number of the oldest file format that has all keys which this exam uses."""
+        """The number of the oldest file format that has all keys which this exam uses.
+
+        Each condition tests for the keys that one format has introduced, beginning with the newest format.
+        """
         checks = [check for task in self.paper.tasks for check in task.checks]
         # Only some types of checks have the keys `effective` and `service`, hence getattr().
         for part in (*checks, *self.paper.actual.values()):

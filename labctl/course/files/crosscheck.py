@@ -134,11 +134,12 @@ def _problems_in_ids(exercise: Exercise, check_strings: Sequence[CheckString]) -
     for number, check_id in enumerate(ids):
         if check_id in ids[:number]:
             yield ("checks", number, "id"), "duplicate", Text("the id {id} is used twice", id=check_id)
-    proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}  # the `again` checks
+    # A proof (type `again`) disturbs the lab, e.g. by a reboot, and repeats other checks. Proofs run last.
+    proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}
     for where, role, name in check_strings:
         if role is not Role.CHECK:
             continue
-        # The key path is ("checks", NUMBER, KEY).
+        # `name` is the id of another check. `where` is ("checks", NUMBER, KEY), the place that refers to it.
         number, key = int(where[1]), where[2]
         earlier_ids = ids[:number]
         is_requirement_of_proof = key == "requires" and ids[number] in proofs
@@ -155,7 +156,7 @@ def _problems_in_ids(exercise: Exercise, check_strings: Sequence[CheckString]) -
 
 
 def _dangling_references(exercise: Exercise) -> Iterator[Problem]:
-    """Report references to tasks and checks that do not exist."""
+    """Report references to tasks and checks that do not exist, each as (key path, error code, message)."""
     ids = [check.id for check in exercise.checks]
     for number, check in enumerate(exercise.checks):
         if check.task is not None and check.task > len(exercise.tasks):
@@ -172,9 +173,9 @@ def _dangling_references(exercise: Exercise) -> Iterator[Problem]:
         # `builds_on` counts from 1, so the index `number` is also the number of the preceding task.
         if max(task.builds_on, default=0) > number:
             yield ("tasks", number, "builds_on"), "reference", Text("a task can only build on earlier tasks")
-    for number, name in enumerate(exercise.at_start):
+    for number, name in enumerate(exercise.at_start):  # the checks that fail at the start
         yield from _unknown_name_problems(("at_start", number), "reference", name, ids, no_check)
-    for number, near_miss in enumerate(exercise.near_miss):
+    for number, near_miss in enumerate(exercise.near_miss):  # a typical mistake, which `fails` a check
         yield from _unknown_name_problems(
             ("near_miss", number, "fails"), "reference", near_miss.fails, ids, no_check
         )
@@ -185,14 +186,15 @@ def _unknown_in_lab(
 ) -> Iterator[Problem]:
     """Report nodes that no lab can have, and networks and systemd units that the variables do not name."""
     possible_nodes = [f"node{number}" for number in range(1, MAX_NODES + 1)]  # the limit of `up --nodes`
-    possible_nodes += [name for need, name in SCENARIO_NODES.items() if need in exercise.needs]
+    # A scenario that the exercise needs, such as qdevice, adds a machine to the lab.
+    possible_nodes += [machine for scenario, machine in SCENARIO_NODES.items() if scenario in exercise.needs]
     networks = [name.removeprefix("subnet.") for name in variables if name.startswith("subnet.")]
     units = [name.removeprefix("unit.") for name in variables if name.startswith("unit.")]
     no_node = Text("no lab has a node {name!r}{near}")
     for number, name in enumerate(exercise.nodes):
         yield from _unknown_name_problems(("nodes", number), "node", name, possible_nodes, no_node)
     for where, role, name in check_strings:
-        # A node of the current lab has a hostname variable, and is valid whatever its name is.
+        # A LAB_NODE may also be any node of the current lab. Each of those has a hostname variable.
         if role is Role.LAB_NODE and f"{name}.hostname" not in variables:
             yield from _unknown_name_problems(where, "node", name, possible_nodes, no_node)
         elif role is Role.NETWORK:
@@ -208,7 +210,7 @@ def _unknown_in_lab(
 def _unlisted_nodes(exercise: Exercise, check_strings: Sequence[CheckString]) -> Iterator[Problem]:
     """Report names of nodes that are not in the exercise's key `nodes`."""
     for where, step in _all_steps(exercise):
-        yield from step_nodes(where, step, exercise.nodes)
+        yield from step_nodes(where, step, exercise.nodes)  # the problems in the step's key `on`
     unlisted = [
         (where, name)
         for where, role, name in check_strings
@@ -221,7 +223,7 @@ def _unlisted_nodes(exercise: Exercise, check_strings: Sequence[CheckString]) ->
         unlisted += [(("experiment", "fault"), name) for name in affected if name not in exercise.nodes]
     for key, names in (("standby", exercise.standby), ("maintenance", exercise.maintenance)):
         unlisted += [((key,), name) for name in names if name not in exercise.nodes]
-    for name, substitute in exercise.fewer_nodes.items():
+    for name, substitute in exercise.fewer_nodes.items():  # the substitute replaces it in a smaller lab
         unlisted += [
             (("fewer_nodes", name), node) for node in (name, substitute) if node not in exercise.nodes
         ]
@@ -252,8 +254,9 @@ def host_step(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> I
     except ValueError as error:
         yield (*where, "run"), "host", Text("is not a valid command line: {reason}", reason=error)
         return
-    # Compare the command with the allowed ones, with NAME for each word after `labctl snapshot ACTION`.
-    form = [*words[:3], *("NAME" for _ in words[3:])]
+    # Every allowed command begins with three fixed words, `labctl snapshot ACTION`.
+    fixed_words, arguments = words[:3], words[3:]
+    form = fixed_words + ["NAME"] * len(arguments)
     if form not in [command.split() for command in allowed]:
         text = Text("on the host, an exercise may run only {commands}", commands=", ".join(allowed))
         yield (*where, "run"), "host", text

@@ -47,8 +47,9 @@ class CheckString(NamedTuple):
 
 @functools.cache
 def field_roles(model: type[BaseModel]) -> Mapping[str, tuple[Role, ...]]:
-    """Return the roles of each field's strings. Those of a mapping's keys precede those of its values.
+    """Return, for each field of a model, what its strings stand for, such as a node or a shell command.
 
+    A field `Mapping[str, str]` has two roles: first that of its keys, then that of its values.
     Raises TypeError if a field has a string without a role.
     """
     roles = {}
@@ -61,6 +62,7 @@ def field_roles(model: type[BaseModel]) -> Mapping[str, tuple[Role, ...]]:
 def _roles_in(annotation: Any, metadata: list[Any], field_name: str) -> tuple[Role, ...]:
     """Return the Role that is declared for each `str` in a type annotation, from left to right.
 
+    For example, `tuple[Annotated[str, Role.NODE], ...]` gives (Role.NODE,).
     metadata: that of the `Annotated` types directly around this annotation, where the Role stands.
     field_name: for the TypeError that is raised unless a `str` has exactly one Role.
     """
@@ -75,9 +77,10 @@ def _roles_in(annotation: Any, metadata: list[Any], field_name: str) -> tuple[Ro
         return (declared[0],)
     if annotation is Bilingual or origin is Literal:
         return ()  # their strings need no declared role
-    if origin is None and issubclass(annotation, BaseModel):
+    is_generic = origin is not None
+    if not is_generic and issubclass(annotation, BaseModel):
         field_roles(annotation)  # only validates: a nested model's roles belong to its own fields
-    inner_types = [argument for argument in arguments if argument is not Ellipsis]
+    inner_types = [argument for argument in arguments if argument is not Ellipsis]  # as in tuple[X, ...]
     return tuple(role for inner in inner_types for role in _roles_in(inner, [], field_name))
 
 
@@ -108,8 +111,9 @@ def _strings_in(value: object, roles: tuple[Role, ...], path: KeyPath) -> Iterat
         yield CheckString(path, roles[0], value)
     elif isinstance(value, tuple):
         for number, item in enumerate(value):
-            # A list of names may be written as a single name, so its items have no path of their own.
-            yield from _strings_in(item, roles, path if isinstance(item, str) else (*path, number))
+            # A file may have `on: node1` for `on: [node1]`, so the path of a string ends without an index.
+            item_path = path if isinstance(item, str) else (*path, number)
+            yield from _strings_in(item, roles, item_path)
     elif isinstance(value, dict):
         for key, item in value.items():
             yield CheckString(path, roles[0], key)
@@ -125,23 +129,24 @@ def with_variables(model: Model, variables: Mapping[str, str]) -> Model:
     """Return a copy of a check with the variables inserted into its commands and values."""
     filled = {}
     for key, roles in field_roles(type(model)).items():
-        filled[key] = _with_variables(getattr(model, key), roles, variables)
+        filled[key] = _filled_value(getattr(model, key), roles, variables)
     return model.model_copy(update=filled)
 
 
-def _with_variables(value: object, roles: tuple[Role, ...], variables: Mapping[str, str]) -> object:
+def _filled_value(value: object, roles: tuple[Role, ...], variables: Mapping[str, str]) -> object:
     """Return a field's value with the variables inserted into the strings that are commands or values.
 
     roles: those that the field declares. For a mapping, the first applies to its keys, and the rest to its
     values.
     """
-    if isinstance(value, str) and roles and roles[0] in (Role.COMMAND, Role.VALUE):
-        return fill(value, variables, shell=roles[0] is Role.COMMAND)
+    role = roles[0] if roles else None  # e.g. the value of a Literal has none
+    if isinstance(value, str) and role in (Role.COMMAND, Role.VALUE):
+        return fill(value, variables, shell=role is Role.COMMAND)
     if isinstance(value, tuple):
-        return tuple(_with_variables(item, roles, variables) for item in value)
+        return tuple(_filled_value(item, roles, variables) for item in value)
     if isinstance(value, dict):
         return {
-            _with_variables(key, roles, variables): _with_variables(item, roles[1:], variables)
+            _filled_value(key, roles, variables): _filled_value(item, roles[1:], variables)
             for key, item in value.items()
         }
     if isinstance(value, BaseModel) and not isinstance(value, Bilingual):

@@ -68,8 +68,9 @@ class ResourceTour:
         failed_actions = self.failures()
         if not failed_actions:
             return list(problems)
-        # CauseFinder adds the logged reasons, but finds nothing if the nodes are too busy for its probe.
-        causes = clauses_of(CauseFinder.now(self._env).failures()) or failed_actions
+        # CauseFinder examines the nodes again for each failure's logged reason. Busy nodes may not answer it.
+        failures_with_reasons = clauses_of(CauseFinder.now(self._env).failures())
+        causes = failures_with_reasons or failed_actions
         already_said = "".join(problems)
         return [*problems, *(cause for cause in causes if cause not in already_said)]
 
@@ -113,11 +114,12 @@ class ResourceTour:
     ) -> Iterator[str]:
         """Move the resource from node to node by standby, and yield the problems of the first that has any.
 
-        judged: checks the resource on its current node, and returns the problems.
+        The nodes stay in standby, so the tour normally ends when the resource has none left, and stops.
+        judged: a function that checks the resource on its current node, and returns the problems.
         done: nodes that need no visit.
-        stay_on_last: do not stop the resource if no node is left to try.
+        stay_on_last: do not put the last available node into standby, so that the resource keeps running.
         """
-        current = self.location()
+        current = self.location()  # "" while the resource is stopped
         if not current:
             yield Text("{resource} is not running on any node", resource=self.resource)
         while current:
@@ -146,11 +148,12 @@ class ResourceTour:
         current = self.location()
 
         def must_leave(node: str) -> bool:
+            """Whether to put the resource's node into standby. If it already is, the resource is stuck."""
             return bool(node) and node != home and node not in self.in_standby
 
         if home in self.in_standby:
             unstandby_home = UNSTANDBY.format(node=shlex.quote(home))
-            if must_leave(current):
+            if must_leave(current):  # change both nodes in one command, and wait only once
                 current = self.leave(current, first=unstandby_home)
             else:
                 self.settle(unstandby_home)

@@ -46,8 +46,12 @@ class DownCauses:
         self._inquiry: Inquiry | None = None
 
     def explain(self, service: AuditedService) -> DownExplanation:
-        """Find out why a service is down at the end of the scenario. Raises LabError."""
+        """Find out why a service is down at the end of the scenario. Raises LabError.
+
+        A scenario can end in several ways, as when either side may win a fence race. The first is explained.
+        """
         ending = self._played.endings[0]
+        # The service may wait forever for cluster-wide locks (DLM) that an unfenced node holds.
         if blockers := lock_blockers(self._played, ending, service.id):
             return DownExplanation(tuple(blockers), is_certain=True)
         # Examine the first partition that still has nodes.
@@ -60,7 +64,7 @@ class DownCauses:
         if missing_parts:
             goal = Goal(missing_parts)
         else:  # each part runs somewhere, but none is promoted, or no node has all of them
-            first_part = service.parts[0]
+            first_part = service.parts[0]  # it stands for the whole service
             goal = Goal((first_part,), promoted=service.is_promoted)
         is_placed_by_scheduler = goal.is_reached(inquiry.cluster.scheduled_placement)
         if is_placed_by_scheduler:
@@ -74,20 +78,25 @@ class DownCauses:
         partition, and its last transition.
         """
         if self._inquiry is None:
-            cluster = ExplainedCluster(side.cib.element(), last.view, placement.after(last.view, last.graph))
-            self._inquiry = Inquiry(cluster, {}, self._runner)
+            placement_after_transition = placement.after(last.view, last.graph)
+            cluster = ExplainedCluster(side.cib.element(), last.view, placement_after_transition)
+            self._inquiry = Inquiry(cluster, scores={}, runner=self._runner)
         return self._inquiry
 
     def _explain_blocked(
         self, inquiry: Inquiry, side: ClusterSide, service: AuditedService
     ) -> DownExplanation:
-        """Explain a service that the scheduler counts as running or starting, although it does not work."""
+        """Explain a service that the scheduler counts as running or starting, although it does not work.
+
+        The explanation is certain if the service stays down until an operator acts.
+        inquiry: the search for causes in the final state of the partition `side`.
+        """
         # Either a planned action cannot run, e.g. a fencing, or the scheduler leaves the service alone.
         causes = side.blockers or _reasons_to_leave_alone(inquiry, service)
         if not causes:
             return DownExplanation((UNKNOWN_CAUSE,), is_certain=False)
-        if expiry := self._failure_timeout_cause(causes):
-            return DownExplanation((*causes, expiry), is_certain=False)
+        if retry_note := self._failure_timeout_cause(causes):  # the cluster may try again by itself
+            return DownExplanation((*causes, retry_note), is_certain=False)
         return DownExplanation(tuple(causes), is_certain=True)
 
     def _explain_unplaced(
@@ -95,26 +104,36 @@ class DownCauses:
     ) -> DownExplanation:
         """Explain a service that the scheduler does not start or promote anywhere.
 
-        The outage is not certain if the real agents or a failure-timeout may end it without an operator.
+        The outage is not certain if it may end without an operator: through a failure-timeout, or through
+        the resource agents, which the audit only simulates.
         goal: the start or promotion that does not happen.
         missing_parts: the service's primitives that run nowhere.
         """
-        finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
-        removable = [cause.suspect for cause in finding.causes if self._agents_may_remove(inquiry, cause)]
-        if removable:  # the real agents may remove these causes by setting node attributes
-            removable_ids = {cause.id for cause in removable}
-            rules = [location for location in inquiry.suspects.locations if location.id in removable_ids]
-            doubts = map(unknown_attribute_doubt, self._baseline.unknown_attributes(rules))
-            return DownExplanation((*merge_by_nodes(removable), *doubts), is_certain=False)
-        if finding.error:
-            causes = [cause_without_edit("not-examined", finding.error)]
+        # The search confirms a suspect, such as a ban, if removing it from the CIB helps to reach the goal.
+        search = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
+        removable = [cause.suspect for cause in search.causes if self._agents_may_remove(inquiry, cause)]
+        if removable:
+            return self._explain_removable(inquiry, removable)
+        if search.error:
+            causes = [cause_without_edit("not-examined", search.error)]
         else:
-            causes = self._without_lost_nodes([cause.suspect for cause in finding.causes], side)
+            causes = self._without_lost_nodes([cause.suspect for cause in search.causes], side)
         causes = self._with_holding_colocation(inquiry, missing_parts, causes)
-        if expiry := self._failure_timeout_cause(causes):
-            return DownExplanation((*merge_by_nodes(causes), expiry), is_certain=False)
+        if retry_note := self._failure_timeout_cause(causes):
+            return DownExplanation((*merge_by_nodes(causes), retry_note), is_certain=False)
+        # The partition's blockers keep planned actions, such as a fencing, from running.
         all_causes = merge_by_nodes([*side.blockers, *causes]) or [UNKNOWN_CAUSE]
         return DownExplanation(tuple(all_causes), is_certain=True)
+
+    def _explain_removable(self, inquiry: Inquiry, causes: list[Suspect]) -> DownExplanation:
+        """Explain an outage whose causes the resource agents may remove by setting node attributes.
+
+        If a cause is a location rule, the explanation also names the unknown attributes that it reads.
+        """
+        cause_ids = {cause.id for cause in causes}
+        rules = [location for location in inquiry.suspects.locations if location.id in cause_ids]
+        attribute_notes = map(unknown_attribute_doubt, self._baseline.unknown_attributes(rules))
+        return DownExplanation((*merge_by_nodes(causes), *attribute_notes), is_certain=False)
 
     def _with_holding_colocation(
         self, inquiry: Inquiry, missing_parts: Sequence[str], causes: list[Suspect]
@@ -122,15 +141,16 @@ class DownCauses:
         """Complete the causes of an outage with the colocation that ties the service to an unusable node.
 
         This is needed if the causes are only failures, which do not say why no other node takes over.
+        Otherwise, or if there is no such colocation, the causes are returned unchanged.
         missing_parts: the service's primitives that run nowhere.
         """
-        # The ordinary promotion score of a healthy replica explains nothing.
+        # A positive promotion score that is merely lower than another one explains nothing.
         real_causes = [cause for cause in causes if not _is_healthy_score(cause)]
         has_only_failures = all(cause.code == "failed" for cause in real_causes)
         if not has_only_failures or self._forbids_recovery():  # the outage is already explained
             return causes
         failed_nodes = {node for cause in real_causes for node in cause.nodes}
-        for injected in self._played.failures:
+        for injected in self._played.failures:  # those that the scenario simulates
             if injected.is_operation:
                 failed_nodes.update(injected.nodes)
         colocation = _holding_colocation(inquiry.cluster, self._baseline.links, missing_parts, failed_nodes)
@@ -141,6 +161,7 @@ class DownCauses:
         lost_nodes = self._baseline.members - side.members
 
         def restates_the_loss(cause: Suspect) -> bool:
+            """Whether a cause only says that lost nodes are offline, or lack a sufficient promotion score."""
             return cause.code in ("offline", "promotion") and lost_nodes.issuperset(cause.nodes)
 
         return [cause for cause in causes if not restates_the_loss(cause)] or causes
@@ -157,8 +178,9 @@ class DownCauses:
         return False
 
     def _agents_may_remove(self, inquiry: Inquiry, cause: ConfirmedCause) -> bool:
-        """Tell whether the real agents could remove every obstacle behind a cause by setting node attributes.
+        """Tell whether resource agents, which the audit only simulates, could remove a cause by themselves.
 
+        They must be able to change all of its obstacles: the settings whose joint removal ends the outage.
         An agent can change a promotion score if its replicas elect a primary among themselves. It can change
         the result of a location rule that reads an attribute which the simulation does not set.
         """
@@ -222,15 +244,13 @@ def _holding_colocation(
     leads to other nodes. It also qualifies if it leads only to failed nodes. Diverging ones are preferred.
     """
     candidates: list[tuple[tuple[bool, bool], Suspect]] = []
-    for name in _with_stopped_primaries(cluster, links, missing_parts):
-        colocations = [
-            step for step in links.primaries(name) if step.link.kind == "with" and step.link.is_needed
-        ]
-        for step in colocations:
-            target_nodes = _nodes_of_primary(cluster, step)
+    for name in _with_stopped_dependencies(cluster, links, missing_parts):
+        colocations = _mandatory_colocations(links, name)
+        for colocation in colocations:
+            target_nodes = _nodes_of_primary(cluster, colocation)  # where the followed resource runs
             if not target_nodes:
                 continue
-            cause = _describe_colocation(cluster, step, colocations)
+            cause = _describe_colocation(cluster, colocation, colocations)
             is_diverging = cause.code == "diverging"
             leads_to_failed_nodes = target_nodes <= failed_nodes
             if is_diverging or leads_to_failed_nodes:
@@ -242,18 +262,24 @@ def _holding_colocation(
     return best_cause
 
 
-def _with_stopped_primaries(
+def _mandatory_colocations(links: DependencyGraph, primitive: str) -> list[DependencyStep]:
+    """Return the colocations by which a primitive must run with another resource."""
+    return [step for step in links.primaries(primitive) if step.link.kind == "with" and step.link.is_needed]
+
+
+def _with_stopped_dependencies(
     cluster: ExplainedCluster, links: DependencyGraph, primitives: Sequence[str]
 ) -> list[str]:
     """Return these primitives, followed by the stopped ones that they need, directly or indirectly."""
 
-    def steps_to_stopped(name: str) -> list[DependencyStep]:
-        needed = [step for step in links.primaries(name) if step.link.is_needed]
-        return [step for step in needed if not cluster.runs(cluster.outermost(step.primary))]
+    def stopped_dependencies(name: str) -> list[DependencyStep]:
+        """Return the mandatory dependencies of `name` whose `primary`, the needed resource, is stopped."""
+        mandatory = [step for step in links.primaries(name) if step.link.is_needed]
+        return [step for step in mandatory if not cluster.runs(cluster.outermost(step.primary))]
 
-    reach = Reach(cluster, primitives)
-    reach.extend(steps_to_stopped)
-    return list(reach.steps)
+    search = Reach(cluster, primitives)  # a breadth-first search that starts at these primitives
+    search.extend(stopped_dependencies)
+    return list(search.steps.keys())  # the primitives that it has reached
 
 
 def _nodes_of_primary(cluster: ExplainedCluster, step: DependencyStep) -> set[str]:
@@ -262,17 +288,18 @@ def _nodes_of_primary(cluster: ExplainedCluster, step: DependencyStep) -> set[st
 
 
 def _describe_colocation(
-    cluster: ExplainedCluster, step: DependencyStep, colocations: Sequence[DependencyStep]
+    cluster: ExplainedCluster, colocation: DependencyStep, colocations: Sequence[DependencyStep]
 ) -> Suspect:
     """Create the cause that says that a colocation holds a resource on the nodes of another resource.
 
-    step: that colocation. Its `primary` is the resource that is followed (with-rsc).
+    colocation: its `link` is the constraint, and its `primary` is the resource that is followed (with-rsc).
     colocations: all mandatory colocations of the same resource. If one of them leads to other nodes, the
-    cause is "diverging", and names both.
+    cause has the code "diverging", and names both. Otherwise its code is "with", as in "runs with".
+    The cause only explains, so it has no `edits` that would remove it from the CIB.
     """
-    nodes = _nodes_of_primary(cluster, step)
+    nodes = _nodes_of_primary(cluster, colocation)
     values = {
-        "link": describe_link(step.link, step.dependent, step.primary),
+        "link": describe_link(colocation.link, colocation.dependent, colocation.primary),
         "where": listed(sorted(map(cluster.short_name, nodes))),
     }
     for other in colocations:
@@ -287,8 +314,8 @@ def _describe_colocation(
                 "diverging",
                 text,
                 edits=(),
-                resources=(step.primary, other.primary),
-                id=step.link.id,
+                resources=(colocation.primary, other.primary),
+                id=colocation.link.id,
                 is_about_promotion=other.link.needs_promoted_primary,
             )
-    return Suspect("with", Text("{link}, which stays on {where}", **values), edits=(), id=step.link.id)
+    return Suspect("with", Text("{link}, which stays on {where}", **values), edits=(), id=colocation.link.id)

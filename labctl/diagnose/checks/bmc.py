@@ -30,25 +30,23 @@ def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
         return skipped(
             CHECK, node.name, Text("No other node is running, so this node's BMC cannot be tested.")
         )
-    node_facts = facts.get(node.name)
-    if isinstance(node_facts, ProbeFailure):
-        is_powered = node_facts.state in ("on", "frozen")
-    else:
-        is_powered = node_facts is not None
+    is_powered = _is_powered(facts, node.name)
     values = {"node": node.name, "address": f"{lab.bmc_address}:{node.bmc_port}"}
-    bmc_part = of_machine(node.name, "bmc")
+    bmc_part = of_machine(node.name, "bmc")  # the part of the lab that a problem reports as broken
     for asker, asker_facts in facts_by_asker.items():
         answer = asker_facts.power[node.name]  # "on", "off" or an error message
         values |= {"asker": asker, "answer": answer}
-        lacks_ipmitool = lab.node(asker).is_plain and "No such file" in answer
-        if lacks_ipmitool:
+        runs_users_image = lab.node(asker).is_plain
+        if runs_users_image and "No such file" in answer:
             return skipped(CHECK, node.name, Text("{asker} has no ipmitool to test the BMC with.", **values))
         if answer not in {"on", "off"}:
             text = Text(
                 "{asker} cannot read the power state of {node} from the BMC at {address}: {answer}.", **values
             )
-            hint = in_node(asker, "nft", "list", "ruleset") if asker_facts.filters else RESTART
-            problem = CheckProblem(text, breaks=bmc_part, after=of_link(lab.fencing.network, asker))
+            has_firewall_rules = asker_facts.filters
+            hint = in_node(asker, "nft", "list", "ruleset") if has_firewall_rules else RESTART
+            link_to_bmc = of_link(lab.fencing.network, asker)  # if it is broken, it explains this problem
+            problem = CheckProblem(text, breaks=bmc_part, after=link_to_bmc)
             return failed(CHECK, node.name, problem, hint)
         if is_powered and answer == "off":
             text = Text(
@@ -63,3 +61,11 @@ def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
         node.name,
         Text("The BMC at {address} responds to a query from {asker}: power is {answer}.", **values),
     )
+
+
+def _is_powered(facts: Facts, node: str) -> bool:
+    """Whether a node is known to have power: it has answered the probe, or its machine is on or frozen."""
+    node_facts = facts.get(node)
+    if isinstance(node_facts, ProbeFailure):
+        return node_facts.state in ("on", "frozen")
+    return node_facts is not None

@@ -69,9 +69,11 @@ def most_important(reasons: Iterable[PlacementReason]) -> PlacementReason | None
     """Return the reason whose repair is suggested first: preferably one that a single command removes."""
 
     def rank(reason: PlacementReason) -> tuple[bool, bool, int]:
-        """Return the sort key: reasons with a command, then those that need no other repair, then ORDER."""
-        position = ORDER.index(reason.code) if reason.code in ORDER else len(ORDER)
-        return not reason.argv, not reason.is_alone, position
+        """Return the sort key. The lowest wins, and False is lower than True."""
+        lacks_command = not reason.argv
+        needs_other_repairs = not reason.is_alone
+        priority_of_code = ORDER.index(reason.code) if reason.code in ORDER else len(ORDER)
+        return lacks_command, needs_other_repairs, priority_of_code
 
     return min(reasons, key=rank, default=None)
 

@@ -17,6 +17,8 @@ CHANGE_CODES: dict[events.SymptomCode, str] = {
     "migration-threshold": "failed",
 }
 QUORUM_REASONS = ("no quorum", "quorum freeze")
+STANDBY_LEAD_SECONDS = 15  # how long before a change a request for standby may still be its cause
+SAME_RUN_SECONDS = 2  # records this close to an action count as part of the same run of the scheduler
 
 
 def cause_of_change(
@@ -32,16 +34,17 @@ def cause_of_change(
     if draft.plans and draft.plans[0].awaits_unfencing:
         text = Text("resources were restarted to unfence their nodes, as for a new or changed fence device")
         return LoggedCause("unfencing", text)
-    for record, _, is_proven in reasons:
-        symptom = record.event
-        # The scheduler repeats old bans in every run; only a proven one concerns this plan's resources.
-        if is_proven and symptom.code in CHANGE_CODES:
+    for reason in reasons:
+        symptom = reason.record.event
+        # The scheduler repeats old bans in every run. A proven one names a resource of this incident.
+        if reason.is_proven and symptom.code in CHANGE_CODES:
             return LoggedCause(
-                CHANGE_CODES[symptom.code], record_clause(record), symptom.node, symptom.resource
+                CHANGE_CODES[symptom.code], record_clause(reason.record), symptom.node, symptom.resource
             )
     origin = draft.origin
     node = node_of(origin.record)
-    for standby in index.between(origin.at - 15, origin.at + 2, events.StandbyRequested):
+    earliest, latest = origin.at - STANDBY_LEAD_SECONDS, origin.at + SAME_RUN_SECONDS
+    for standby in index.between(earliest, latest, events.StandbyRequested):
         if standby.event.node == node:
             return LoggedCause("standby", record_clause(standby), node, proof=[standby])
 
@@ -50,7 +53,8 @@ def cause_of_change(
         return _of_recovery(action)
     cause = _of_stated_reason(action, index, has_other_reasons=bool(reasons))
     if cause.code in ("unknown", "quorum"):
-        cause.unknown.append(_open_question(draft))  # the log alone does not tell the first cause
+        # The log alone does not tell the first cause. `unknown` lists such open questions for the report.
+        cause.unknown.append(_open_question(draft))
     return cause
 
 
@@ -94,9 +98,9 @@ def _of_stated_reason(action: LogRecord, index: RecordIndex, *, has_other_reason
     """
     resource, node = resource_of(action), node_of(action)
     due_to = action.event.reason if isinstance(action.event, events.ActionPlanned) else ""
-    remarks = scheduler_remarks(index, resource, action.at - 2, action.at + 2)[:1]
+    remarks = scheduler_remarks(index, resource, action.at - SAME_RUN_SECONDS, action.at + SAME_RUN_SECONDS)
     remark = remarks[0].event.words if remarks else ""
-    proof = [action, *remarks]
+    proof = [action, *remarks[:1]]
     if "definition change" in due_to or remark.startswith("Forcing restart"):
         text = Text("the parameters of {resource} were changed", resource=resource)
         return LoggedCause("reconfigured", text, resource=resource, proof=proof)
@@ -110,6 +114,7 @@ def _of_stated_reason(action: LogRecord, index: RecordIndex, *, has_other_reason
         text = Text("{change} (the scheduler's reason: {reason})", change=text, reason=reason)
     elif not has_other_reasons:
         text = Text("{event}; the cause is unknown", event=text)
+    # Other reasons, such as "cannot run anywhere", do not say what has changed, so the code stays "unknown".
     code = "quorum" if due_to in QUORUM_REASONS else "unknown"
     return LoggedCause(code, text, node, resource, proof=proof)
 

@@ -14,7 +14,7 @@ from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
 TIME, ORDER = attrgetter("at"), attrgetter("position")
 # These do not make their writer a member: a central syslog also has hosts outside the cluster.
-OF_ANY_HOST = (
+NON_CLUSTER_EVENTS = (
     events.Logged,
     events.Symptom,
     events.AgentRemark,
@@ -83,10 +83,10 @@ class RecordIndex:
         for record in logs.records:
             for kind in type(record.event).__mro__[:-2]:  # its classes, without LoggedEvent and object
                 self._by_type.setdefault(kind, []).append(record)
-            if not isinstance(record.event, OF_ANY_HOST):
+            if not isinstance(record.event, NON_CLUSTER_EVENTS):
                 self._cluster_writers.add(record.host)
         members = set(nodes) or {node_of(record) for record in self.all(events.PeerJoined)}
-        self.nodes = sorted((self._cluster_writers | members) - {""})
+        self.nodes = sorted((self._cluster_writers | members) - {""})  # "" is a host whose name is unknown
 
     def add_symptoms(self, records: Iterable[EventRecord[events.Symptom]]) -> None:
         """Insert symptoms that were not among the merged records, each at its time."""

@@ -14,6 +14,7 @@ from labctl.pacemaker.logs.records import EventRecord, LogRecord
 SAME_LOSS_SECONDS = 20.0  # between the reports of different nodes
 DETECTION_SECONDS = 90.0  # from the lost token to the new membership; clouds use a consensus of 36 s
 QUORUM_UPDATE_SECONDS = 35.0  # until quorum is recalculated; a quorum device has a sync_timeout of 30 s
+SLACK_SECONDS = 1.0  # records this close to an event may belong to it, whatever their order
 LONGEST_PAUSE_SECONDS = 86400.0
 MAX_RECENT = 8  # losses that a further report can belong to
 
@@ -119,21 +120,31 @@ def _is_same_loss(index: RecordIndex, loss: NodeLoss, batch: LossReports) -> boo
         return False  # the observer has restarted since
     if ring and ring == loss.sightings[0].event.ring:
         return True
-    rings_between = index.between(loss.at + 1, at - SAME_RING_SECONDS, events.RingFormed, observer)
+    # The margins leave out the rings that the loss and the batch have formed themselves.
+    rings_between = index.between(
+        loss.at + SLACK_SECONDS, at - SAME_RING_SECONDS, events.RingFormed, observer
+    )
     if any(record.event.joined for record in rings_between):
         return False  # a node has joined since, so this is a later change of membership
 
     lost = {record.event.node for record in batch}
-    rejoined = {record.event.node for record in index.between(loss.at, at - 1, PeerJoined, observer)}
+    joins_since_loss = index.between(loss.at, at - SLACK_SECONDS, PeerJoined, observer)
+    rejoined = {record.event.node for record in joins_since_loss}
     names_same_node = not lost.isdisjoint(loss.nodes)
-    if names_same_node and at - loss.at <= QUORUM_UPDATE_SECONDS:
+    is_soon_afterwards = at - loss.at <= QUORUM_UPDATE_SECONDS  # the cluster may still be deciding on quorum
+    if names_same_node and is_soon_afterwards:
         return rejoined.isdisjoint(lost)
+    return _is_view_of_other_side(loss, observer, lost) and rejoined.isdisjoint(loss.observers)
 
-    # The other side's view: the observer is itself a lost node, and now reports the nodes that have lost it.
-    # A node that is only known by its id (UNNAMED) is assumed to be one of those.
+
+def _is_view_of_other_side(loss: NodeLoss, observer: str, lost: set[str]) -> bool:
+    """Whether `observer` is itself a lost node, and now reports nodes (`lost`) that have lost it.
+
+    A node that is only known by its id (UNNAMED) is assumed to be one of those.
+    """
     is_other_side = observer in loss.nodes and observer not in loss.observers
     is_mutual = any(loss.has_reported_loss(node, observer) or node.startswith(UNNAMED) for node in lost)
-    return is_other_side and is_mutual and rejoined.isdisjoint(loss.observers)
+    return is_other_side and is_mutual
 
 
 def _first_lost_tokens(index: RecordIndex, hosts: list[str], at: float) -> list[LogRecord]:
@@ -141,6 +152,7 @@ def _first_lost_tokens(index: RecordIndex, hosts: list[str], at: float) -> list[
     tokens: list[LogRecord] = []
     for host in hosts:
         # Move the start of the period forward to the host's last change of membership, if it has had one.
+        # Records in the last SAME_RING_SECONDS belong to the change at `at` itself, so they do not count.
         membership_start = at - DETECTION_SECONDS
         for kind in (events.RingFormed, events.CorosyncStarted, PeerLost):
             changes = index.between(membership_start, at - SAME_RING_SECONDS, kind, host)
@@ -157,28 +169,28 @@ def _classify(index: RecordIndex, loss: NodeLoss) -> None:
     """
     at, lost_nodes, observers = loss.at, loss.nodes, loss.observers
     lost_tokens = sorted(_first_lost_tokens(index, observers, at), key=ORDER)
-    missed_leaves = index.between(at - 1, at + SAME_RING_SECONDS, events.LeaveMessageMissed)
+    # Corosync also logs when a node has gone without announcing it, which an orderly stop would have done.
+    missed_leaves = index.between(at - SLACK_SECONDS, at + SAME_RING_SECONDS, events.LeaveMessageMissed)
+    has_timed_out = bool(lost_tokens or missed_leaves)
     loss.since = lost_tokens[0].at if lost_tokens else at
     loss.proof = [*lost_tokens[:1], *missed_leaves[:1]]
     loss.affected = lost_nodes
 
-    has_timed_out = bool(lost_tokens or missed_leaves)
-    pause = _longest_pause(index, loss) if has_timed_out else None
-    # A lost node that has missed the token itself was still running.
-    lost_with_log = [node for node in lost_nodes if index.has_cluster_log(node, at)]
-    signs_of_life = _first_lost_tokens(index, lost_with_log, at + SAME_RING_SECONDS)
-    were_all_running = bool(lost_with_log) and len(signs_of_life) == len(lost_with_log)
-    is_mutual = not set(lost_nodes).isdisjoint(observers)  # a lost node has also reported a loss
-    inquorate = {
-        record.host for record in index.between(at - 1, at + QUORUM_UPDATE_SECONDS, events.QuorumLost)
-    }
-
-    if pause:
+    if has_timed_out and (pause := _longest_pause(index, loss)):
         loss.kind = "node-paused"
         loss.pause = pause
         loss.proof.insert(0, pause)
         loss.affected = [pause.host]
-    elif is_mutual or were_all_running:
+        return
+
+    quorum_losses = index.between(at - SLACK_SECONDS, at + QUORUM_UPDATE_SECONDS, events.QuorumLost)
+    inquorate = {record.host for record in quorum_losses}
+    # In a split, the lost nodes keep running. They then miss the token themselves, or report a loss, too.
+    lost_with_log = [node for node in lost_nodes if index.has_cluster_log(node, at)]
+    signs_of_life = _first_lost_tokens(index, lost_with_log, at + SAME_RING_SECONDS)
+    were_all_running = bool(lost_with_log) and len(signs_of_life) == len(lost_with_log)
+    is_mutual = not set(lost_nodes).isdisjoint(observers)
+    if is_mutual or were_all_running:
         loss.kind = "split"
         loss.proof = list(dict.fromkeys([*loss.proof, *signs_of_life]))
         loss.affected = _losing_side(lost_nodes, observers, inquorate)
@@ -193,10 +205,13 @@ def _classify(index: RecordIndex, loss: NodeLoss) -> None:
 def _longest_pause(index: RecordIndex, loss: NodeLoss) -> EventRecord[CorosyncPaused] | None:
     """Find the longest pause of corosync, on either side, that began before the token was missed."""
     involved = {*loss.nodes, *loss.observers}
+    token_missed_at = loss.since
+    earliest_end = token_missed_at - 2  # a pause that was over before then does not explain the loss
+    latest_start = token_missed_at - 0.5  # a pause needs some time to make a node miss the token
     pauses = []
-    for pause in index.between(loss.since - 2, loss.at + LONGEST_PAUSE_SECONDS, CorosyncPaused):
+    for pause in index.between(earliest_end, loss.at + LONGEST_PAUSE_SECONDS, CorosyncPaused):
         began = pause.at - pause.event.seconds  # corosync logs a pause at its end
-        if pause.host in involved and began <= loss.since - 0.5:
+        if pause.host in involved and began <= latest_start:
             pauses.append(pause)
     return max(pauses, key=lambda pause: pause.event.seconds, default=None)
 

@@ -49,8 +49,9 @@ class ExplainedCluster:
         self.scheduled_placement = after or self.current_placement
         self.status = next(cib.iter("status"), cib)  # the root stands in for a missing status section
         self.nodes = {node.name: node for node in view.nodes}
-        self.elements = self.configuration.resources()
+        self.elements = self.configuration.resources()  # each resource's XML element, by its id
         self.properties = self.configuration.properties()
+        # Each node's part of the status and of the configuration. Node names are compared in lower case.
         self._records = node_records(cib)
         self._node_elements = {name.lower(): node for name, node in self.configuration.nodes().items()}
         # The groups, clones and bundles around each primitive. They are read from the status, because that
@@ -120,8 +121,9 @@ class ExplainedCluster:
         is_configured = (
             is_true(option) if option else self.numeric_meta(name, "clone-node-max", default=1) > 1
         )
-        # The status must agree. That default depends on the version (detect_unique() in lib/pengine/complex.c
-        # of 3.0), and Pacemaker ignores the option for LSB and systemd agents (pe__force_anon()).
+        # The configuration alone can mislead, so the instances must also have numbers in the status: the rule
+        # for clone-node-max depends on Pacemaker's version (detect_unique() in lib/pengine/complex.c of 3.0),
+        # and globally-unique is ignored for LSB and systemd agents (pe__force_anon()).
         instances = [resource for resource in self.view.resources if name in resource.parents]
         return is_configured and all(":" in instance.id for instance in instances)
 
@@ -196,11 +198,10 @@ class ExplainedCluster:
         if self.is_bundle(top := self.outermost(primitive)):
             return self.primitives_in(top)
         partners: list[str] = []
-        for (
-            connection,
-            provider,
-        ) in self.guest_providers.items():  # a connection has the name of its guest node
-            if primitive in (connection, provider):  # `parents` has all known primitives as its keys
+        # A guest node's connection resource has the name of that node.
+        for connection, provider in self.guest_providers.items():
+            if primitive in (connection, provider):
+                # Keep only known primitives, which are the keys of `parents`. A provider may be a bundle.
                 partners += [name for name in (connection, provider) if name in self.parents]
         return partners
 

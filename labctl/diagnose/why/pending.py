@@ -70,16 +70,17 @@ def _pending_suspect(cluster: ExplainedCluster, resource: Resource, node: str, *
     """
     name = primitive_of(resource.id)
     task, began = _unfinished_operation(cluster, resource, node)
-    options = cluster.configuration.operation(cluster.element_of(name), task, 0)
+    options = cluster.configuration.operation(cluster.element_of(name), task, interval=0)
     timeout = seconds(options.get("timeout")) or DEFAULT_TIMEOUT
-    text = Text(
+    operation = Text(
         "the {task} operation of {name} has not finished on {nodes}",
         task=task,
         name=name,
         nodes=cluster.short_name(node),
     )
-    values = {"operation": text, "timeout": timeout}
-    is_unix_time = began.isdecimal() and len(began) <= 10  # a saved CIB can contain any text there
+    values = {"operation": operation, "timeout": timeout}
+    # A saved CIB can contain any text there. Ten digits are enough until the year 2286.
+    is_unix_time = began.isdecimal() and len(began) <= 10
     if not is_unix_time:
         text = Text("{operation}; its timeout is {timeout:g} s", **values)
     elif is_live:

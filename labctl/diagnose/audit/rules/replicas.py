@@ -31,16 +31,18 @@ def _missing_protections(baseline: Baseline, replica: str, servers: Sequence[str
     """Report that a replica may share a node with its server, or may stop before the server has started.
 
     servers: the primitives that hold the kind of data of which the replica keeps a copy in memory.
+    Both breaches are marked as ones that may keep the server from working.
     """
     cluster = baseline.cluster
-    avoided_tops = {
-        cluster.outermost(step.target) for step in baseline.steps_from(replica) if step.link.score < 0
-    }
-    avoided_servers = [name for name in servers if cluster.outermost(name) in avoided_tops]
+    negative_colocations = [step for step in baseline.steps_from(replica) if step.link.score < 0]
+    # A constraint may name the group or clone around a server, so the outermost resources are compared.
+    avoided_resources = {cluster.outermost(colocation.target) for colocation in negative_colocations}
+    avoided_servers = [name for name in servers if cluster.outermost(name) in avoided_resources]
     # Of several servers, the one that a negative colocation keeps apart from the replica is its partner.
     server = (avoided_servers or servers)[0]
     is_server_certain = bool(avoided_servers) or len(servers) == 1
-    can_fix = is_server_certain and cluster.outermost(server) != cluster.outermost(replica)
+    share_parent = cluster.outermost(server) == cluster.outermost(replica)  # e.g. a group ties them together
+    can_fix = is_server_certain and not share_parent
     values = {"replica": replica, "name": server}
     if not avoided_servers:
         text = Text(

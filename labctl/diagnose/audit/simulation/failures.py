@@ -49,9 +49,9 @@ class InjectedFailure:
     def key(self) -> str:
         """The name of this failure in waivers and reports, e.g. monitor:web.
 
-        The node of a failed operation is only part of it for a clone, so it stays valid if a primitive moves.
+        A failed operation's key names the node only for a clone. So a waiver still fits a moved primitive.
         """
-        if self.failover_node:
+        if self.failover_node:  # the failure happens after the services have moved to this node
             return f"{self.without_failover.key}/failover:{self.failover_node}"
         if self.is_cloned:
             return f"{self.kind}:{self.target}@{self.nodes[0]}"
@@ -175,10 +175,12 @@ def _operation_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
         # Fence devices and the connections to remote nodes have their own kinds of failure.
         if resource.fences or baseline.is_remote_node(name) or is_orphan:
             continue
+        # Only a bundle's primitive has an element in the CIB. Pacemaker derives its containers and addresses.
         is_primitive_of_bundle = cluster.is_bundle(top) and name in cluster.elements
         is_cloned = cluster.is_clone(top) or is_primitive_of_bundle
         # In the operation history, only an instance of a unique clone keeps its number.
         instance = resource.id if cluster.is_unique(top) else name
+        # The status may list an instance as running, although the simulation knows that it has failed.
         working_nodes = set(resource.nodes) & set(baseline.simulation.nodes(instance))
         for node in working_nodes:
             has_monitor = bool(baseline.cib.monitor_interval(node, instance))

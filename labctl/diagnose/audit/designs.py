@@ -60,8 +60,8 @@ def _is_confined(baseline: Baseline, service: AuditedService) -> bool:
         return [step for step in steps if step.link.kind == "with" and step.link.is_needed]
 
     reach = Reach(baseline.cluster, service.parts)
-    reach.extend(mandatory_colocations)
-    colocated_primitives = list(reach.steps)
+    reach.extend(mandatory_colocations)  # follows them transitively from the service's primitives
+    colocated_primitives = list(reach.steps)  # its keys are the primitives that were reached
     allowed_nodes = baseline.cluster.nodes.keys() - baseline.cluster.guest_providers.keys()
     for obstacle in baseline.suspects.of(colocated_primitives):
         if obstacle.code in LOCATION_CAUSES and obstacle.keeps_off_nodes:
@@ -82,16 +82,15 @@ def _permanently_barred_nodes(baseline: Baseline, obstacle: Suspect) -> set[str]
 
 
 def _reports_its_state(baseline: Baseline, service: AuditedService) -> bool:
-    """Tell whether a resource that is not cloned reports the state of a service in a node attribute.
+    """Tell whether a node attribute shows the state of a service, and is not set by a clone.
 
-    Examples are the monitor of one node's interface, and a mount that ocf:pacemaker:attribute depends on.
+    For example, ethmonitor sets one for its interface, and ocf:pacemaker:attribute can set one for a mount
+    that it depends on.
     """
     cluster = baseline.cluster
     # The attribute is set by a part of the service, or by a resource that depends on its last part.
     possible_reporters = set(service.parts)
     for step in baseline.links.dependents(service.parts[-1]):
         possible_reporters.update(cluster.primitives_in(step.target))
-    return any(
-        baseline.agents.behavior(name).attributes and not baseline.is_in_clone(name)
-        for name in possible_reporters
-    )
+    reporters = [name for name in possible_reporters if baseline.agents.behavior(name).attributes]
+    return any(not baseline.is_in_clone(name) for name in reporters)

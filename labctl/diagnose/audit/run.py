@@ -43,8 +43,9 @@ class AuditRun:
         self.baseline = baseline
         self.scheduler = scheduler
         self.verdicts: dict[Failures, ScenarioVerdict] = {}
-        self.influence = AgentInfluence(baseline)
-        self._influences = {baseline: self.influence}  # _placements adds those of the states after failovers
+        self.influence = AgentInfluence(baseline)  # where the real agents may differ from the simulation
+        # Each state in which a scenario can begin has one. _placements adds the states after failovers.
+        self._influence_by_state = {baseline: self.influence}
         self._original = original
         self._original_verdicts: dict[str, ScenarioVerdict] = {}
         if original:
@@ -55,10 +56,10 @@ class AuditRun:
         """The enabled services that do not run even without a failure. Raises LabError."""
         original = self._original  # the audit before a fix, if this one verifies a fix
         if original is not None:
-            # Its result can be reused if the same services run. But if a service was stopped for a reason
-            # that is not an error, the fix may have uncovered an error, so the search is repeated.
-            had_only_errors = all(service.kind == "broken" for service in original.stopped)
-            if had_only_errors and original.baseline.services == self.baseline.services:
+            # Its result can be reused if the same services run, and all others were "broken". A service of
+            # another kind, such as a disabled one, may turn out to be broken after the fix.
+            were_all_broken = all(service.kind == "broken" for service in original.stopped)
+            if were_all_broken and original.baseline.services == self.baseline.services:
                 return original.stopped
         return stopped_services(self.baseline, self.scheduler.runner)
 
@@ -76,7 +77,9 @@ class AuditRun:
     def _placements(self) -> dict[str, Baseline]:
         """The state after a failover to each node that gains a service by it."""
         placements = failover_placements(self.baseline, self.scheduler, self.batch_size)
-        self._influences.update({placement: AgentInfluence(placement) for placement in placements.values()})
+        self._influence_by_state.update(
+            {placement: AgentInfluence(placement) for placement in placements.values()}
+        )
         return placements
 
     @cached_property
@@ -104,15 +107,15 @@ class AuditRun:
 
     def judge(self, played: PlayedScenario) -> ScenarioJudge:
         """Create the judge for a scenario of this cluster."""
-        return ScenarioJudge(played, self._influences[played.baseline], self.scheduler.runner)
+        return ScenarioJudge(played, self._influence_by_state[played.baseline], self.scheduler.runner)
 
     def down_before(self, failures: Failures) -> dict[str, ServiceVerdict]:
         """Return, by service, the reusable "down" verdicts that a scenario had in the audit before the fix.
 
-        A service that is meant to stay down after some failures (`designs`) is left out. Its causes decide
-        whether its outage is an error, so they must be searched again.
+        An auxiliary or confined service (`designs`) is left out. Whether its outage is intended depends on
+        the causes of the outage, so those must be searched again.
         """
-        # A failing resource may have been on another node, so the scenario is looked up by its key.
+        # The fix may have moved a failing primitive. Unlike the failure itself, the key omits its node.
         scenario = self._original_verdicts.get(scenario_key(failures))
         if scenario is None or self._original is None:
             return {}
@@ -168,16 +171,16 @@ class AuditRun:
         For a pair, those are its two failures alone. For an even split after a failover, it is the same split
         without the failover: neither half has quorum, wherever the services run.
         """
-        without_failover = self._before_failover(failures)
-        if without_failover and without_failover.is_even_split:
+        plain_scenario = self._scenario_without_failover(failures)
+        if plain_scenario and plain_scenario.is_even_split:
             already_harmed = {
-                verdict.service for verdict in without_failover.services if verdict.outcome in HARMFUL
+                verdict.service for verdict in plain_scenario.services if verdict.outcome in HARMFUL
             }
         else:
             already_harmed = self._services_hit_by_either(failures, HARMFUL)
         return all(service.id in already_harmed for service in self.baseline.services)
 
-    def _before_failover(self, failures: Failures) -> ScenarioVerdict | None:
+    def _scenario_without_failover(self, failures: Failures) -> ScenarioVerdict | None:
         """For a failure after a failover, return its verdict without the failover, if that is known."""
         failure = failures[0]
         return self.verdicts.get((failure.without_failover,)) if failure.failover_node else None
@@ -190,15 +193,16 @@ class AuditRun:
         judge = self.judge(played)
         down_before_fix = self.down_before(played.failures)  # empty unless this audit verifies a fix
         harm_without_failover: dict[str, int] = {}
-        if plain_scenario := self._before_failover(played.failures):
+        if plain_scenario := self._scenario_without_failover(played.failures):
             harm_without_failover = {plain.service: HARM[plain.outcome] for plain in plain_scenario.services}
         lost_nodes = played.powered_off | played.fenced
         verdicts = []
-        for service in played.baseline.services:
+        for service in played.baseline.services:  # those that run after the failover
             is_connection_of_lost_node = service.id in lost_nodes  # a remote node's connection has its name
-            if is_connection_of_lost_node or service not in self.baseline.services:
+            ran_before_failover = service in self.baseline.services
+            if is_connection_of_lost_node or not ran_before_failover:
                 continue
-            verdict = judge.outcome(service)
+            verdict = judge.outcome(service)  # unlike verdict(), this does not search for causes
             known_harm = harm_without_failover.get(service.id, 0)
             # The search for the causes of an outage is slow, so it is only done for a new outage.
             if verdict.outcome == "down" and HARM["down"] > known_harm:
@@ -212,13 +216,14 @@ class AuditRun:
 
         For a pair of failures, return only the harm that neither failure does alone.
         """
-        if played.failures[0].failover_node:
+        follows_a_failover = bool(played.failures[0].failover_node)
+        if follows_a_failover:
             return self._verdicts_after_failover(played)
         judge = self.judge(played)
         down_before_fix = self.down_before(played.failures)  # empty unless this audit verifies a fix
-        # The connection to a remote node has that node's name, and is not judged once the node is lost.
-        lost_nodes = played.powered_off | played.fenced
         already_harmed = self._services_hit_by_either(played.failures, HARMFUL)
+        # A remote node's connection is a service with the node's name. It is not judged if the node is lost.
+        lost_nodes = played.powered_off | played.fenced
         skipped = lost_nodes | already_harmed
         services = [service for service in self.baseline.services if service.id not in skipped]
         verdicts = [judge.verdict(service, down_before_fix.get(service.id)) for service in services]
@@ -233,7 +238,10 @@ class AuditRun:
         return tuple(new_verdicts)
 
     def _services_hit_by_either(self, failures: Failures, outcomes: Collection[str]) -> set[str]:
-        """Return the services that get one of these outcomes from either failure of a pair alone."""
+        """Return the services that get one of these outcomes from either failure of a pair alone.
+
+        A single failure has no simpler scenario to compare it with, so its result is empty.
+        """
         if len(failures) == 1:
             return set()
         services: set[str] = set()

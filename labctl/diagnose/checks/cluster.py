@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.causes import of_cluster, of_machine, of_machines, of_name
@@ -70,6 +70,7 @@ def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
     names = []
     for node in roster.lab.nodes:
         node_facts = facts.get(node.name)
+        # `silent` has the error of each tool that has given no answer.
         error = node_facts.silent.get("crm_mon", "") if isinstance(node_facts, NodeFacts) else ""
         if error.startswith("crm_mon: No such"):
             names.append(node.name)
@@ -79,8 +80,10 @@ def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
 def check_dc(roster: Roster, facts: Facts) -> CheckResult:
     """dc: a DC is elected, and Pacemaker on every running member reports the same one."""
     view_by_node = views_by_node(roster.lab, facts)
-    pacemaker_parts = any_pacemaker(roster)
+    pacemaker_parts = any_pacemaker(roster)  # corosync's ring, and the Pacemaker of each member
     if not view_by_node:
+        # These parts now count as broken (`breaks`). If another check finds one of them broken, that failure
+        # is the cause of this one (`after`).
         if lacking := _without_crm_mon(roster, facts):
             text = Text(
                 "Pacemaker cannot be queried, because {nodes} lack crm_mon.", nodes=", ".join(lacking)
@@ -102,12 +105,15 @@ def check_dc(roster: Roster, facts: Facts) -> CheckResult:
 
 
 def _silent_pacemakers(roster: Roster, facts: Facts) -> Iterator[CheckProblem]:
-    """Report each running node on which Pacemaker does not respond."""
+    """Report each running node on which Pacemaker does not respond.
+
+    Another failure of that node's Pacemaker or corosync ring would explain the problem (`after`).
+    """
     for node in roster.lab.nodes:
         node_facts = facts.get(node.name)
         if isinstance(node_facts, NodeFacts) and node_facts.cluster is None:
-            reason = node_facts.silent.get("crm_mon", Text("crm_mon printed nothing"))
-            text = Text("Pacemaker is not responding on {node} ({said})", node=node.name, said=reason)
+            tool_error = node_facts.silent.get("crm_mon", Text("crm_mon printed nothing"))
+            text = Text("Pacemaker is not responding on {node} ({said})", node=node.name, said=tool_error)
             yield CheckProblem(
                 text,
                 breaks=of_machine(node.name, "pacemaker"),
@@ -149,10 +155,6 @@ def check_nodes_online(roster: Roster, *, set_up: bool, intended: Intent = NO_IN
         return failed(
             "nodes.online", None, CheckProblem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up"
         )
-    state_by_name = {node.name: intended.without_intended_states(roster, node) for node in view.nodes}
-    intended_standby = [
-        node.name for node in view.nodes if node.standby and not state_by_name[node.name].standby
-    ]
     expected = [entry for entry in roster.entries if entry.kind != "guest"]  # a guest is judged as a resource
     if set_up:
         expected += [
@@ -160,6 +162,35 @@ def check_nodes_online(roster: Roster, *, set_up: bool, intended: Intent = NO_IN
             for node in roster.lab.remotes
             if node.name not in roster.machines
         ]
+    state_by_name = {node.name: intended.without_intended_states(roster, node) for node in view.nodes}
+    problems_and_fixes = _node_problems(roster, reference, view, expected, state_by_name)
+    problems = [problem for problem, _ in problems_and_fixes]
+    fixes = [fix for _, fix in problems_and_fixes]
+
+    good: str = Text("All {count} nodes are online.", count=len(expected))
+    # A standby is intended if without_intended_states() has removed it.
+    intended_standby = [
+        node.name for node in view.nodes if node.standby and not state_by_name[node.name].standby
+    ]
+    if intended_standby:
+        remark = Text("In standby, as intended: {names}.", names=", ".join(intended_standby))
+        good = Joined(" ", [good, remark])
+    show_status = in_node(reference, "pcs", "status", "--full")
+    return judged("nodes.online", None, problems, good=good, hint=fixes[0] if fixes else "", look=show_status)
+
+
+def _node_problems(
+    roster: Roster,
+    reference: str,
+    view: ClusterView,
+    expected: Sequence[ClusterMember],
+    state_by_name: Mapping[str, ClusterNode],
+) -> list[tuple[CheckProblem, str | Fix]]:
+    """Return the problems of the cluster's nodes, each with its command. The one to fix first comes first.
+
+    reference: the machine that has reported `view`, and on which commands are to run.
+    state_by_name: the nodes' states, without an intended standby or maintenance.
+    """
     problems_and_fixes = [
         problem_and_fix
         for entry in expected
@@ -172,7 +203,7 @@ def check_nodes_online(roster: Roster, *, set_up: bool, intended: Intent = NO_IN
         for node in view.nodes
         if not (node.remote or node.online or node.name in corosync_names)
     ]
-    # The first fix becomes the hint, so the problems that another failure may explain (`after`) go last.
+    # The problems that another failure may explain (`after`) go last.
     problems_and_fixes.sort(key=lambda pair: bool(pair[0].after))
     if view.maintenance:
         maintenance = CheckProblem(
@@ -180,18 +211,7 @@ def check_nodes_online(roster: Roster, *, set_up: bool, intended: Intent = NO_IN
         )
         end_maintenance = in_node(reference, "pcs", "property", "set", "maintenance-mode=false")
         problems_and_fixes.insert(0, (maintenance, end_maintenance))
-    good: str = Text("All {count} nodes are online.", count=len(expected))
-    if intended_standby:
-        remark = Text("In standby, as intended: {names}.", names=", ".join(intended_standby))
-        good = Joined(" ", [good, remark])
-    return judged(
-        "nodes.online",
-        None,
-        [problem for problem, _ in problems_and_fixes],
-        good=good,
-        hint=problems_and_fixes[0][1] if problems_and_fixes else "",
-        look=in_node(reference, "pcs", "status", "--full"),
-    )
+    return problems_and_fixes
 
 
 def _not_online(
@@ -199,6 +219,8 @@ def _not_online(
 ) -> tuple[CheckProblem, str | Fix] | None:
     """Return a node's problem and the command for it, or None if the node is online.
 
+    A problem names the parts of the lab that it `breaks`, and those whose failure would explain it (`after`).
+    A command is a Fix if `up` may run it, and otherwise only a hint.
     reference: the machine that has reported `view`, and on which commands are to run.
     entry: the expected node.
     node: its state in the view, or None if the view lacks it.
@@ -212,17 +234,17 @@ def _not_online(
     if not abnormal_states:
         return None
     text = Text("node {name} is {found} instead of online", name=entry.name, found=abnormal_states)
-    root_problem = CheckProblem(text, breaks=node_part)
+    independent_problem = CheckProblem(text, breaks=node_part)  # no outage would explain it
     outage_problem = CheckProblem(text, breaks=node_part, after=outage_parts)
     is_only_standby_or_maintenance = node.online and not (node.unclean or node.pending)
     if is_only_standby_or_maintenance:
         undo = _out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", entry.name)
-        return root_problem, in_node(reference, *undo)
+        return independent_problem, in_node(reference, *undo)
     if entry.kind == "member":
         return outage_problem, "labctl up"
     # This is a remote node. It is online only while its connection resource, which has the same name, runs.
     if any(resource.id == entry.name and resource.disabled for resource in view.resources):
-        return root_problem, in_node(reference, "pcs", "resource", "enable", entry.name)
+        return independent_problem, in_node(reference, "pcs", "resource", "enable", entry.name)
     if view.has_failed(entry.name):
         return outage_problem, Fix(reference, ("pcs", "resource", "cleanup", entry.name))
     problem = CheckProblem(text, breaks=node_part, after=outage_parts | any_pacemaker(roster))
@@ -237,7 +259,8 @@ def _removed_but_listed(machine: str, name: str) -> tuple[CheckProblem, str | Fi
     """
     text = Text("Pacemaker still lists {host}, which is not in corosync's nodelist", host=name)
     remove = in_node(machine, "crm_node", "--force", "--remove", name)
-    return CheckProblem(text, breaks=of_name("node", name)), remove
+    broken_part = of_name("node", name)  # the node as Pacemaker knows it, not its machine
+    return CheckProblem(text, breaks=broken_part), remove
 
 
 def _out_of_standby(node: ClusterNode) -> tuple[str, ...]:

@@ -16,7 +16,7 @@ from labctl.diagnose.checks.timeline import events_concerning, last_fencing
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, ProbeFailure
 from labctl.pacemaker.log_events import LogEvent
-from labctl.pacemaker.status import ClusterNode
+from labctl.pacemaker.status import ClusterNode, ClusterView
 
 # Checks of the whole cluster whose messages have the short names; a fence device is called by its node's.
 BY_SHORT_NAME = frozenset(
@@ -74,16 +74,24 @@ def of_node(
     lines += [(_with_node(cause, node), cause.hint) for cause in root_causes]
     if fencing := last_fencing(events, pacemaker_name):
         event, why = fencing
-        lines.append((Text("The node was fenced by {by}: {why}.", by=short(event.node), why=why), ""))
-    # The status still lists resources on a lost node, but nothing is known about them.
-    resources = view.resources if view and pacemaker_name not in view.lost else ()
-    on_node = [resource for resource in resources if pacemaker_name in resource.nodes]
-    running = tuple(dict.fromkeys(resource.id for resource in on_node if is_up(resource)))
-    if starting := [resource.id for resource in on_node if is_starting(resource)]:
+        executor = short(event.node)
+        lines.append((Text("The node was fenced by {by}: {why}.", by=executor, why=why), ""))
+    running, starting = _running_and_starting(view, pacemaker_name)
+    if starting:
         lines.append((Text("Still starting: {names}.", names=listed(starting)), f"labctl why {starting[0]}"))
     if cluster_node and cluster_node.online and not running:
         lines.append((Text("No resources are running on this node."), ""))
     return NodeAnswer(node.name, running, tuple(lines), tuple(events_concerning(events, pacemaker_name)))
+
+
+def _running_and_starting(view: ClusterView | None, pacemaker_name: str) -> tuple[tuple[str, ...], list[str]]:
+    """Return the ids of the resources that run on a node, and of those that are starting there."""
+    # The status still lists resources on a lost node, but nothing is known about them.
+    resources = view.resources if view and pacemaker_name not in view.lost else ()
+    on_node = [resource for resource in resources if pacemaker_name in resource.nodes]
+    running = tuple(dict.fromkeys(resource.id for resource in on_node if is_up(resource)))
+    starting = [resource.id for resource in on_node if is_starting(resource)]
+    return running, starting
 
 
 def _membership_text(node: NodeSpec, entry: ClusterMember | None, cluster_node: ClusterNode | None) -> str:

@@ -17,12 +17,11 @@ def check_guards(node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """node.guards: a container node has all guards of its image, which protect the host's kernel from it.
 
     A guard is a program replaced by a script that refuses to run, a diverted file of a package, or a mount.
-    The fix restores each kind itself, because older images lack the script guard-host.
     """
     if node.runtime.own_kernel:
         return passed(CHECK, node.name, Text("The node has its own kernel, so it needs no guards."))
     missing = facts.missing_guards
-    if missing is None:
+    if missing is None:  # the probe reports nothing for an image without guards
         reason = Text(
             "The node's image is older than the guards for the host. A new lab has them: {command}",
             command=RECREATE,
@@ -32,11 +31,12 @@ def check_guards(node: NodeSpec, facts: NodeFacts) -> CheckResult:
     problems = []
     if paths:
         problems.append(Text("these guards for the host are missing: {paths}", paths=", ".join(paths)))
+    # The script guard-host would replace the programs, but older images lack it.
     repairs: list[tuple[str, ...]] = [("ln", "-sfT", REFUSE, program) for program in missing.programs]
     if missing.diversions:
         repairs.append((DIVERT,))
     if missing.mounts:
         repairs.append(MOUNT_AGAIN)
-    # A guard that only a boot can put in place cannot be repaired in the running node.
+    # `of_boot` shows that the node's boot skips guards, which no command in the running node repairs.
     hint = Fix(node.name, in_order(repairs)) if repairs and not missing.of_boot else RECREATE
     return judged(CHECK, node.name, problems, good=Text("The guards for the host are in place."), hint=hint)

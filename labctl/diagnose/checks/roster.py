@@ -102,9 +102,6 @@ def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster,
     """Return the lab's clusters, in the order of their first machines.
 
     There is at least one, unless the lab file disables the cluster. A machine is in one cluster at most.
-
-    Nodelists can disagree, because a node that was removed while it was off keeps the old one. A nodelist
-    with quorum counts first, then one of a running Pacemaker, then the one that most machines have.
     known: what each machine that has answered reports about its cluster's members.
     """
     if not lab.cluster.enabled:
@@ -115,25 +112,8 @@ def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster,
         for node in lab.nodes
         if node.name in known and (members := matcher.members(node.name, known[node.name]))
     }
-    listed_machines = {
-        name: {member.machine for member in members if member.machine} for name, members in nodelists.items()
-    }
-
-    def rank(name: str) -> tuple[bool, bool, int]:
-        """Return the credibility of this machine's nodelist, as a sort key."""
-        view = known[name].view
-        runs_pacemaker = view is not None
-        has_quorum = view is not None and view.quorate
-        agreeing_count = list(listed_machines.values()).count(listed_machines[name])
-        return has_quorum, runs_pacemaker, agreeing_count
-
-    clusters: list[Roster] = []
-    taken: set[str] = set()
-    # Each nodelist, the most credible first, becomes a cluster unless it has a machine of an earlier one.
-    for name in sorted(nodelists, key=rank, reverse=True):
-        if taken.isdisjoint(listed_machines[name]):
-            taken |= listed_machines[name]
-            clusters.append(_found_roster(lab, known[name].cluster_name, nodelists[name], known))
+    clusters = _credible_rosters(lab, nodelists, known)
+    taken = {machine for roster in clusters for machine in roster.machines}
     # Remote nodes are added afterwards, so that they take no machine that is a member somewhere.
     for index, roster in enumerate(clusters):
         remotes = matcher.remotes(roster, taken)
@@ -147,6 +127,37 @@ def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster,
     ]
     lab_order = [node.name for node in lab.nodes]
     return tuple(sorted(clusters, key=lambda roster: lab_order.index(roster.lab.nodes[0].name)))
+
+
+def _credible_rosters(
+    lab: LabSpec, nodelists: Mapping[str, tuple[ClusterMember, ...]], known: Mapping[str, Membership]
+) -> list[Roster]:
+    """Return a roster for each nodelist that shares no machine with a more credible one that was accepted.
+
+    Nodelists can disagree, because a node that was removed while it was off keeps the old one. A nodelist
+    with quorum counts first, then one of a running Pacemaker, then the one that most machines have.
+    nodelists, known: by machine, its nodelist and all that it reports about its cluster.
+    """
+    listed_machines = {
+        machine: {member.machine for member in members if member.machine}
+        for machine, members in nodelists.items()
+    }
+
+    def rank(machine: str) -> tuple[bool, bool, int]:
+        """Return the credibility of this machine's nodelist, as a sort key."""
+        view = known[machine].view
+        runs_pacemaker = view is not None
+        has_quorum = view is not None and view.quorate
+        agreeing_count = list(listed_machines.values()).count(listed_machines[machine])
+        return has_quorum, runs_pacemaker, agreeing_count
+
+    clusters: list[Roster] = []
+    taken: set[str] = set()
+    for machine in sorted(nodelists, key=rank, reverse=True):
+        if taken.isdisjoint(listed_machines[machine]):
+            taken |= listed_machines[machine]
+            clusters.append(_found_roster(lab, known[machine].cluster_name, nodelists[machine], known))
+    return clusters
 
 
 def roster_of(clusters: Iterable[Roster], machine: str) -> Roster | None:
@@ -171,11 +182,13 @@ def _found_roster(
     """
     member_machines = {member.machine for member in members}
     nodes = [node for node in lab.nodes if node.name in member_machines]
+    # If the lab file puts the first machine in no cluster, its first cluster serves as the description.
     cluster_spec = lab.cluster_of(nodes[0]) if nodes[0].is_member else lab.clusters[0]
     if tuple(nodes) != cluster_spec.nodes:
         # The user has built the cluster from other machines than the lab file says. So the roster gets a
         # copy of the cluster's description in which those machines are the members.
-        as_member = {"role": "member", "cluster": cluster_spec.nodes[0].cluster}
+        cluster_in_lab_file = cluster_spec.nodes[0].cluster
+        as_member = {"role": "member", "cluster": cluster_in_lab_file}
         cluster_spec = cluster_spec.model_copy(
             update={"nodes": tuple(node.model_copy(update=as_member) for node in nodes)}
         )
@@ -243,13 +256,18 @@ class _Machines:
         }
         members = []
         for listed in membership.nodelist:
-            addresses = listed.addresses or (listed.name,)
-            machines_at_addresses = (self.at(address, membership) for address in addresses)
-            listed_machine = self._machine_running(listed) or next(filter(None, machines_at_addresses), "")
+            listed_machine = self._machine_running(listed) or self._machine_addressed_by(listed, membership)
             name = pacemaker_name_by_id.get(str(listed.id)) or self._node_name(listed, listed_machine)
             members.append(ClusterMember(name, listed_machine, "member", listed.id, listed.addresses))
         lists_itself = any(member.machine == machine for member in members)
         return tuple(members) if lists_itself else ()
+
+    def _machine_addressed_by(self, listed: NodelistEntry, membership: Membership) -> str:
+        """Return the first machine at an entry's addresses, or at its name if it has none, or else ""."""
+        for address in listed.addresses or (listed.name,):
+            if machine := self.at(address, membership):
+                return machine
+        return ""
 
     def _machine_running(self, listed: NodelistEntry) -> str:
         """Return the machine whose corosync runs as this node, or "".

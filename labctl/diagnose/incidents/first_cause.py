@@ -59,6 +59,7 @@ class CauseReader:
             case events.OperationFailed():
                 return self._of_failure(record, event)
             case events.SelfReset():
+                # The reset counts as a loss if another node has reported one.
                 code = "node-lost" if self.draft.of(events.PeerLost) else "node-restarted"
                 return LoggedCause(code, record_clause(record), node_of(record))
             case events.QuorumLost():
@@ -127,13 +128,17 @@ class CauseReader:
         return cause
 
     def _of_restart(self) -> LoggedCause:
-        """Describe the restart of nodes whose loss or fencing no node has logged."""
+        """Describe the restart of nodes whose loss or fencing no node has logged.
+
+        The cause's field `unknown` gets the open question: a sentence on what the logs do not tell.
+        """
         restarted_nodes = sorted({record.host for record in self.draft.of(events.NodeStarted)})
         text = Text(
             "{node} restarted without a clean shutdown of the cluster software",
             node=node_list_text(restarted_nodes),
         )
-        if nodes_without_log := self.index.without_log(self.draft.origin.at):
+        incident_began = self.draft.origin.at
+        if nodes_without_log := self.index.without_log(incident_began):
             question = Text(
                 "The log of {nodes} would tell whether it was a fencing.",
                 nodes=node_list_text(nodes_without_log),
@@ -152,6 +157,7 @@ class CauseReader:
     def _of_loss(self, loss: NodeLoss) -> LoggedCause:
         """Describe the loss of nodes as a pause, split, isolation, shutdown, fencing or silence."""
         lost_nodes = node_list_text(loss.nodes)
+        # In a split, each side loses the other. `affected` has only the nodes that are out of the cluster.
         only_affected_node = _only_node(loss.affected)  # empty if there are several
         lost_contact = Text(
             "{node} lost contact with {nodes}", node=node_list_text(loss.observers), nodes=lost_nodes
@@ -173,10 +179,8 @@ class CauseReader:
                 "The logs of {nodes} would tell whether they failed or the network did.", nodes=lost_nodes
             )
             return LoggedCause("isolated", lost_contact, only_affected_node, unknown=[question])
-        if only_affected_node:  # a single node may have left because its corosync was stopped cleanly
-            stops = self.index.between(loss.at - 30, loss.at + 2, events.CorosyncStopped, only_affected_node)
-            if stops:
-                return LoggedCause("shutdown", record_clause(stops[0]), only_affected_node, proof=stops[:1])
+        if cause := self._of_loss_by_shutdown(loss):
+            return cause
         if cause := self._of_fencing_without_request(loss):
             return cause
         if loss.kind == "node-left":
@@ -185,6 +189,17 @@ class CauseReader:
         return LoggedCause(
             "node-lost", lost_contact, only_affected_node, unknown=self._unless_explained(*questions)
         )
+
+    def _of_loss_by_shutdown(self, loss: NodeLoss) -> LoggedCause | None:
+        """Describe the loss of a single node as a shutdown, if its corosync was stopped cleanly just then."""
+        node = _only_node(loss.affected)
+        if not node:
+            return None
+        earliest, latest = loss.at - 30, loss.at + 2  # the stop may also be logged just after the loss
+        stops = self.index.between(earliest, latest, events.CorosyncStopped, node)
+        if not stops:
+            return None
+        return LoggedCause("shutdown", record_clause(stops[0]), node, proof=stops[:1])
 
     def _of_leave(self, loss: NodeLoss) -> LoggedCause:
         """Describe the cause when a node has left the cluster and no log reports a token timeout.
@@ -212,18 +227,11 @@ class CauseReader:
         if not fencings:
             return None
         fencing = fencings[0]
-        requests: list[LogRecord] = [
-            *self.draft.of(events.FenceDecided),
-            *self.draft.of(events.FenceRequested),
-        ]
-        # The steps can be in the right order where the times are not, because a log has whole seconds.
-        records = [step.record for step in self.draft.steps]
-        earlier_records = set(records[: records.index(fencing)])
-        if any(request in earlier_records or request.at <= fencing.at for request in requests):
+        if self._is_requested_before(fencing):
             return None  # the logs show what came first, so nothing needs to be inferred
-        # The difference is negative if the result was logged before the loss.
-        is_too_early_for_reaction = fencing.at - loss.at < MIN_FENCING_SECONDS
-        if is_too_early_for_reaction:  # the fencing came first, so its client is the cause
+        seconds_after_loss = fencing.at - loss.at  # negative if the result was logged first
+        if seconds_after_loss < MIN_FENCING_SECONDS:
+            # No reaction to the loss could have finished so soon. So the fencing has caused the loss.
             cause = _of_fencing(fencing)
         elif events.outside_program(fencing.event.client):
             # A program outside Pacemaker may have caused the loss or reacted to it, so the cause is unknown.
@@ -234,6 +242,19 @@ class CauseReader:
             Text("The logs do not show whether {node} failed before that.", node=node_list_text(loss.nodes))
         )
         return cause
+
+    def _is_requested_before(self, fencing: LogRecord) -> bool:
+        """Whether the incident has a decision or request to fence before this result of a fencing.
+
+        Times in whole seconds can be in the wrong order, so the order of the incident's steps counts, too.
+        """
+        requests: list[LogRecord] = [
+            *self.draft.of(events.FenceDecided),
+            *self.draft.of(events.FenceRequested),
+        ]
+        records = [step.record for step in self.draft.steps]
+        earlier_records = set(records[: records.index(fencing)])
+        return any(request in earlier_records or request.at <= fencing.at for request in requests)
 
     def _question_about_silence(self, loss: NodeLoss, node: str) -> str:
         """Say what would tell why a node went silent, given what its own log has."""
@@ -274,9 +295,11 @@ class CauseReader:
         observer = self.draft.origin.record.host
         far_side = [node for node in loss.nodes if loss.has_reported_loss(observer, node)]
         near_side = sorted({*loss.nodes, *loss.observers}.difference(far_side))
+        # A node that the far side knows only by its id is assumed to be one that is already named here.
+        named_near_side = [node for node in near_side if not node.startswith(UNNAMED)]
         text = Text(
             "the network between {side} and {others} failed while both sides were running",
-            side=node_list_text(node for node in near_side if not node.startswith(UNNAMED)),
+            side=node_list_text(named_near_side),
             others=node_list_text(far_side),
         )
         losers = sorted({record.host for record in self.draft.of(events.QuorumLost)})

@@ -28,7 +28,7 @@ def with_plans_before_stops(occurrences: Sequence[Occurrence]) -> list[Occurrenc
     stop is moved behind the plan, together with what that node has logged next.
     """
     ordered: list[Occurrence] = []
-    awaited_stops: set[Placement] = set()  # those of the last plan that have not been logged yet
+    awaited_stops: set[Placement] = set()  # (resource, node) of the last plan's stops that are not logged yet
     unplanned_stops: list[LogRecord] = []  # those that were logged without a plan for them
     for occurrence in occurrences:
         ordered.append(occurrence)
@@ -38,8 +38,8 @@ def with_plans_before_stops(occurrences: Sequence[Occurrence]) -> list[Occurrenc
             early_stops = _early_stops(plan, recent_stops)
             if early_stops:
                 _move_behind_plan(ordered, early_stops)
-            # The stops of earlier plans are no longer awaited, because a fenced node never logs its stops.
             planned_stops = {(action.resource, action.node) for action in plan.disruptions}
+            # These replace the awaited stops of earlier plans, because a fenced node never logs its stops.
             awaited_stops = planned_stops - {_stopped_placement(stop) for stop in early_stops}
             # The other recent stops may belong to a further plan in the same second.
             unplanned_stops = [stop for stop in recent_stops if stop not in early_stops]
@@ -58,14 +58,15 @@ def with_plans_before_fencings(occurrences: Sequence[Occurrence]) -> list[Occurr
     """
     ordered: list[Occurrence] = []
     to_be_fenced: set[str] = set()  # a node stays in this set until it rejoins
-    undecided_reports: list[LogRecord] = []
+    unplanned_reports: list[LogRecord] = []  # the reports of fencings that no decision has preceded
     for occurrence in occurrences:
         ordered.append(occurrence)
         if isinstance(occurrence, NodeLoss):
-            continue
+            continue  # only plans and log records affect the order
         if isinstance(occurrence, LoggedPlan):
             plan = occurrence
-            recent_reports = [report for report in undecided_reports if plan.at - report.at < SAME_SECOND]
+            recent_reports = [report for report in unplanned_reports if plan.at - report.at < SAME_SECOND]
+            # The DC's own reports are left out, because its log is already in order.
             early_reports = [
                 report
                 for report in recent_reports
@@ -73,13 +74,13 @@ def with_plans_before_fencings(occurrences: Sequence[Occurrence]) -> list[Occurr
             ]
             if early_reports:
                 _move_behind_plan(ordered, early_reports)
-            undecided_reports = [report for report in recent_reports if report not in early_reports]
+            unplanned_reports = [report for report in recent_reports if report not in early_reports]
         elif has_event(occurrence, FenceDecided):
             to_be_fenced.add(node_of(occurrence))
         elif has_event(occurrence, PeerJoined):
             to_be_fenced.discard(node_of(occurrence))
         elif _is_fencing_by_cluster(occurrence) and node_of(occurrence) not in to_be_fenced:
-            undecided_reports.append(occurrence)
+            unplanned_reports.append(occurrence)
     return ordered
 
 
@@ -108,8 +109,8 @@ def _early_stops(plan: LoggedPlan, stops: Sequence[LogRecord]) -> list[LogRecord
 
 
 def _move_behind_plan(occurrences: list[Occurrence], records: Sequence[LogRecord]) -> None:
-    """Move these records, and the later ones of their hosts, behind the plan that ends `occurrences`."""
-    first_position: dict[str, int] = {}  # by host
+    """Move these records, and the later ones of their hosts, behind the last occurrence, which is a plan."""
+    first_position: dict[str, int] = {}  # by host: the position of its first such record in the merged logs
     for record in records:
         first_position.setdefault(record.host, record.position)
 

@@ -24,13 +24,14 @@ class OutageTracker:
 
     def __init__(self, index: RecordIndex, devices: Collection[str], clones: Collection[str]) -> None:
         self.open_outages: dict[Role, Outage] = {}
-        self._devices, self._clones = devices, clones
+        self._fence_devices, self._clones = devices, clones
         # By role and node. A node is missing while its state is unknown.
         self._is_active_on: dict[Role, dict[str, bool]] = {}
         self._index = index
         self._dead_nodes: dict[str, tuple[float, IncidentStep]] = {}  # since when, and why
-        # The outages of intended stops that still last, while a failed start has opened another one.
-        self._set_aside: dict[Role, Outage] = {}
+        # If a resource was stopped on purpose and then fails to start, the failure opens a second outage.
+        # The first one is kept here until both end.
+        self._intended_outages: dict[Role, Outage] = {}
 
     def mark_active(self, role: Role, node: str, at: float, *, is_exact: bool = True) -> Outage | None:
         """Note that a role is active on a node, and end the role's outage. Returns that outage, if any.
@@ -40,8 +41,8 @@ class OutageTracker:
         self._dead_nodes.pop(node, None)
         self._is_active_on.setdefault(role, {})[node] = True
         # A role has a second outage if it was stopped on purpose, and then failed to start.
-        if intended := self._set_aside.pop(role, None):
-            _close(intended, at, is_exact=is_exact)
+        if intended_outage := self._intended_outages.pop(role, None):
+            _close(intended_outage, at, is_exact=is_exact)
         if outage := self.open_outages.pop(role, None):
             _close(outage, at, is_exact=is_exact)
         return outage
@@ -52,7 +53,7 @@ class OutageTracker:
         The time of the status becomes their end. That is not exact, because they may have ended earlier.
         """
         running = record.event
-        if not running.is_dated:
+        if not running.is_dated:  # the status does not say when it was taken
             return
         shown_roles = {(running.resource, STARTED)}
         if running.is_promoted:
@@ -62,8 +63,9 @@ class OutageTracker:
             if outage is None or _may_be_stale(record, outage):
                 continue
             _close(self.open_outages.pop(role), record.at, is_exact=False)
-            if intended := self._set_aside.pop(role, None):  # of a planned stop before a failed start
-                _close(intended, record.at, is_exact=False)
+            # A role has a second outage if it was stopped on purpose, and then failed to start.
+            if intended_outage := self._intended_outages.pop(role, None):
+                _close(intended_outage, record.at, is_exact=False)
         if running.is_promoted:
             # A demoted node may have been promoted again, so its state becomes unknown.
             is_promoted_on = self._is_active_on.get((running.resource, PROMOTED), {})
@@ -73,7 +75,7 @@ class OutageTracker:
 
     def mark_inactive(self, role: Role, node: str, at: float, cause: IncidentStep) -> None:
         """Note that a role has ended on a node, and open an outage if it is now active nowhere."""
-        resource, is_promoted_role = role
+        resource, is_promoted_role = role  # the second item is STARTED (False) or PROMOTED (True)
         is_active_by_node = self._is_active_on.setdefault(role, {})
         was_known_inactive = is_active_by_node.get(node) is False
         is_active_by_node[node] = False
@@ -81,7 +83,10 @@ class OutageTracker:
         if not is_promoted_role and self._is_active_on.get((resource, PROMOTED), {}).get(node):
             self.mark_inactive((resource, PROMOTED), node, at, cause)
 
-        if resource in self._devices or role in self.open_outages or any(is_active_by_node.values()):
+        if resource in self._fence_devices:
+            return  # a fence device is not a service, so it has no outages
+        is_active_elsewhere = any(is_active_by_node.values())
+        if is_active_elsewhere or role in self.open_outages:
             return
         if is_promoted_role and was_known_inactive:
             return  # this instance was not promoted, so no promoted role is lost
@@ -93,28 +98,28 @@ class OutageTracker:
         cause.incident.outages.append(outage)
 
     def _may_run_elsewhere(self, resource: str) -> bool:
-        """Whether an instance may run on a node that has logged nothing about it."""
-        unknown_nodes = set(self._index.nodes).difference(
-            self._is_active_on[resource, STARTED], self._dead_nodes
-        )
+        """Whether the resource is a clone that may run on a live node on which its state is unknown."""
+        nodes_with_known_state = self._is_active_on[resource, STARTED].keys()  # active or not
+        unknown_nodes = set(self._index.nodes).difference(nodes_with_known_state, self._dead_nodes)
         return resource in self._clones and bool(unknown_nodes)
 
     def start_failed(self, resource: str) -> None:
         """Set an intended stop of the resource aside, so that its failed start begins a new outage."""
         role = resource, STARTED
         if role in self.open_outages and self.open_outages[role].cause.incident.is_intended:
-            self._set_aside[role] = self.open_outages.pop(role)
+            self._intended_outages[role] = self.open_outages.pop(role)
 
     def assume_active(self, role: Role, node: str) -> None:
         """Accept the scheduler's view that a role is active on a node, unless the logs know better."""
         is_active_by_node = self._is_active_on.setdefault(role, {})
         if role in self.open_outages:  # the scheduler also counts a failed instance as active
             return
-        has_log_of_any_time = self._index.has_cluster_log(node, math.inf)
-        if node in is_active_by_node and has_log_of_any_time:  # the node's own results have set the state
+        has_node_log = self._index.has_cluster_log(node, at=math.inf)  # however late that log begins
+        if node in is_active_by_node and has_node_log:  # the node's own results have set the state
             return
         is_active_by_node[node] = True
-        if node in self._dead_nodes:  # the role was active until the node died, so its outage began then
+        if node in self._dead_nodes:
+            # The scheduler lists a dead node's resources until it is fenced. The role ended with the node.
             died_at, cause = self._dead_nodes[node]
             self.mark_inactive(role, node, died_at, cause)
 

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import math
 from collections import defaultdict
-from collections.abc import Container, Sequence
+from collections.abc import Container, Iterable, Sequence
 from typing import Literal
 
 from labctl.pacemaker.log_events import LogEvent
@@ -18,19 +17,20 @@ def second_starts(events: Sequence[LogEvent], clones: Container[str]) -> set[Log
 
     Without fencing, a dead node and a cut-off one leave the same lines. So it takes proof: an observer has
     seen both instances (the kind "twice"), or the other node has stopped its instance later.
-    An event's `about` is a node in the first two cases below, and a resource in the others.
     """
     duplicates: set[LogEvent] = set()
     # By resource and node: the start of each instance that has not stopped yet.
     active_starts: dict[str, dict[str, LogEvent]] = defaultdict(dict)
     lost_at: dict[str, float] = {}  # by node, unless it is known to have been off since
     for event in events:
+        # These events are about a node.
         if event.kind in ("left", "quorum-lost"):
             lost_at[event.about] = event.at
         elif event.kind in ("fenced", "power-off"):
             lost_at.pop(event.about, None)
             for start_by_node in active_starts.values():
                 start_by_node.pop(event.about, None)
+        # The remaining ones are about a resource.
         elif _is_arrival(event, clones):
             active_starts[event.about][event.node] = event
         elif event.kind == "twice" and active_starts[event.about]:
@@ -39,14 +39,26 @@ def second_starts(events: Sequence[LogEvent], clones: Container[str]) -> set[Log
         elif event.kind == "demoted":
             active_starts[event.about].pop(event.node, None)
         elif event.kind == "stopped" and event.about not in clones:
-            # If this node was lost, it has run the resource until now. Starts elsewhere were duplicates.
             local_start = active_starts[event.about].pop(event.node, None)
-            node_lost_at = lost_at.get(event.node, math.inf)
-            overlap_begin = max(node_lost_at - SKEW_SECONDS, local_start.at if local_start else 0.0)
-            overlap_end = event.at - SKEW_SECONDS
-            starts_elsewhere = active_starts[event.about].values()
-            duplicates.update(start for start in starts_elsewhere if overlap_begin < start.at < overlap_end)
+            if event.node in lost_at:
+                starts_elsewhere = active_starts[event.about].values()
+                duplicates.update(
+                    _starts_during_loss(starts_elsewhere, lost_at[event.node], local_start, event)
+                )
     return duplicates
+
+
+def _starts_during_loss(
+    starts: Iterable[LogEvent], lost_at: float, local_start: LogEvent | None, local_stop: LogEvent
+) -> list[LogEvent]:
+    """Select the starts on other nodes that happened while a lost node still ran the resource.
+
+    local_start, local_stop: the resource's start and stop on the lost node. The logs may lack the start.
+    """
+    running_since = local_start.at if local_start else 0.0
+    overlap_begin = max(lost_at - SKEW_SECONDS, running_since)
+    overlap_end = local_stop.at - SKEW_SECONDS
+    return [start for start in starts if overlap_begin < start.at < overlap_end]
 
 
 def _is_arrival(event: LogEvent, clones: Container[str]) -> bool:

@@ -50,10 +50,11 @@ class ResourceLinker:
         devices: Collection[str],
     ) -> None:
         self._graph, self._tracker, self._index = graph, tracker, index
-        self._nodes, self._devices = nodes, devices
+        self._nodes, self._fence_devices = nodes, devices
         # Why each resource stops or moves, until the DC is idle.
         self._pending_causes: dict[str, CauseLink] = {}
-        self._completed_causes: dict[str, tuple[CauseLink, float]] = {}  # the same after that, and since when
+        # The cause of each resource's last completed stop or move, and the time of the completion.
+        self._completed_causes: dict[str, tuple[CauseLink, float]] = {}
         self._planned_starts: dict[Role, PlannedStart] = {}  # those whose result has not been logged
         self._failed_unfencing: IncidentStep | None = None  # the last failed one
 
@@ -69,13 +70,15 @@ class ResourceLinker:
             link = CauseLink(outage.cause, "resource")
         if link is None:
             return None
-        has_dc_log = bool(self._index.all(events.ControllerIdle))
+        has_dc_log = bool(self._index.all(events.ControllerIdle))  # only a DC logs that it is idle
         logs_would_show_end = outage is not None and outage.is_exact and has_dc_log
         if logs_would_show_end and not was_running:
             return link  # the recovery is still open, however long it takes
         # The logs may lack the end of the recovery, so the link expires if the incident makes no progress.
+        # It expires sooner if the resource was running, because the recovery has then probably ended.
         limit = RECOVERY_SECONDS if was_running else STALE_SECONDS
-        return link if at - link.cause.incident.last <= limit else None
+        seconds_without_progress = at - link.cause.incident.last
+        return link if seconds_without_progress <= limit else None
 
     def _unintended_outage(self, resource: str) -> Outage | None:
         """Find the resource's open outage, in either role, that a fault has caused."""
@@ -107,12 +110,18 @@ class ResourceLinker:
 
         node.failure = step
         # If the resource is the connection to a remote node, that node has the same name and is now down.
-        # For any other resource, this entry has no effect.
+        # For any other resource, the defaultdict creates an entry that has no effect.
         self._nodes[resource].crash = step
         self._pending_causes[resource] = CauseLink(step, "resource")
         # After this failure, a start that was planned earlier must not be assumed to have succeeded.
         self._planned_starts.pop((resource, STARTED), None)
         self._planned_starts.pop((resource, PROMOTED), None)
+        self._track_outage_of_failure(record, step)
+
+    def _track_outage_of_failure(self, record: FailureRecord, step: IncidentStep) -> None:
+        """Report the role that a failed operation has ended to the tracker, with `step` as the cause."""
+        failure, at = record.event, record.at
+        resource, operation = failure.resource, failure.operation
         if operation == "start":
             self._tracker.start_failed(resource)
         if failure.source == "status":
@@ -126,7 +135,7 @@ class ResourceLinker:
         """Handle a successful operation. The stop of a fence device is ignored."""
         if record.event.operation not in ("stop", "demote"):
             self._on_active(record)
-        elif resource_of(record) not in self._devices:
+        elif resource_of(record) not in self._fence_devices:
             self._on_stop(record)
 
     def _on_active(self, record: SuccessRecord) -> None:
@@ -154,11 +163,9 @@ class ResourceLinker:
         if link:
             self._graph.add(record, link)
 
-        self._complete_cause_outside_transition(resource, at, is_start_or_promotion=is_start_or_promotion)
+        self._complete_pending_cause(resource, at, is_start_or_promotion=is_start_or_promotion)
 
-    def _complete_cause_outside_transition(
-        self, resource: str, at: float, *, is_start_or_promotion: bool
-    ) -> None:
+    def _complete_pending_cause(self, resource: str, at: float, *, is_start_or_promotion: bool) -> None:
         """Mark the pending cause of a resource's recovery as completed, now that the resource is active.
 
         Otherwise later operations would be linked to that cause. A start or promotion soon after a plan is
@@ -249,12 +256,7 @@ class ResourceLinker:
 
         If nothing has led to the plan, its first stop or move of a service begins a new incident.
         """
-        action_records = plan.actions
-        if self._nodes[plan.host].is_cut_off:
-            # A DC on the losing side of a split can act only on the nodes of that side.
-            action_records = [
-                record for record in action_records if self._nodes[record.event.node].is_cut_off
-            ]
+        action_records = self._feasible_actions(plan)
         link_by_action: dict[events.ActionPlanned, CauseLink] = {}
         for record in action_records:
             if link := self._cause_of_action(record.event, plan.at):
@@ -265,7 +267,8 @@ class ResourceLinker:
         main_cause = self._cause_of_transition(cause_by_incident, plan.at)
         for record in action_records:
             action = record.event
-            if main_cause is None and action.is_disruptive and action.resource not in self._devices:
+            if main_cause is None and action.is_disruptive and action.resource not in self._fence_devices:
+                # This action begins an incident, and is the cause of the remaining ones.
                 main_cause = self._graph.add(record, None, is_trigger=True)
             self._on_action(action, plan.at, link_by_action.get(action) or link_by("transition", main_cause))
 
@@ -276,6 +279,12 @@ class ResourceLinker:
             incident.plans.append(plan)
             incident.last = plan.at
         self._graph.last_plan = plan
+
+    def _feasible_actions(self, plan: LoggedPlan) -> list[EventRecord[events.ActionPlanned]]:
+        """Return a plan's actions. A DC on the losing side of a split can act only on that side's nodes."""
+        if self._nodes[plan.host].is_cut_off:
+            return [record for record in plan.actions if self._nodes[record.event.node].is_cut_off]
+        return plan.actions
 
     def _cause_of_transition(
         self, cause_by_incident: Mapping[IncidentDraft, IncidentStep], at: float
@@ -313,11 +322,10 @@ class ResourceLinker:
             if action.was_promoted:
                 self._tracker.assume_active(promoted_role, action.node)
 
-        if action.is_disruptive and link:
+        if action.is_disruptive and link:  # without a cause, there is no incident to add an outage to
             self._pending_causes[action.resource] = link
-            if not self._will_stop_be_logged(
-                action, at
-            ):  # the time of the plan stands in for that of the stop
+            if not self._will_stop_be_logged(action, at):
+                # The time of the plan stands in for that of the stop.
                 ended_role = promoted_role if action.verb == "Demote" else started_role
                 self._tracker.mark_inactive(ended_role, action.node, at, link.cause)
 
@@ -342,7 +350,8 @@ class ResourceLinker:
         if self._index.covers(start.node, until):
             return False
         # The log ends too early. If that is because the node is gone, the node has started nothing.
-        return not self._nodes[start.node].link_to_absence(until)
+        is_node_gone = self._nodes[start.node].link_to_absence(until) is not None
+        return not is_node_gone
 
     def _will_stop_be_logged(self, action: events.ActionPlanned, at: float) -> bool:
         """Whether the logs would show the result of a stop or demotion that is planned at this time.
@@ -386,14 +395,14 @@ class ResourceLinker:
             if is_fence_result or _has_planned_after(dc, trigger):
                 self._graph.trigger = None
 
-        # The cause of each stop or move counts as completed from now on. It also stays pending for as long
-        # as this DC has not reacted to it.
+        # Keep each cause with the time, for stops that are logged just after this report. A cause remains
+        # pending, too, if this DC has not reacted to it yet: a later transition will do so.
         for resource, link in list(self._pending_causes.items()):
             self._completed_causes[resource] = link, record.at
             if self._has_reacted(dc, link.cause):
                 del self._pending_causes[resource]
 
-        # The planned starts that no log shows have happened by now at the latest.
+        # If the logs may lack a planned start, assume that it has happened by now.
         for role, start in self._planned_starts.items():
             if self._may_be_unlogged(start, record.at):
                 self._tracker.mark_active(role, start.node, record.at, is_exact=False)

@@ -29,7 +29,10 @@ FATAL = "not configured"
 
 
 def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
-    """Yield the suspects in a node's history: failures, pending operations and shutdown locks."""
+    """Yield the suspects in a node's history: failures, pending operations and shutdown locks.
+
+    A suspect is a possible reason why a resource does not run. Its edits would remove it from the CIB.
+    """
     record = cluster.node_record(node)
     if record is None:
         return
@@ -47,8 +50,7 @@ def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
             (operation for operation in operations if operation.has_failed),
             key=lambda operation: operation.call,
         )
-        fail_count = sum(score(pair.value) for pair in attributes if pair.name.startswith("fail"))
-        values = {"name": name, "nodes": cluster.short_name(node)}
+        fail_count = sum(score(pair.value) for pair in attributes if pair.name.startswith("fail-count"))
         if failed or fail_count:
             text, keeps_off_node = _describe_failure(cluster, name, node, failed, fail_count)
             cleanup = ("pcs", "stonith" if name in fence_devices else "resource", "cleanup", name)
@@ -62,26 +64,47 @@ def of_history(cluster: ExplainedCluster, node: str) -> Iterator[Suspect]:
                 removal_command=cleanup,
                 keeps_off_nodes=keeps_off_node,
             )
-        if pending := [operation for operation in operations if operation.status == PENDING]:
-            text = Text(
-                "the {task} operation of {name} has not finished on {nodes}", task=pending[0].task, **values
-            )
-            wait = ("crm_resource", "--wait")
-            yield Suspect(
-                "busy", text, _removal_edits(pending), resources=(name,), nodes=(node,), removal_command=wait
-            )
-        locks = [instance for instance in history if instance.is_locked]
-        if locks and is_true(cluster.properties.get("shutdown-lock")):
-            text = Text("{name} is locked to {nodes}, which was shut down (shutdown-lock=true)", **values)
-            argv = ("pcs", "resource", "refresh", name, f"node={node}")
-            yield Suspect(
-                "locked",
-                text,
-                _removal_edits(locks),
-                resources=(name,),
-                id="shutdown-lock",
-                removal_command=argv,
-            )
+        yield from _of_pending_operations(cluster, name, node, operations)
+        yield from _of_shutdown_lock(cluster, name, node, history)
+
+
+def _of_pending_operations(
+    cluster: ExplainedCluster, name: str, node: str, operations: Sequence[OperationRecord]
+) -> Iterator[Suspect]:
+    """Yield a suspect if any of these operations of the resource `name` has not finished."""
+    if pending := [operation for operation in operations if operation.status == PENDING]:
+        text = Text(
+            "the {task} operation of {name} has not finished on {nodes}",
+            task=pending[0].task,
+            name=name,
+            nodes=cluster.short_name(node),
+        )
+        wait = ("crm_resource", "--wait")
+        yield Suspect(
+            "busy", text, _removal_edits(pending), resources=(name,), nodes=(node,), removal_command=wait
+        )
+
+
+def _of_shutdown_lock(
+    cluster: ExplainedCluster, name: str, node: str, history: Sequence[ResourceRecord]
+) -> Iterator[Suspect]:
+    """Yield a suspect if the resource `name` is locked to a node that was shut down."""
+    locks = [instance for instance in history if instance.is_locked]
+    if locks and is_true(cluster.properties.get("shutdown-lock")):
+        text = Text(
+            "{name} is locked to {nodes}, which was shut down (shutdown-lock=true)",
+            name=name,
+            nodes=cluster.short_name(node),
+        )
+        refresh = ("pcs", "resource", "refresh", name, f"node={node}")
+        yield Suspect(
+            "locked",
+            text,
+            _removal_edits(locks),
+            resources=(name,),
+            id="shutdown-lock",
+            removal_command=refresh,
+        )
 
 
 def _failure_attributes(cluster: ExplainedCluster, node: str) -> dict[str, list[CibPair]]:

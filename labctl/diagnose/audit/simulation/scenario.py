@@ -54,6 +54,7 @@ class ScenarioEnding:
             fenced |= side.fenced & side.cluster.nodes.keys()
         nodes: list[str] = []
         for side in self.sides:
+            # Resources on remote nodes only count if a cluster node of their side survives.
             has_surviving_member = bool(side.members - fenced)
             if has_surviving_member:
                 nodes += [node for node in side.nodes(resource, promoted=promoted) if node not in fenced]
@@ -80,7 +81,7 @@ class PlayedScenario:
         alive = baseline.members - self.powered_off
         self.partitions = [nodes for nodes in (alive - cut_off, alive & cut_off) if nodes]
         self.endings: list[ScenarioEnding] = []
-        self.other_endings: list[ScenarioEnding] = []
+        self.other_endings: list[ScenarioEnding] = []  # with a second guess of unknown promotion scores
 
     @property
     def is_even_split(self) -> bool:
@@ -113,7 +114,10 @@ class PlayedScenario:
             self.other_endings = yield from self._find_endings(agents.with_other_scores())
 
     def _concerns_unknown_agent(self) -> bool:
-        """Tell whether a failure can affect a promotable resource whose agent has no description."""
+        """Tell whether a failure can affect a promotable resource whose agent the audit does not know.
+
+        Resources are "linked" if constraints or groups connect them.
+        """
         linked_to_unknown = self.baseline.linked(self.baseline.agents.unknown)
         if not linked_to_unknown:
             return False
@@ -136,12 +140,11 @@ class PlayedScenario:
         for quorum_by_side in quorum_outcomes:
             if len(self.partitions) == 2:
                 endings += yield from self._play_split(injector, quorum_by_side)
-                continue
-            # There is one side, or none if all nodes have lost power.
-            sides = [injector.side(nodes, is_quorate=quorum_by_side[0]) for nodes in self.partitions]
-            for side in sides:
-                yield from self._settle(side)
-            endings.append(ScenarioEnding(sides))
+            else:  # there is one side, or none if all nodes have lost power
+                sides = [injector.side(nodes, is_quorate=quorum_by_side[0]) for nodes in self.partitions]
+                for side in sides:
+                    yield from self._settle(side)
+                endings.append(ScenarioEnding(sides))
         doubts = self._sbd_doubts(endings)
         if len(quorum_outcomes) > 1:
             text = Text("the quorum device's heuristics or tie breaker decide which side keeps quorum")
@@ -172,8 +175,9 @@ class PlayedScenario:
         # These lists hold indexes of partitions; the other side of `index` is `1 - index`.
         attackers = [index for index, side in enumerate(unfenced) if side.planned_fencing]
         if not attackers:
+            # An ending lists the side that recovers the services first.
             quorate_first = sorted(unfenced, key=lambda side: not side.is_quorate)
-            return [ScenarioEnding(quorate_first, unfenced)]
+            return [ScenarioEnding(sides=quorate_first, unfenced=unfenced)]
         sure_winners = [index for index in attackers if _fences_first(unfenced[index], unfenced[1 - index])]
         is_race = not sure_winners
         possible_winners = attackers if is_race else sure_winners
@@ -183,7 +187,7 @@ class PlayedScenario:
             winner = injector.side(self.partitions[index], is_quorate=has_quorum[index])
             loser = unfenced[1 - index]
             yield from self._settle(winner)
-            ending = ScenarioEnding([winner, loser], unfenced)
+            ending = ScenarioEnding(sides=[winner, loser], unfenced=unfenced)
             surviving_losers = loser.members - winner.fenced
             loser_can_strike_back = bool(loser.planned_fencing and surviving_losers)
             if is_race and _has_random_lead(unfenced):  # pcmk_delay_max picks one winner

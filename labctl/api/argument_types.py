@@ -46,7 +46,8 @@ def checked(function: Function) -> Function:
         __tracebackhide__ = True  # pytest then shows the caller's line
         for name, value in signature.bind(*args, **kwargs).arguments.items():
             parameter = signature.parameters[name]
-            # A caller may pass None in place of a default such as "" or 0.
+            # A caller may pass None in place of a false default, such as "" or 0. A required parameter has
+            # the default Parameter.empty, which is true.
             stands_for_default = value is None and not parameter.default
             if parameter.kind is parameter.VAR_KEYWORD or stands_for_default:
                 continue

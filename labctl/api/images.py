@@ -108,13 +108,13 @@ def build(
     from labctl.image.vm import build_vm_image
 
     if mode == "vm":
-        vm_needs.require_supported()
+        vm_needs.require_supported()  # fail before installing packages that could not help
     packages.install_missing(packages.lab_groups(mode))
     if mode == "vm":
-        libvirt_build.provide_binding()
-        vm_needs.require()
+        libvirt_build.provide_binding()  # libvirt's Python bindings
+        vm_needs.require()  # the full check, which needs those packages
     store = ImageStore(image_store())
-    with staged(store, context.say) as say:
+    with staged(store, context.say) as say:  # logs the build's output, and shows it as progress
         image = builder.build(_resolved_family(family), store=store, on_line=say, force=force)
         disk = str(build_vm_image(image, store=store, on_line=say).disk) if mode == "vm" else None
     return ImageBuilt.of(
@@ -170,6 +170,7 @@ def list_images(_context: Context, /) -> ImageList:
     """List the stored images, and the labs and snapshots that use them."""
     with _image_store_in_use() as store:
         stored = stored_images(store, images.image_users())
+    # The unnamed images that builds leave behind are only listed if something uses them.
     return ImageList(
         images=[image for image in stored if not image.is_unused_cache],
         tags={family: published_tag(family) for family in families()},

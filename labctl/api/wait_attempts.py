@@ -60,7 +60,7 @@ class WaitAttempt:
         if view is None or not view.dc:
             raise NotYet(Text("Pacemaker is not running or has not elected a DC"))
         listed_online = {machine for name in view.online if (machine := roster.machine_of(name))}
-        powered_on = self.query.on
+        powered_on = self.query.on  # the machines that have power and are not frozen
         if stale := sorted(listed_online - powered_on):
             raise NotYet(Text("the cluster has not yet noticed that {nodes} stopped", nodes=", ".join(stale)))
         return view

@@ -114,7 +114,7 @@ def _of_node(
         lab=lab.name,
         name=answer.name,
         kind="node",
-        runs=list(answer.runs_on),
+        runs=list(answer.runs_on),  # for a node, these are the resources that run on it
         reasons=[Reason(message=text, hint=for_lab(lab.name, command)) for text, command in answer.lines],
         nodes=[],
         events=[ClusterEvent.of(event) for event in answer.events],
@@ -182,6 +182,7 @@ def _of_resource(
     cib = xml_or_none(facts.whole_cib)
     if cib is None:
         cib = live_cib(node)
+    # The account has the lines that explain the resource's state. The steps below add to them.
     account = of_live(cib, view, facts.scores, name, node, standby=intended_standby)
 
     # Add why actions have failed, except for resources that cannot work in a container anyway.
@@ -197,15 +198,10 @@ def _of_resource(
     ineffective = ineffective_constraints(cib, names_of(instances[0]))
     remarks = [AnswerLine(Text("However, {reason}.", reason=clause)) for clause in ineffective]
     account = replace(account, lines=(*account.lines, *remarks))
-    fields = account_fields(account, lambda argv: for_lab(lab.name, in_node(reference, *argv)))
+    fields = account_fields(account, hint=lambda argv: for_lab(lab.name, in_node(reference, *argv)))
 
     ids = [instance.id for instance in instances]
-    running_twice = [
-        duplicate for duplicate in duplicates(roster, examined.facts) if duplicate.resource in ids
-    ]
-    if running_twice:
-        view_only = Text("The following is only the view of {node}.", node=reference)
-        warning = Reason(message=Joined(" ", [duplicates_warning(running_twice), view_only]), hint="")
+    if warning := _warning_if_running_twice(roster, examined.facts, ids, reference):
         fields["reasons"] = [warning, *fields["reasons"]]
     return Explanation(
         lab=lab.name,
@@ -215,6 +211,20 @@ def _of_resource(
         faults=active_faults(lab),
         **fields,
     )
+
+
+def _warning_if_running_twice(
+    roster: Roster, facts: Facts, ids: Sequence[str], reference: str
+) -> Reason | None:
+    """Return a warning if one of these resources runs twice, or else None.
+
+    reference: the machine whose status the explanation is based on.
+    """
+    running_twice = [duplicate for duplicate in duplicates(roster, facts) if duplicate.resource in ids]
+    if not running_twice:
+        return None
+    view_only = Text("The following is only the view of {node}.", node=reference)
+    return Reason(message=Joined(" ", [duplicates_warning(running_twice), view_only]), hint="")
 
 
 @operation
@@ -228,7 +238,7 @@ def overview(lab: LabHandle) -> Overview:
     reviews = []
     missing: list[MissingFile] = []
     with lab.engine() as engine:
-        # One second of the journals is enough here, because _cluster_files() reads them itself.
+        # Only the facts are used, so read just the last second of the journals. _cluster_files() reads more.
         facts = examine_resources(engine, resolved, since=1.0).facts
         clusters = rosters(resolved.lab, facts)
         for roster in clusters:
@@ -292,12 +302,10 @@ def _cluster_files(engine: Engine, roster: Roster, facts: Facts) -> tuple[Cluste
 
     def journal(name: str) -> LogSource | None:
         """Read a member's journal. Return None if the member does not respond or the reading fails."""
+        if name not in responding_nodes:
+            return None
         try:
-            return (
-                read_journal(responding_nodes[name], name, HISTORY_SECONDS)
-                if name in responding_nodes
-                else None
-            )
+            return read_journal(responding_nodes[name], name, HISTORY_SECONDS)
         except ActionFailed:
             return None
 
@@ -308,11 +316,10 @@ def _cluster_files(engine: Engine, roster: Roster, facts: Facts) -> tuple[Cluste
         if log is None:
             message = Text("The journal of {node} cannot be read now.", node=machine_by_name[name])
             missing.append(MissingFile.of(NO_LOGS, message, name))
-    # The scheduler is to run on the reference node, or else on any node that responds.
-    scheduler_node = (
-        engine.node(roster.reference) if roster.reference else next(iter(responding_nodes.values()), None)
-    )
-    reference_facts = facts.get(roster.reference or "")
+    # A review runs the scheduler on saved inputs. Prefer the machine with the most reliable status for that.
+    any_responding_node = next(iter(responding_nodes.values()), None)
+    scheduler_node = engine.node(roster.reference) if roster.reference else any_responding_node
+    reference_facts = facts.get(roster.reference) if roster.reference else None
     cib = xml_or_none(reference_facts.whole_cib) if isinstance(reference_facts, NodeFacts) else None
     if cib is None and scheduler_node:
         with contextlib.suppress(ActionFailed):  # the logs alone give an answer, too

@@ -205,7 +205,8 @@ def _merged_export(exports: Iterable[Export]) -> Export:
             if name not in best or _progress_rank(record) >= _progress_rank(best[name]):
                 best[name] = record
     newest = oldest_first[-1]
-    all_exams = exam_record.merged(*map(_sittings_in, oldest_first))
+    all_exams = exam_record.merged(*map(_sittings_in, oldest_first))  # a sitting is one attempt at an exam
+    # entries() and exam_entries() return the keys under which an export stores records and exams.
     return {**newest, **entries(best), **exam_entries(all_exams)}
 
 

@@ -136,8 +136,9 @@ def _find(name: str, folder: Path) -> ExampleFile | None:
 def read_file(
     path: Path, course_dir: Path, variables: Collection[str] | None
 ) -> tuple[WorkedExample | None, Item | None, list[Mistake]]:
-    """Read an example file. Returns the example, or None if it is invalid, its YAML tree, and all errors.
+    """Read an example file. Returns the example, its YAML tree, and all errors.
 
+    The example is None if the file is invalid.
     variables: the names that its commands may use; None skips that check.
     """
     root, mistakes = read_tree(path, most=catalog.MAX_BYTES)
@@ -154,7 +155,8 @@ def _problems(example: WorkedExample, variables: Collection[str] | None) -> Iter
     for key in ("prepare", "steps", "failure"):
         steps += [((key, number), step) for number, step in enumerate(getattr(example, key))]
     for where, step in steps:
-        # The steps that the reader sees may also list the snapshots, which HOST_COMMANDS adds.
+        # A preparation may run the same host commands as an exercise. The steps that the reader sees may also
+        # run `labctl snapshot list`.
         is_preparation = where[0] == "prepare"
         allowed = crosscheck.HOST_COMMANDS if is_preparation else HOST_COMMANDS
         yield from crosscheck.host_step(where, step, allowed)

@@ -77,9 +77,9 @@ class ServiceVerdicts:
     def __init__(self, run: AuditRun, weaknesses: Sequence[Weakness], *, is_input_whole: bool) -> None:
         """Combine the simulated scenarios with the rules' findings, and index the harm by service.
 
-        The simulation assumes that every part works, so its verdicts are corrected by the defects among the
-        weaknesses.
-        is_input_whole: no part of the input that may change the cluster was skipped when it was read.
+        weaknesses: the audit's findings. Some report a defect, such as a resource that cannot work. The
+        simulation assumes that every part works, so these defects correct its verdicts.
+        is_input_whole: False if something that may change the cluster was skipped when the input was read.
         """
         self._run = run
         baseline = run.baseline
@@ -88,10 +88,11 @@ class ServiceVerdicts:
         self.scenarios: Mapping[Failures, ScenarioVerdict] = {
             failures: self._defects.corrected(scenario) for failures, scenario in run.verdicts.items()
         }
+        # The harm to each service is derived again, from the corrected verdicts of the single failures.
         singles = [scenario for scenario in self.scenarios.values() if not scenario.is_pair]
-        self._by_service: dict[str, list[Weakness]] = {}
+        self._weaknesses_by_service: dict[str, list[Weakness]] = {}
         for weakness in scenario_weaknesses(singles, run.designs):
-            self._by_service.setdefault(weakness.subject, []).append(weakness)
+            self._weaknesses_by_service.setdefault(weakness.subject, []).append(weakness)
         self._tried_all_failures = _has_tried_all_failures(run)
         # The crash of a resource without a monitor is not among the failures that the audit tries.
         self._unmonitored = {
@@ -109,14 +110,17 @@ class ServiceVerdicts:
 
     def _summary(self, service: AuditedService) -> ServiceSummary:
         """Judge a running service by the worst of its configuration defects and its simulated failures."""
+        # A rejection is a rule's finding that the service, or a resource that it needs, has a defect.
         rejections = self._defects.of_service(service.id)
-        weaknesses = self._by_service.get(service.id, [])  # the single failures that it does not survive
+        # A weakness is a single failure that the service does not survive.
+        weaknesses = self._weaknesses_by_service.get(service.id, [])
         if any(rejection.defect.is_certain for rejection in rejections):
             return ServiceSummary(id=service.id, verdict="stopped", message=Text("cannot work as configured"))
         if not self.scenarios or any(map(_scheduler_has_failed, weaknesses)):
             return _not_judged(service.id)
         tried_all_failures = self._tried_all_failures and service.id not in self._unmonitored
         verdict, message = _worst_outcome(weaknesses, tried_all_failures=tried_all_failures)
+        # An address or storage that is tied to no service may be a part that this one lacks.
         may_not_work = bool(rejections) or self._defects.may_lack_a_part(service.id)
         if may_not_work and verdict not in ("at-risk", "down"):
             verdict, message = "uncertain", Text("may not work as configured")
@@ -125,7 +129,7 @@ class ServiceVerdicts:
         elif verdict == "survives" and not self._is_input_whole:
             verdict, message = "uncertain", Text("may depend on the input that was left out")
         failover, outage = self._failover(service)
-        stays_down_by_design = any(weakness.design for weakness in weaknesses)
+        stays_down_by_design = any(weakness.design for weakness in weaknesses)  # it is auxiliary or confined
         if outage is None and stays_down_by_design:
             failover = ""  # there is no recovery to describe, and the verdict already says so
         return ServiceSummary(
@@ -142,13 +146,13 @@ class ServiceVerdicts:
         """Describe what happens to a service if its node loses power, and return that with the outage.
 
         For a promotable clone, that is the node of the promoted instance. The result is ("", None) if the
-        service has several such nodes, or if that failure was not simulated.
+        service has no such node or several, or if that failure was not simulated.
         """
         baseline = self._run.baseline
-        home = baseline.home(service)
-        if len(home) != 1:
+        current_nodes = baseline.home(service)
+        if len(current_nodes) != 1:
             return "", None
-        power_loss = (InjectedFailure("node", home[0], home),)
+        power_loss = (InjectedFailure("node", target=current_nodes[0], nodes=current_nodes),)
         scenario = self.scenarios.get(power_loss)
         verdict = scenario.of(service.id) if scenario else None
         if verdict is None:
@@ -192,8 +196,8 @@ def _scheduler_has_failed(weakness: Weakness) -> bool:
 def _worst_outcome(weaknesses: Sequence[Weakness], *, tried_all_failures: bool) -> tuple[OverallVerdict, str]:
     """Return the overall verdict on a service that has these weaknesses, and the message for it.
 
-    A weakness has a `design` if the outage is intended, because the service is "confined" to one node or is
-    only "auxiliary" to another service.
+    A weakness's `id` is its kind of harm. It has a `design` if the outage is intended, because the service is
+    "confined" to one node or is only "auxiliary" to another service.
     """
     unintended_harms = {weakness.id for weakness in weaknesses if not weakness.design}
     designs = {weakness.design for weakness in weaknesses}
@@ -203,7 +207,8 @@ def _worst_outcome(weaknesses: Sequence[Weakness], *, tried_all_failures: bool) 
         return "down", Text("can stay down after a single failure")
     if any(weakness.design == "confined" and weakness.id == DOWN for weakness in weaknesses):
         return "down", Text("is confined to one node, and stays down without it")
-    if UNCERTAIN in unintended_harms or "confined" in designs:
+    has_other_harm_while_confined = "confined" in designs  # any harm but DOWN, which is handled above
+    if UNCERTAIN in unintended_harms or has_other_harm_while_confined:
         return "uncertain", Text("has an uncertain outcome for some failures")
     if "auxiliary" in designs:
         return "auxiliary", Text("can stay down, but only supports another service")

@@ -43,18 +43,19 @@ def exercise_list(
 
     def info(exercise: Exercise) -> results.ExerciseInfo:
         history = record.of(exercise.id)
-        can_be_continued = exercise.id in saved and exercise.id != record.active
+        is_active = exercise.id == record.active
+        can_be_continued = exercise.id in saved and not is_active
         return results.ExerciseInfo(
             id=exercise.id,
             title=exercise.title.text,
-            state="done" if history.passed else "open" if record.active == exercise.id else "todo",
+            state="done" if history.passed else ("open" if is_active else "todo"),
             hints=history.hints,
             solved=history.solved,
             needs=needs.unmet_needs(exercise, description) if description else "",
             unsupported=needs.beyond_host(exercise) or None,
             saved=True if can_be_continued else None,  # None leaves the key out of the JSON document
             machines=needs.needs_vms(exercise),
-            path=exercise.path,
+            path=exercise.path,  # its rank on the beginners' path, or None
             stage=exercise.stage if exercise.path else None,
             minutes=exercise.minutes,
         )
@@ -67,7 +68,7 @@ def exercise_list(
         )
         for day in course.days
     ]
-    beginners_path = [info(exercise) for exercise in course.of_day(catalog.PATH)]
+    beginners_path = [info(exercise) for exercise in course.of_day(catalog.PATH)]  # PATH acts as a day
     return results.ExerciseList(
         lab=lab,
         active=record.active,
@@ -87,7 +88,11 @@ def exercise_list(
 
 
 def _vm_note(lab: str, description: LabSpec | None) -> str:
-    """Explain what containers cannot do, and how to get VMs. Returns "" for a lab without containers."""
+    """Explain what containers cannot do, and how to get VMs. Returns "" for a lab without containers.
+
+    The note lists the features that need a kernel per node, and says how to run their exercises.
+    description: that of the lab named `lab`; None if that lab does not exist.
+    """
     if description and not description.has_containers:
         return ""
     if error := vm_needs.unsupported():
@@ -104,20 +109,21 @@ def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) ->
     note_modes = {"any", *(spec.mode for spec in env.lab.nodes)}
     if env.is_slow:
         note_modes.add("slow")
-    # An exercise says "exec" if its node has no network. A virtual machine then has only its console.
+    # `enter: exec` marks an exercise whose node has no network. A virtual machine then has only its console.
     needs_console = exercise.enter == "exec" and workplace.runtime.engine == "libvirt"
     guide_page: str | None = None
     if exercise.day in guide.days():
         guide_page = exercise.day
-    elif exercise.experiment:  # the lessons have no guide of their own
+    elif exercise.experiment:  # this is a lesson, and the lessons use the first day's guide
         guide_page = "day1"
+    bilingual_notes = [note.text for note in exercise.notes if note.mode in note_modes]
     return results.Assignment(
         id=exercise.id,
         lab=env.lab.name,
         title=exercise.title.text,
         aim=env.fill_text(exercise.aim.text),
         tasks=[env.fill_text(task.text) for task in exercise.tasks],
-        notes=[env.fill_text(note.text.text) for note in exercise.notes if note.mode in note_modes],
+        notes=[env.fill_text(note.text) for note in bilingual_notes],
         nodes=list(exercise.nodes),
         minutes=exercise.minutes,
         slide=slide(exercise.slide),
@@ -190,10 +196,10 @@ def slide(topic: str) -> Text:
 def unavailable(
     exercises: Iterable[Exercise], home: ResolvedLab, existing: needs.Labs, course: Sequence[Exercise]
 ) -> list[results.Unavailable]:
-    """Say for each exercise what the home lab lacks, and which second lab could run it.
+    """Say for each exercise what the student's main lab (`home`) lacks, and which second lab could run it.
 
     existing: the labs of this host, which may be reused.
-    course: all exercises, because a new lab of VMs is sized for a whole day.
+    course: all exercises. A new lab of VMs is made large enough for all those of the same day.
     """
 
     def entry(exercise: Exercise) -> results.Unavailable:

@@ -70,12 +70,14 @@ def _with_output(
 ) -> results.DemonstratedStep:
     """Return a step of an example as the reader sees it. output: as recorded, by node."""
     fields = dict(convert.solution_step(exercise, step, variables))
-    # Such a step runs wherever a resource is active. Name the node on which it ran in the recording, so that
-    # it agrees with the output of the earlier steps.
+    # A step with `running` runs wherever that resource is active. Name the node on which it ran in the
+    # recording, so that it agrees with the output of the earlier steps.
     if step.running and output:
         fields["nodes"] = list(output)
-    look = convert.fill_after_translation(step.look.text, variables) if step.look else None
-    return results.DemonstratedStep(**fields, output=_joined_output(output), look=look, fails=step.fails)
+    what_to_notice = convert.fill_after_translation(step.look.text, variables) if step.look else None
+    return results.DemonstratedStep(
+        **fields, output=_joined_output(output), look=what_to_notice, fails=step.fails
+    )
 
 
 def _joined_output(output: Mapping[str, str]) -> str:

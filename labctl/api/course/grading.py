@@ -29,7 +29,7 @@ def preview(lab: LabHandle, exercise: Exercise) -> Grade:
 
     No pass is recorded. The student's record notes only which checks fail, or that none does.
     """
-    if refusal := _refusal_if_preparation_lost(lab, exercise):
+    if refusal := _refusal_if_preparation_lost(lab, exercise):  # e.g. a reboot has undone a prepared fault
         return refusal
     notes: list[str] = []
     with connected(lab) as env:
@@ -37,9 +37,9 @@ def preview(lab: LabHandle, exercise: Exercise) -> Grade:
     course_progress = load_record(lab)
     require_active(lab, course_progress, exercise)
     _remember_solved_checks(lab, exercise, checks)
-    history = course_progress.of(exercise.id)
-    recorded_fields = {"failing": history.failing, "ready": history.ready}
-    if _remaining_work_fields(history, checks) != recorded_fields:  # write the record only if it changes
+    stored = course_progress.of(exercise.id)
+    stored_fields = {"failing": stored.failing, "ready": stored.ready}
+    if _remaining_work_fields(stored, checks) != stored_fields:  # write the record only if it changes
         _change_record(lab, exercise, lambda latest: _remaining_work_fields(latest, checks))
     task_marks = marks.of_checks(env, exercise, checks)
     return convert.grade(lab.name, exercise.id, checks, marks=task_marks, notes=notes)
@@ -63,6 +63,7 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
             ineffective_constraints_on(env.node(exercise.workplace)) if failure_messages else []
         )
     if internal_failure := watch.failure():
+        # labctl itself has failed, so that failure replaces all results.
         return convert.grade(lab.name, exercise.id, after_internal_failure((), internal_failure))
     if any(point.not_judged for point in checks):
         return convert.grade(lab.name, exercise.id, checks)
@@ -70,6 +71,13 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     notes += [note for note in constraint_notes if not any(note in message for message in failure_messages)]
     task_marks = marks.of_checks(env, exercise, checks)
     result = convert.grade(lab.name, exercise.id, checks, marks=task_marks, notes=notes)
+    _record_grade(lab, exercise, result, checks)
+    _remember_solved_checks(lab, exercise, checks)
+    return result
+
+
+def _record_grade(lab: LabHandle, exercise: Exercise, result: Grade, checks: Sequence[PointResult]) -> None:
+    """Store a grade in the exercise's record, or warn that the disk is full."""
 
     def record_changes(history: ExerciseRecord) -> dict[str, object]:
         changes = record.changes_after_grading(
@@ -86,8 +94,6 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
                 reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
             )
         )
-    _remember_solved_checks(lab, exercise, checks)
-    return result
 
 
 def _refusal_if_preparation_lost(lab: LabHandle, exercise: Exercise) -> Grade | None:
@@ -104,12 +110,13 @@ def _remember_solved_checks(lab: LabHandle, exercise: Exercise, checks: Sequence
 def _remaining_work_fields(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, object]:
     """Return the record's fields `failing` and `ready`, which tell a teacher what is left to do.
 
-    `failing` leaves out checks whose failure has another check as its cause. `ready` means that nothing else
-    fails, but the attempt has no pass yet.
+    `failing` has the failed checks that are not a consequence of another one. `ready` means that all checks
+    were judged and none is failing, but the attempt has no pass yet.
+    history: the exercise's record so far.
     """
-    failed = {point.id: point.task for point in checks if point.failed and not point.cause}
-    skipped = {point.id for point in checks if point.status is CheckStatus.SKIPPED}
-    is_judged = not any(point.not_judged for point in checks)
+    failed = {result.id: result.task for result in checks if result.failed and not result.cause}
+    skipped = {result.id for result in checks if result.status is CheckStatus.SKIPPED}
+    is_judged = not any(result.not_judged for result in checks)
     return {
         "failing": record.failing_checks(history, failed, skipped),
         "ready": is_judged and not failed and record.is_unfinished(history),

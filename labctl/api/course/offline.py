@@ -50,9 +50,7 @@ def lint(paths: Iterable[Path | str] = (), *, context: Context | None = None) ->
     from labctl.course.lint import lint as check
 
     with (context or current()).active():
-        targets = [*map(Path, paths)] or [
-            catalog.BUILT_IN_DIRECTORY
-        ]  # OWN is the directory of the built-in course
+        targets = [*map(Path, paths)] or [catalog.BUILT_IN_DIRECTORY]
         report = check(targets, variables=variable_names())
     return results.LintReport(
         exercises=[exercise.id for exercise in report.exercises],
@@ -160,7 +158,8 @@ def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> 
         days={day: score(names) for day, names in exercises_by_day.items()},
         hints=sum(entry.hints for entry in record.exercises.values()),
         current=current_exercise,
-        # Each of these three fields shows that some attempt has used the reference solution.
+        # The reference solution was used in any attempt (`solves`), in the one that counts (`solved`), or in
+        # the current one (`helped`).
         solved=[
             name for name, entry in record.exercises.items() if entry.solves or entry.solved or entry.helped
         ],

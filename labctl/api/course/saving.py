@@ -58,11 +58,11 @@ def work_at_risk(lab: LabHandle, restored: str = "") -> SavedWork | None:
     """
     if not lab.exists or len(saved_work.labels(lab.paths)) < saved_work.KEPT:
         return None
-    upcoming = _label_of_current_work(lab)
-    if upcoming is None:  # the lab holds no work to save
+    new_label = _label_of_current_work(lab)
+    if new_label is None:  # the lab holds no work to save
         return None
-    for save in surplus_saves(lab, restored=restored, upcoming=upcoming):
-        if save.is_only_copy:
+    for save in surplus_saves(lab, restored=restored, upcoming=new_label):
+        if save.is_only_copy:  # its student has neither newer work on that exercise, nor a pass since
             label = save.label
             return SavedWork(lab=lab.name, exercise=label.exercise, snapshot=save.name, created=label.created)
     return None
@@ -75,7 +75,7 @@ def _label_of_current_work(lab: LabHandle) -> WorkLabel | None:
     course_progress = load_record(lab)
     if not saved_attempt.is_unfinished(course_progress) or is_untouched(lab, course_progress):
         return None
-    case = course_progress.cases.get(course_progress.active, "")
+    case = course_progress.cases.get(course_progress.active, "")  # the variant of the exercise, if any
     return WorkLabel(
         exercise=course_progress.active, case=case, student=course_progress.student, created=record.now()
     )
@@ -99,8 +99,8 @@ class Replacement:
         self._was_running = lab.running
         self._active_exercise = load_record(lab).active
         self._restored = restored
-        self.label = None if save is False else _label_of_current_work(lab)
-        self.saved: str | None = None
+        self.label = None if save is False else _label_of_current_work(lab)  # None if nothing is to be saved
+        self.saved: str | None = None  # the name of the snapshot with the work, after commit()
         if save and self.label is None:
             # There is no work to save. The content is kept only for a rollback, so a full disk is no error.
             save = None
@@ -146,10 +146,11 @@ class Replacement:
             # A new handle uses the worker thread's context, which pool.cancel() can interrupt.
             resuming.before_power_off(LabHandle(lab.name))
             state = power_off.save_volatile_state(lab.paths, say=log.info, warn=log.info)
-            POWER_OFF_FILE.write(lab.paths.undo / lab.paths.power_off.name, state.model_dump())
+            file_in_transaction = lab.paths.undo / lab.paths.power_off.name
+            POWER_OFF_FILE.write(file_in_transaction, state.model_dump())
 
         lab.context.say(Text("saving the unfinished work"))
-        with ThreadPool(1) as pool:
+        with ThreadPool(1) as pool:  # a thread allows a timeout, in case the lab hangs
             try:
                 pool.submit(save).result(Deadline(VOLATILE_SECONDS, lab.resolved()).remaining)
             except (TimeoutError, LabError, OSError) as error:
@@ -180,17 +181,17 @@ class Replacement:
             else Text("The exam is still open, with your work.")
         )
         is_failure = isinstance(error, Exception) and not isinstance(error, Cancelled)
-        is_off = were_files_put_back
-        if is_off and is_failure and self._was_running:
+        has_booted = False
+        if were_files_put_back and is_failure and self._was_running:
             has_booted = self._boot()
-            is_off = not has_booted
-        if is_off:
+        if were_files_put_back and not has_booted:
             message = Text(
                 "{done} To start it again: {command}", done=message, command=f"labctl up{lab.flag}"
             )
         if not isinstance(error, LabError):
             lab.context.note(message)
-        elif were_files_put_back:
+        elif were_files_put_back:  # otherwise the lab was not replaced, and the error needs no addition
+            # --no-save deletes the current work first, which may free enough space.
             advice = Text("With --no-save, its space is freed first.") if error.code in NO_SPACE else ""
             add_details(error, message, advice)
 
@@ -249,25 +250,26 @@ def restore_in_course(
     paths = lab.paths
     snapshot.load(paths, name)  # raises an error for an unknown name, before anything is saved
     label = saved_work.label_of(paths, name)
-    attempt = (
-        saved_attempt.load(paths, saved_work.attempt_directory(paths, name))
-        if label and label.exercise
-        else None
-    )
-    in_course = bool(attempt or in_exam(lab) or load_record(lab).active)
+    attempt = None
+    if label and label.exercise:  # the snapshot is saved work on an exercise
+        attempt = saved_attempt.load(paths, saved_work.attempt_directory(paths, name))
+    # An exercise or exam only has its machines booted: setting up the cluster would change the work.
+    will_be_in_course = bool(attempt or in_exam(lab) or load_record(lab).active)
     replacement = Replacement(lab, save, restored=name)
 
     def commit() -> None:
         """Reopen the saved attempt and commit, as soon as the snapshot's files are in place."""
         if attempt:
             saved_attempt.reopen(paths, attempt)
-            other_labs.release(other_labs.home_of(lab, progress.of_lab(paths)), keep=lab.name)
+            # The student's main lab must no longer pass its course commands on to any other lab.
+            main_lab = other_labs.home_of(lab, progress.of_lab(paths))
+            other_labs.release(main_lab, keep=lab.name)
         replacement.commit()
 
     with replacement.running():
         restored = restore(
-            paths, name, stages, boot_only=in_course, discard_first=discard_first, on_swap=commit
+            paths, name, stages, boot_only=will_be_in_course, discard_first=discard_first, on_swap=commit
         )
-        if in_course:
+        if will_be_in_course:
             continue_course(lab)
     return restored, replacement.saved

@@ -95,12 +95,13 @@ def _build(instances: Instances, record: ClassRecord) -> None:
         _copy_node_image(instances, builder, spec.settings.family or "auto", archive)
     trial = instances.endpoint(builder, f"{instances.owner}-trial", spec)
     try:
-        family = run_task(trial, Start(), context.say)
+        family = run_task(trial, Start(), context.say)  # the task returns the family of the lab's nodes
         run_task(trial, Remove())
     finally:
         students.delete(context, trial.lab)  # the connection may have stored a student's record for the trial
     incus("exec", builder, "--", "sh", "-c", CLEAN)
-    if not instances.settings.trusted:  # the instance is a VM, whose image would include deleted blocks
+    is_vm = not instances.settings.trusted  # only a trusted class gets containers
+    if is_vm:  # its image would include the deleted blocks
         incus("exec", builder, "--", "sh", "-c", TRIM)
     instances.stop(builder)
     context.say(Text("publishing the image"))

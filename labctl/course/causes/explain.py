@@ -53,6 +53,7 @@ def explain(
 ) -> list[PointResult]:
     """Return the results with an explanation of each failure. No result changes its status.
 
+    An explanation has the cluster's reports, a lead (a possible cause), and advice (commands to clean up).
     since: when the checks began, by the host's clock. None is for live grading, which reads no logs.
     fresh: ask the cluster again why a resource does not run, instead of using a cached answer.
     """
@@ -60,15 +61,15 @@ def explain(
         return list(results)
     if lab_paths(env.lab.name).exam.exists():  # an exam gives no leads, only the cluster's failed actions
         return list(map(CauseFinder(env, observed, fresh=fresh).explain, results))
-    vocabulary = Vocabulary(exercise, env.variables)
+    vocabulary = Vocabulary(exercise, env.variables)  # the words that the exercise uses
     is_live = since is None
     if is_live and env.is_slow:  # reading the work after every command would keep emulated nodes busy
-        work = StudentWork()
+        work = StudentWork()  # empty, as if the student had changed nothing
     else:
         logs_since = None if exercise.conceal else since  # the logs would give a concealed fault away
         work = read_work(env, observed, vocabulary, logs_since)
     finder = CauseFinder(env, observed, fresh=fresh, work=work)
-    # The advice is added first, because a check that has advice needs no circumstantial lead.
+    # The search for leads must know which checks have advice, because their cause is already diagnosed.
     failures = failed_checks(exercise, list(map(finder.with_advice, results)))
     clusters = views_by_node(observed.lab, observed.facts).values()
     evidence = CheckEvidence(
@@ -84,10 +85,8 @@ def explain(
         failure.id: finder.of_failure(failure, vocabulary, thorough=not is_live) for failure in failures
     }
     proven = failures_due_to_other_tasks(env, observed, evidence)
-    return [
-        finder.with_advice(result)
-        for result in attach_explanations(evidence, reports, results, env.lab.name, proven)
-    ]
+    explained = attach_explanations(evidence, reports, results, env.lab.name, proven)
+    return [finder.with_advice(result) for result in explained]  # the advice above was only for the evidence
 
 
 def attach_explanations(
@@ -99,7 +98,7 @@ def attach_explanations(
 ) -> list[PointResult]:
     """Give each failed result the cluster's reports, its lead, and the failure that it follows from.
 
-    This does not ask the lab, so it also works on recorded evidence.
+    A lead is a possible cause. This does not ask the lab, so it also works on recorded evidence.
     reports: by the id of a check.  proven_causes: by check, the check that it is known to follow from.
     """
     evidence = with_diagnoses(evidence, reports)
@@ -109,10 +108,11 @@ def attach_explanations(
         failure.id: [*reports[failure.id], *logs.of_failed_services(evidence, failure)]
         for failure in evidence.failures
     }
-    # A consequence is not shown, so the check with the mistake takes over its report of the damage.
-    for check, root in roots.items():
+    # A consequence is not shown. So if its root check has found a mistake of the student, but has no reports,
+    # that check shows the reports of the consequence.
+    for consequence, root in roots.items():
         if any(lead.check == root and lead.is_mistake for lead in leads):
-            shown_reports[root] = shown_reports[root] or shown_reports[check]
+            shown_reports[root] = shown_reports[root] or shown_reports[consequence]
 
     shown_leads = {failure.id: lead_to_show(failure, leads) for failure in evidence.failures}
     explained = []
@@ -148,22 +148,24 @@ def with_diagnoses(evidence: CheckEvidence, reports: Mapping[str, Sequence[Clust
 
 
 def lead_to_show(failure: FailedCheck, leads: Iterable[Lead]) -> Lead | None:
-    """Choose the lead for a check, or none if its finding already shows what the best lead is about.
+    """Choose the lead (a possible cause) to show for a failed check, or None.
 
-    The next lead is no substitute then: the cause is known, so another one could only mislead.
+    The best lead is not shown if the check's own message has the word that the lead points at. The next lead
+    is no substitute then: the cause is known, so another one could only mislead.
     leads: those of all checks, the best first.
     """
     best = next((lead for lead in leads if lead.check == failure.id), None)
     if best is None:
         return None
-    finding_has_the_wrong_word = best.quoted in failure.found_words
-    return None if finding_has_the_wrong_word else best
+    is_already_shown = best.quoted in failure.found_words
+    return None if is_already_shown else best
 
 
 def failed_checks(exercise: Exercise, results: Sequence[PointResult]) -> list[FailedCheck]:
-    """Group the failed results by check, in the order of the tasks, with the closing check last."""
+    """Group the failed results by check, in the order of the tasks, with checks of no task last."""
+    after_last_task = len(exercise.tasks) + 1
     failures = []
-    for check in sorted(exercise.checks, key=lambda check: check.task or len(exercise.tasks) + 1):
+    for check in sorted(exercise.checks, key=lambda check: check.task or after_last_task):
         outcomes = [result for result in results if result.id == check.id and not result.not_judged]
         passed_on = [
             result.node for result in outcomes if result.node and result.status is CheckStatus.PASSED

@@ -176,7 +176,8 @@ class Exam(Frozen):
     def with_values(self, values: Mapping[str, str]) -> Exam:
         """Return the exam with these values in place of their variables, in all its texts and commands.
 
-        They are inserted twice, because a value, or the name of a variable, may contain another variable.
+        They are inserted twice, because a value may contain a variable, and variables may be nested, as in
+        `{{exam.home}.hostname}`.
         """
         text = fill(self.model_dump_json(), values, shell=False)
         return Exam.model_validate_json(fill(text, values, shell=False))
@@ -188,7 +189,8 @@ class Exam(Frozen):
     def without_solution(self) -> Exam:
         """Return the exam without its solution, so that it can be stored where the student may be root.
 
-        The keys `volatile` and `breaks` are dropped, too, because only an exercise repeats its preparation.
+        The keys `volatile` and `breaks` say when a step of the preparation is repeated after a reboot. They
+        are dropped, too, because an exam never repeats it.
         """
         prepare = tuple(step.model_copy(update={"volatile": None, "breaks": None}) for step in self.prepare)
         tasks = tuple(task.model_copy(update={"solution": ()}) for task in self.tasks)
@@ -205,7 +207,7 @@ class Exam(Frozen):
         )
 
     def with_checks(self, ids: Iterable[str]) -> Exercise:
-        """Convert a paper to an exercise that has only these checks, and those that they require."""
+        """Convert a drawn exam to an exercise that has only these checks, and those that they require."""
         exercise = self.as_exercise()
         wanted = set(ids)
         # A check requires only earlier ones, so one pass from the end finds all that are needed.
@@ -216,12 +218,13 @@ class Exam(Frozen):
         return exercise.model_copy(update={"checks": checks})
 
     def as_exercise(self, *, at_boot: bool | None = None) -> Exercise:
-        """Convert a paper to an exercise, so that the course's code can prepare and grade it.
+        """Convert a drawn exam (a "paper") to an exercise, which the course's code can prepare and grade.
 
         The result is not validated, because it lacks the hints and near misses that an exercise must have.
 
         at_boot: True keeps only the checks that are judged right after the reboot, and False only the others.
-        Both leave out the checks that have a repair, which are judged apart. None keeps all.
+        Both leave out a check with a repair (steps that run if it fails), because such a check is judged on
+        its own. None keeps all.
         """
         with_repair = {repair.check for repair in self.repairs}
 
@@ -240,7 +243,7 @@ class Exam(Frozen):
             needs=self.needs,
             nodes=(*self.nodes, *self.servers),
             start=self.start,
-            prepare=self.targeted(self.prepare),
+            prepare=self.targeted(self.prepare),  # targeted() keeps them off the exam's servers
             checks=self.targeted(checks),
             hints=(),
             solution=(),

@@ -17,7 +17,7 @@ from labctl.pacemaker.fencer import FencerModel, seconds
 from labctl.pacemaker.protections import weakens
 from labctl.pacemaker.status import ClusterView
 
-AT_STARTUP: Final = ("startup-fencing", "enable-startup-probes")
+STARTUP_OPTIONS: Final = ("startup-fencing", "enable-startup-probes")
 IPMI_PORT: Final = "623"
 
 
@@ -32,12 +32,14 @@ def of_fencing(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
     if view is None or reported_setup is None:
         return
     reporting_machine, fence_setup = reported_setup
-    yield Guarantee("quorum"), QUORUM_IGNORED if view.no_quorum == "ignore" else ""
+    quorum_problem = QUORUM_IGNORED if view.no_quorum == "ignore" else ""
+    yield Guarantee("quorum"), quorum_problem
     if not (fence_setup.devices or fence_setup.watchdog):
         return  # a cluster without any means of fencing must have it disabled, so that is no problem
-    yield Guarantee("fencing"), "" if view.stonith else FENCING_DISABLED
+    fencing_problem = "" if view.stonith else FENCING_DISABLED
+    yield Guarantee("fencing"), fencing_problem
     configuration = observed.facts_by_responding_node[reporting_machine].configuration
-    for option in AT_STARTUP:
+    for option in STARTUP_OPTIONS:
         is_off = configuration and weakens(option, configuration.properties.get(option, ""))
         text = Text("{option} is off, so a resource may run twice after the cluster starts", option=option)
         yield Guarantee("startup", option), text if is_off else ""
@@ -86,9 +88,11 @@ def _false_success(lab: LabSpec, fencer: FencerModel, member: ClusterMember) -> 
     is replaced by one that does not cut the power, or if its IPMI port is not that of the member's BMC.
     """
     bmc_port = str(lab.node(member.machine).bmc_port)
-    for device in sorted(set(fencer.candidates(member.name)) & set(fencer.enabled_for(member.name))):
+    considered_devices = set(fencer.candidates(member.name))  # with fencing levels, only their devices
+    for device in sorted(considered_devices.intersection(fencer.enabled_for(member.name))):
         options = fencer.devices[device].options
-        fences_alone = fencer.is_sufficient(device)  # any other device need not cut the power
+        # Only a device that can fence without another one is expected to cut the power.
+        fences_alone = fencer.is_sufficient(device)
         wrong_options = [
             f"{option}={options[option]}"
             for option in ("pcmk_reboot_action", "pcmk_off_action")

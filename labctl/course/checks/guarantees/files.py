@@ -30,7 +30,7 @@ grep '^\s*InitiatorName=' /etc/iscsi/initiatorname.iscsi || true
 def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roster]) -> Iterator[Assessment]:
     """Assess each node's agents, shared disks, initiator name and corosync key. Raises LabError.
 
-    Yields each guarantee with its problem, which is "" if the guarantee holds.
+    Yields each guarantee (a property that the student must not break) with its problem, or "" if it holds.
     """
     programs = {
         name: sorted(set(_needed_programs(roster_of(clusters, name), name, facts)))
@@ -50,7 +50,8 @@ def of_files(env: ExerciseEnv, observed: ExerciseFacts, clusters: Sequence[Roste
             is_missing = program in answer
             yield Guarantee("agents", name, program), text if is_missing else ""
         if disk_count := int(answer.get("disks", 0)):
-            # Each guarantee says "at least so many disks". If a disk is lost, the highest one disappears.
+            # Each guarantee says "at least `count` disks", so it holds. A lost disk shows as a guarantee that
+            # was yielded at the exercise's start, and is now missing.
             for count in range(1, disk_count + 1):
                 yield Guarantee("disks", name, str(count)), ""
             expected_initiator = observed.lab.node(name).initiator

@@ -80,7 +80,10 @@ def _in_cib(evidence: CheckEvidence) -> Iterator[Lead]:
         if not is_inherited or not failures:
             continue
         for other in work.cib:
-            if _overrides(other, setting) and evidence.mentions(failures[0], other.owner):
+            would_inherit = setting.tag == "rsc_defaults" or other.owner in work.members.get(
+                setting.owner, ()
+            )
+            if would_inherit and _overrides(other, setting) and evidence.mentions(failures[0], other.owner):
                 text = Text(
                     "you have set `{setting}` for {owner}, but {resource} has its own `{other}`",
                     setting=f"{setting.name}={setting.value}",

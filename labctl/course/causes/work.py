@@ -25,7 +25,7 @@ from labctl.guest import scripts
 from labctl.nodes.probe_client import MonitorRunner
 from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.cib.settings import RESOURCE_TAGS, CibSetting, settings_of
+from labctl.pacemaker.cib.settings import RESOURCE_TAGS, CibSetting, members_of, settings_of
 
 SECONDS = 15.0
 MAX_FAILED_UNITS = 3
@@ -92,11 +92,13 @@ class StudentWork:
     """The changes on all nodes, and in the cluster's configuration.
 
     cib, cib_at_start: all settings. The latter is None if the start was not recorded.
+    members: the ids of the resources inside each group and clone.
     """
 
     nodes: Mapping[str, NodeWork] = field(default_factory=dict)
     cib: Sequence[CibSetting] = ()
     cib_at_start: frozenset[CibSetting] | None = None
+    members: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
     @cached_property
     def new_settings(self) -> list[CibSetting]:
@@ -209,11 +211,12 @@ def read_work(
 
     answers = dict(zip(answered, in_parallel(ask, list(answered)), strict=True))
     nodes = {name: node_work(answer) for name, answer in answers.items()}
-    if not member:
+    configuration = read_configuration(answered[member].configuration_xml) if member else None
+    if configuration is None:
         return StudentWork(nodes)
     xml_at_start = answers[member].get("cib")
     at_start = None if xml_at_start is None else frozenset(_settings(xml_at_start))
-    return StudentWork(nodes, _settings(answered[member].configuration_xml), at_start)
+    return StudentWork(nodes, settings_of(configuration), at_start, members_of(configuration))
 
 
 def _settings(xml: str) -> list[CibSetting]:

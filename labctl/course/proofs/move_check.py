@@ -206,4 +206,4 @@ def move_through_nodes(
             tour.end_standby()
     except (LabError, ET.ParseError) as error:
         reason = error.message if isinstance(error, LabError) else error
-        yield Text("{node} does not answer: {reason}", node=on, reason=reason)
+        yield Text("the move of {name} could not be completed: {reason}", name=service, reason=reason)

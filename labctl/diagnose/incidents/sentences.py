@@ -164,7 +164,10 @@ def outage_clause(outage: Outage) -> str:
     if outage.end is None:
         if outage.doubt:  # a clause that says why it may have ended nevertheless
             return outage.doubt
-        if not outage.is_exact:  # it may have ended on a node without a log
+        may_have_ended_unlogged = not outage.is_exact  # on a node without a log
+        if may_have_ended_unlogged and outage.promoted:
+            return Text("the available logs show no later promotion of {resource}", resource=outage.resource)
+        if may_have_ended_unlogged:
             return Text("the available logs show no later start of {resource}", resource=outage.resource)
         if outage.promoted:
             return Text("the logs show no later promotion of {resource}", resource=outage.resource)

@@ -45,7 +45,7 @@ def nearest_entries(cib: CibConfiguration, xpath: str) -> list[str]:
     wanted_tags = OWNER_TAGS & terms.elements or OWNER_TAGS
     if "group" in wanted_tags & terms.elements:
         wanted_tags = frozenset({"group"})  # its members are part of its description
-    ranked = []
+    ranked: list[tuple[int, str]] = []
     for entry in cib.element.iter():
         if entry.tag not in wanted_tags or _is_unrelated_fence_device(entry, terms):
             continue

@@ -32,6 +32,16 @@ def settings_of(cib: CibConfiguration) -> list[CibSetting]:
     return list(dict.fromkeys(_settings_in(cib.element, "", "")))
 
 
+def members_of(cib: CibConfiguration) -> dict[str, list[str]]:
+    """Return the ids of the resources inside each group and clone, at any depth."""
+    members = {}
+    for parent in cib.element.iter():
+        if parent.tag in ("group", "clone"):
+            inside = [element for element in parent.iterfind(".//*") if element.tag in RESOURCE_TAGS]
+            members[parent.get("id", "")] = [element.get("id", "") for element in inside]
+    return members
+
+
 def _settings_in(element: ET.Element, owner: str, tag: str) -> Iterator[CibSetting]:
     attributes = {name: value for name, value in element.items() if name != "id"}
     if element.tag in OWNER_TAGS:

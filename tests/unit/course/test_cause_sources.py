@@ -24,7 +24,7 @@ from labctl.diagnose.checks.network import stray_addresses
 from labctl.guest.scripts import student_work
 from labctl.nodes.facts import NicFacts, NodeFacts
 from labctl.pacemaker.cib.configuration import read_configuration
-from labctl.pacemaker.cib.settings import settings_of
+from labctl.pacemaker.cib.settings import members_of, settings_of
 from tests.unit.course.test_attempt import ALL, LAB, TEXT, check, made
 
 TASKS = [
@@ -78,7 +78,8 @@ def explained(*arguments, **options):
 def configured(resources="", constraints=""):
     sections = f"<resources>{resources}</resources><constraints>{constraints}</constraints>"
     xml = f"<configuration>{sections}</configuration>"
-    return StudentWork({}, settings_of(read_configuration(xml)), frozenset())
+    configuration = read_configuration(xml)
+    return StudentWork({}, settings_of(configuration), frozenset(), members_of(configuration))
 
 
 def resource(name="portal", **meta):
@@ -152,6 +153,16 @@ def test_one_lead_follows_the_finding_and_is_no_part_of_it():
     [problem] = marks_of({"limit": "none"}, student).tasks[2].problems
     assert problem.found == ["none"]
     assert ("migration-treshold" in problem.lead, "protal" in problem.lead) == (True, False)
+
+
+@pytest.mark.parametrize("is_member", [True, False])
+def test_only_a_member_overrides_its_groups_option(is_member):
+    portal, other = resource(resource_stickiness=5), resource("other")
+    inside, outside = (portal, other) if is_member else (other, portal)
+    option = '<meta_attributes id="n"><nvpair id="o" name="resource-stickiness" value="9"/></meta_attributes>'
+    student = configured(f'<group id="site">{option}{inside}</group>{outside}')
+    finding = "the resource-stickiness of portal is too low"
+    assert ("site" in explained({"limit": finding}, student)[1][2]) is is_member
 
 
 def test_a_finding_that_shows_the_wrong_value_gets_no_lead():

@@ -44,7 +44,8 @@ class ClassResults:
         name = next((name for name in self.exports if comparison_key(name) == comparison_key(student)), None)
         if name is None:
             raise unknown(Text("student"), student, list(self.exports), code="progress.student_not_found")
-        return ClassResults({name: self.exports[name]}, self.damaged, {})
+        mixed = {name: self.mixed[name]} if name in self.mixed else {}
+        return ClassResults({name: self.exports[name]}, self.damaged, mixed)
 
     def records(self) -> Iterator[tuple[str, CourseProgress]]:
         """Each student's merged progress, sorted by name."""

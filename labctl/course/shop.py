@@ -156,7 +156,7 @@ class ShopView(Frozen):
 
 
 class StoredShopView(Frozen):
-    """attempt: the one in which it was measured, as attempt_notes.beginning() names it."""
+    """attempt: the one in which it was measured, as attempt_notes.preparation_time() names it."""
 
     attempt: str
     view: ShopView

@@ -164,7 +164,7 @@ def _missing_evidence(
     experiment: Experiment, events: Sequence[ExerciseEvent], observation: LessonObservation
 ) -> str:
     """Name the first event or measurement that the lesson's explanation needs but lacks, or return ""."""
-    # The expected events name their nodes directly, so each name resolves to itself.
+    # The expected events name their resources directly, so each name resolves to itself.
     problems = list(
         event_checks.differences(
             events, happened=experiment.events, never=(), resolve=lambda name: frozenset({name})

@@ -79,7 +79,8 @@ def test_one_name_from_two_hosts_is_doubtful(tmp_path: Path) -> None:
     exported(tmp_path, "d.json", "kim", changes={"host": ""})  # of an older labctl
     merged = merge(tmp_path)
     assert merged.damaged == ()
-    assert merged.mixed == {"root": ["pc1", "pc2"]}
+    assert merged.mixed == merged.only("root").mixed == {"root": ["pc1", "pc2"]}
+    assert merged.only("kim").mixed == {}
     assert class_report(tmp_path).document()["mixed"] == merged.mixed
 
 

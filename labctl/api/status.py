@@ -58,9 +58,10 @@ def status(lab: LabHandle, *, events: bool = False) -> Status:
     full_disk.warn_if_full(lab.paths, lab.context.warn)
     if not lab.running:
         machines_off = {node.name: ObservedMachine(node.name, State.OFF) for node in resolved.lab.nodes}
-        # A lab that is off has no problems, unless one of its services has crashed.
+        # A lab that is off has no problems, unless one of its services has crashed and is still broken.
         crash = crashes.lasting(lab.paths)
-        problems = [Check.of(result) for result in after_internal_failure(results=(), failure=crash)]
+        crash_results = after_internal_failure(results=(), failure=crash)  # empty if `crash` is None
+        problems = [Check.of(result) for result in crash_results]
         return Status(
             **dict(lab_status(resolved.lab, machines_off, facts={})),
             problems=problems,

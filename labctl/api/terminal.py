@@ -129,7 +129,7 @@ def execute_all(lab: LabHandle, argv: Sequence[str], on_line: OnLine) -> int:
             fix="labctl exec --all -- uptime",
             code="exec.no_command",
         )
-    command, kill = marked(argv)
+    command, kill = marked(argv)  # marks the command's processes, so that the command `kill` can end them
     nodes = transport.lab.nodes
     if transport.lab.has_containers:
         _require_free_space(lab)

@@ -94,10 +94,13 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
     else:
         until = Until(options.until) if options.until else _default_until(lab, exercise)
     in_course = bool(exercise) or has_exam
-    # In an exercise, an explicit --until asks to build more than the machines.
-    boot_only = has_exam or (bool(exercise) and not options.until)
-    # After a mere boot, the cluster is still forming and would fail the checks.
-    runs_checks = not has_exam and (lab.running or not boot_only)
+    if has_exam:
+        boot_only, runs_checks = True, False
+    elif exercise and not options.until:  # an explicit --until asks to build more than the machines
+        boot_only = True
+        runs_checks = lab.running  # after a mere boot, the cluster is still forming and would fail the checks
+    else:
+        boot_only, runs_checks = False, True
     request = UpRequest(
         lab.name,
         options,
@@ -173,10 +176,11 @@ def bring_up(request: UpRequest, progress: UpProgress) -> UpOutcome:
 def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
     """Plan and carry out `up`.
 
-    For a new lab, the acceptance test first selects the family and storage driver.
+    A new lab gets the first family and storage driver that pass the acceptance test, which finds out whether
+    they work on this host.
     """
     prepared = prepare(request, progress)
-    lab = prepared.asked.lab
+    lab = prepared.asked.lab  # as requested; its family and storage driver may still be "auto"
     is_new_lab = prepared.before is None
     if not is_new_lab or lab.is_plain:  # plain nodes have no cluster software to test
         return carry_out(prepared, progress)
@@ -186,7 +190,7 @@ def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
         vms.require_host(lab, prepared.hypervisor)  # fail before a long image build if the VMs do not fit
     with_selection = prepared.asked.model_copy(update={"lab": select(lab, request, progress)})
     outcome = carry_out(replace(prepared, asked=with_selection), progress)
-    complete(request, progress)  # runs the acceptance test in the new lab, if select() has left it for that
+    complete(request, progress)  # select() may have postponed the test, to run it in the new lab itself
     return outcome
 
 
@@ -247,13 +251,21 @@ def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
         # This call only validates the options and the lab file, so that a mistake is found before installing.
         asked_for(request, resolved.load(lab.paths, lab.paths.root), hypervisor_of(lab.paths))
         packages.install_missing(groups)
-    packages.require(["up"])  # the group of packages that every lab needs
+    packages.require(["up"])  # fails if the packages that every lab needs are still missing
     if request.options.mode == "vm" and not request.dry_run:
         from labctl.host.libvirt_build import provide_binding
 
         provide_binding()  # libvirt's Python module
-    # Before the first image is built, test the state directory. The build would fail only at its end.
-    if not request.dry_run and not ImageStore(image_store()).records("images"):
+    if not request.dry_run:
+        _check_state_before_first_build()
+
+
+def _check_state_before_first_build() -> None:
+    """Raise an error if no image is stored yet, and the state directory is unusable.
+
+    Without this test, the first image build would fail only at its end.
+    """
+    if not ImageStore(image_store()).records("images"):
         from labctl.host.doctor import unusable_state
 
         if error := unusable_state(state_root()):
@@ -272,7 +284,7 @@ def _result(outcome: UpOutcome, progress: UpProgress, exercise: str, *, in_exam:
             PlannedAction(do=action.do.value, node=action.node, reason=action.reason)
             for action in outcome.actions
         ],
-        held=list(outcome.held),
+        held=list(outcome.held),  # changed keys of the lab file that require recreating the lab
         unrepaired=[Check.of(failure) for failure in outcome.wrong],
         notes=progress.notes,
         summary=Summary(

@@ -215,7 +215,7 @@ def _require_member(lab: LabHandle, node: NodeSpec) -> None:
 def _require_node_state(attempt: WaitAttempt, node: NodeSpec, wanted: NodeState) -> None:
     """Raise NotYet unless the node has this state. A node that is up must also have started its pcsd."""
     must_run = wanted != "offline"
-    if must_run and node.name not in attempt.query.on:
+    if must_run and node.name not in attempt.query.on:  # the machines that are powered on
         raise NotYet(Text("{node} is not running.", node=node.name))
     if wanted == "booted":
         node_facts = state.ask(attempt.query.engine.node(node.name))

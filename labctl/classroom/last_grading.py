@@ -33,7 +33,8 @@ def grade_open_exercise(lab: Lab, courses: Sequence[Path], *, lock_timeout: floa
         return None
     try:
         exercise_lab = Lab(attempt.lab, lab.context)  # the exercise may run in a second lab
-        if not exercise_lab.running and attempt.ready:
+        quick_checks_passed = attempt.ready
+        if not exercise_lab.running and quick_checks_passed:
             up(exercise_lab, lock_timeout=lock_timeout)
         if not exercise_lab.running or not _passes(lab.course(courses)):
             return LastGrading(exercise=attempt.active, result="unfinished")

@@ -178,8 +178,10 @@ class Teacher:
         action = parsed(ACTION, await body_of(request))
         record = self._store.load()
         students = record.select(action.students)
-        if self._job_task and self._job and not self._job.waiting:
-            # The page shows an action as ended with its last outcome, a moment before its thread ends.
+        has_all_outcomes = self._job is not None and not self._job.waiting  # no student's turn is left
+        if self._job_task and has_all_outcomes:
+            # The page already shows the previous action as ended. Its thread ends a moment later, so wait for
+            # that instead of refusing the new action.
             await asyncio.wait([self._job_task])
         if self._job_task and not self._job_task.done():
             raise Busy(Text("The previous action is still running."), code="class.busy")

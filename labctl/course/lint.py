@@ -78,13 +78,15 @@ def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> 
     variables: the names that commands may use; None skips that check.
     """
     sources, mistakes = _exercise_files(paths)
+    # day_dirs lets a single day of a course be linted. Each exercise is loaded with its YAML tree.
     loaded, exercise_mistakes = catalog.read_all(sources, variables, day_dirs=True)
     is_built_in_course = catalog.BUILT_IN_DIRECTORY in map(Path.resolve, paths)
     if is_built_in_course and not exercise_mistakes:  # it must teach everything that its exam can ask
         mistakes += reading.untaught([exercise for exercise, _ in loaded])
     trees = {exercise.id: tree for exercise, tree in loaded}
     mistakes += _missing_examples(loaded, sources)
-    missing_recordings: list[Mistake] = []
+
+    missing_recordings: list[Mistake] = []  # of the examples whose commands have no recorded output
     for path, course_dir in _example_files(paths).items():
         example, tree, example_mistakes = worked_example.read_file(path, course_dir, variables)
         mistakes += example_mistakes
@@ -119,7 +121,7 @@ def _check_commands(
             (directory / str(index)).write_text(source + "\n", encoding="utf-8")
             uses_by_file[str(index)] = uses
         errors = list(_syntax_errors(directory, uses_by_file))
-        # ShellCheck skips a command if the first exercise that uses it has a syntax error.
+        # Exercises with a syntax error are not given to ShellCheck. A shared command goes by its first use.
         broken_exercises = {command.exercise for command, _ in errors}
         valid = {
             file: uses for file, uses in uses_by_file.items() if uses[0].exercise not in broken_exercises

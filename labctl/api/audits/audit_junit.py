@@ -32,7 +32,7 @@ def _case_names(finding: AuditFinding) -> list[str]:
     Each of its scenarios is a test case. The finding of a rule also has one for each subject.
     """
     scenario_keys = [failure.key for failure in finding.failures]
-    is_from_scenario = bool(finding.failure)
+    is_from_scenario = bool(finding.failure)  # the key of its first scenario; empty for a rule's finding
     if is_from_scenario:
         return scenario_keys
     rule_cases = [f"{finding.id}:{subject}" for subject in finding.subjects] or [finding.id]

@@ -55,7 +55,8 @@ def read_saved(
     def convert(syntax: cibfile.InputSyntax, text: str, name: str) -> cibfile.CibFile:
         """Convert a text of pcs or crmsh to a CIB, if necessary by running that tool in a sandbox."""
         script = PcsScript(text, name, conf) if syntax == "pcs" else CrmSession(text, name, conf)
-        if isinstance(script, PcsScript) and (cib := script.without_pcs()):  # a mere listing needs no tool
+        # A text that only lists a configuration, and has no commands, is converted without running pcs.
+        if isinstance(script, PcsScript) and (cib := script.without_pcs()):
             return cib
         sandbox = _pcs_sandbox(context) if syntax == "pcs" else _crmsh_sandbox(context)
         with blaming_the_image(sandbox):
@@ -64,7 +65,7 @@ def read_saved(
     source = cibfile.read(file, convert)
     if needs_nodes:
         fragment.require_nodes(source, printable(str(file)))
-    notes = (*source.left_out, *source.notes)
+    notes = (*source.left_out, *source.notes)  # left_out: a message for each part that was not applied
     return replace(source, corosync_conf=conf or source.corosync_conf, notes=notes)
 
 
@@ -80,7 +81,7 @@ def pacemaker_sandbox(context: Context, family: str = AUTO, feature_set: str = "
     family_names = families() if family == AUTO else [load_family(family).name]
     if os.geteuid() != 0 and (host := host_sandbox()):
         return host
-    _require_root_without(
+    _require_root_for_image(
         Text("Pacemaker's tools {version} or later (pacemaker-cli or pacemaker-cli-utils)", version=_OLDEST)
     )
     candidates = [sandbox for name in family_names if (sandbox := stored_sandbox(name, store))]
@@ -147,10 +148,10 @@ def saved_cluster(
     return saved
 
 
-def _require_root_without(programs: str) -> None:
-    """Raise NotPermitted unless this process runs as root.
+def _require_root_for_image(programs: str) -> None:
+    """Raise NotPermitted unless this process runs as root, which it must to use a node image.
 
-    programs: those that the host lacks. The error says that root would not be needed with them.
+    programs: those that would make the image unnecessary if the host had them. The error names them.
     """
     try:
         require_root()
@@ -163,35 +164,43 @@ def _require_root_without(programs: str) -> None:
 
 def _pcs_sandbox(context: Context) -> Sandbox:
     """Return a sandbox that has pcs. A stored node image is preferred to the host, as it has more agents."""
+    # pacemaker_sandbox() would raise the same error, but ask for Pacemaker's tools instead of pcs.
     if os.geteuid() != 0 and not host_sandbox():
-        _require_root_without("pcs")
+        _require_root_for_image("pcs")
     sandbox = pacemaker_sandbox(context)
     if sandbox.family != HOST or conversion.is_available(sandbox, "pcs"):
         return sandbox
-    _require_root_without("pcs")  # the host has no pcs, so a node image is needed
+    _require_root_for_image("pcs")  # the host has no pcs, so a node image is needed
     return _sandbox_of_new_image(context, AUTO, ImageStore(image_store()))
 
 
 def _crmsh_sandbox(context: Context) -> Sandbox:
     """Return a sandbox that has crmsh: the host if possible, or else a node image with that package added."""
-    from labctl.host.needs import require_podman
-    from labctl.image.build import node_tag, stored_image
-    from labctl.image.custom import CustomImageSpec, custom_image
-
     host = host_sandbox()
     if host and conversion.is_available(host, "crm"):
         return host
-    _require_root_without(Text("crmsh, and Pacemaker's tools in version {version} or later", version=_OLDEST))
+    _require_root_for_image(
+        Text("crmsh, and Pacemaker's tools in version {version} or later", version=_OLDEST)
+    )
     store = ImageStore(image_store())
     family_names = families_with("crmsh")
-    # Use the image of the last of these families that has one stored, or else get that of the first.
+    # Prefer any stored image, searching from the end of the list. If there is none, pull or build that of the
+    # first family; the list begins with those that labctl's tests have run on.
     stored = filter(None, (stored_sandbox(name, store) for name in reversed(family_names)))
     base_sandbox = next(stored, None) or _sandbox_of_new_image(context, family_names[0], store)
     if conversion.is_available(base_sandbox, "crm"):
         return base_sandbox
+    return _sandbox_with_crmsh_added(context, base_sandbox.family, store)
+
+
+def _sandbox_with_crmsh_added(context: Context, family: str, store: ImageStore) -> Sandbox:
+    """Return a sandbox of an image that adds the package crmsh to a family's stored node image."""
+    from labctl.host.needs import require_podman
+    from labctl.image.build import node_tag, stored_image
+    from labctl.image.custom import CustomImageSpec, custom_image
+
     require_podman()
-    family = base_sandbox.family
-    base_record = image_record(node_tag(family), store) or {}
+    base_record = image_record(node_tag(family), store) or {}  # the store's entry, which has the image's id
     base_image = stored_image(base_record.get("id", ""), family, store=store)
     if base_image is None:
         raise _no_image(family)

@@ -81,9 +81,10 @@ def _family_of(lab: LabHandle) -> str:
 def briefing(env: ExerciseEnv, exercise: Exercise) -> results.Briefing:
     """Return an exercise's texts as the learner will find them after its start, without asking a node."""
     assignment = convert.assignment(env, exercise)
-    if assignment.experiment:  # drop the result, which can only be left from the previous lesson
-        question = assignment.experiment.model_copy(update={"result": None})
-        assignment = assignment.model_copy(update={"experiment": question})
+    # A lesson has an experiment. It has not run yet, so any result is left from the previous lesson.
+    if assignment.experiment:
+        without_result = assignment.experiment.model_copy(update={"result": None})
+        assignment = assignment.model_copy(update={"experiment": without_result})
     try:
         example = of_exercise(exercise, env.variables)
     except BadFile:  # the exercise works without its example; `exercise show --example` reports the error
@@ -118,22 +119,28 @@ def first_briefing(lab: LabHandle, name: str, directories: Sequence[Path]) -> re
     name: an exercise, a day or "path". Returns None if there is no exercise that the new lab can run.
     """
     env = expected_environment(lab, options={})
-    record = load_record(lab)
+    progress = load_record(lab)
     course = load_catalog(lab.context, directories, only=[name])
     if course.is_day(name):
-        candidates = next_exercise.path_ahead(course, record) if name == catalog.PATH else course.of_day(name)
-        exercise = next_exercise.of_day(candidates, record, env.lab).exercise
+        if name == catalog.PATH:  # the beginners' path continues after the exercise that was passed last
+            candidates = next_exercise.path_ahead(course, progress)
+        else:
+            candidates = course.of_day(name)
+        exercise = next_exercise.of_day(candidates, progress, env.lab).exercise
     else:
         exercise = course.find(name)
     if exercise is None or unmet_needs(exercise, env.lab):
         return None
-    # Adapt the exercise to the lab's nodes, and choose its case, as the start will do.
+    # Adapt the exercise to the lab's nodes, and choose one of its variants (cases), as the start will do.
     fitted = sizes.fitted(exercise, env.lab)
-    return briefing(env, cases.to_start(fitted, record))
+    return briefing(env, cases.to_start(fitted, progress))
 
 
 def contents(context: Context) -> BookContents:
-    """Return the built-in course with its answers, for each family that `up` may choose."""
+    """Return the built-in course with its answers, by day and by the stages of the beginners' path.
+
+    Each exercise has one sheet for each family that `up` may choose.
+    """
     course = load_catalog(context, [])
     sheets = _sheets_by_family(course.exercises)
     chapters = [
@@ -145,7 +152,7 @@ def contents(context: Context) -> BookContents:
         )
         for day, title in catalog.TITLES.items()
     ]
-    beginners_path = course.of_day(catalog.PATH)
+    beginners_path = course.of_day(catalog.PATH)  # the path is looked up like a day
     stages: dict[str, list[str]] = {
         title.text: [exercise.id for exercise in beginners_path if exercise.stage == stage]
         for stage, title in catalog.STAGES.items()

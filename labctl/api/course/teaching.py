@@ -140,6 +140,7 @@ def handout_of(
     scenarios = {scenario_of(exercise) for exercise in exercises}
     variables_by_scenario = {scenario: printed_variables(family, scenario or None) for scenario in scenarios}
     # An exercise that is listed twice is printed once, in its version with the fewest nodes.
+    # `word` is its id, together with the name of its case if it has one.
     unique_exercises = {exercise.word: sizes.smallest(exercise) for exercise in exercises}.values()
     return Handout(
         family=family,
@@ -176,8 +177,8 @@ def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> Exer
     exercise = course.find(name)
     # Use the version of the exercise that fits the lab's nodes, or the smallest if the lab cannot run it.
     exercise = sizes.smallest(exercise) if unmet_needs(exercise, lab) else sizes.fitted(exercise, lab)
-    variables = _with_cases(exercise, described_variables(lab))
-    points: dict[str, str] = {
+    variables = _with_case_placeholders(exercise, described_variables(lab))
+    points: dict[str, str] = {  # for each check, the state that it expects, in words
         check.id: convert.fill_after_translation(check.point.text, variables) for check in exercise.checks
     }
     return ExerciseOutline(title=exercise.title.text, points=points)
@@ -204,7 +205,7 @@ def _entry(exercise: Exercise) -> TimetableEntry:
     return TimetableEntry(id=exercise.id, title=exercise.title.text, minutes=exercise.minutes, lab=lab)
 
 
-def _with_cases(exercise: Exercise, variables: Mapping[str, str]) -> dict[str, str]:
+def _with_case_placeholders(exercise: Exercise, variables: Mapping[str, str]) -> dict[str, str]:
     """Add placeholders for the variables of an exercise's cases, since no case is chosen on paper."""
     return {**variables, "case.name": "CASE", "case.names": ", ".join(sorted(exercise.cases))}
 
@@ -213,7 +214,7 @@ def _printable_sheet(
     exercise: Exercise, variables: Mapping[str, str], *, answers: bool, with_examples: bool
 ) -> Sheet:
     """Return an exercise for printing, with these variables inserted into its texts and commands."""
-    variables = {**_with_cases(exercise, variables), "cluster.size": str(len(exercise.nodes))}
+    variables = {**_with_case_placeholders(exercise, variables), "cluster.size": str(len(exercise.nodes))}
 
     def text(words: str) -> Text:
         return convert.fill_after_translation(words, variables)
@@ -221,7 +222,8 @@ def _printable_sheet(
     def steps(source: Iterable[ExplainedStep]) -> list[results.SolutionStep]:
         return convert.printed_steps(exercise, source, variables)
 
-    debrief = convert.lesson(exercise, text)
+    debrief = convert.lesson(exercise, text)  # the key point and the question that follow the exercise
+    # A note is printed if it is for any kind of node, or for the kind that the exercise runs on.
     note_modes = ("any", "vm" if needs_vms(exercise) else "container")
     answer_key = Answers(
         hints=[text(hint.text) for hint in exercise.hints],

@@ -161,7 +161,7 @@ class Multiplexer:
     def write(self, kind: FrameKind, stream: int, payload: bytes) -> None:
         """Write a frame. If the other end has left too much unread, the channel is closed instead."""
         if kind is FrameKind.TEXT:
-            self.before_text()  # a hook with which the agent sends new grades first
+            self.before_text()  # a hook: in a student's instance, it sends changed grades ahead of this frame
         if self._transport.get_write_buffer_size() > MAX_QUEUED:
             self.close()
         if not self.closed and not self._transport.is_closing():

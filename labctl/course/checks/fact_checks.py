@@ -97,7 +97,7 @@ def check_result(
     point = check.point.text  # the expected state, in words
     if not problems:
         return PointResult(check.id, node, CheckStatus.PASSED, point, expected=point, task=check.task)
-    # The hint is a command: the check's own, which shows more, or the one that powers the node on.
+    # The hint is the check's command for examining the failure (`look`), or `up` if the node is off.
     look_command = check.look.replace("{node}", node or observed.targets(check)[0])
     hint = for_lab(observed.lab.name, "labctl up" if _is_off(observed, node) else look_command)
     shown = problems[:MAX_PROBLEMS]

@@ -75,14 +75,14 @@ def side_effects(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) 
 
 def _problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> list[str]:
     """Report the guarantees, such as "web runs", that held at the exercise's start and no longer do."""
-    # An attempt that an older labctl has started has no recorded guarantees.
+    # An attempt that an older labctl has started has no recorded guarantees; assume the basic ones.
     before = attempt_notes.load(lab_paths(env.lab.name)).guarantees or ASSUMED
     were_online = [held.name for held in before if held.aspect == "online" and _is_judged(held, check)]
     is_any_cluster_running = bool(views_by_node(observed.lab, observed.facts))
     if were_online and not is_any_cluster_running:
         return [no_cluster(were_online)]
     try:
-        # Several checks share one assessment, which is cached under the key None.
+        # The cache calls assess() once for all checks. Its only entry, for the whole lab, has the key None.
         now = observed.guarantees.get(None, lambda: assess(env, observed))
         return lost_guarantees(before, now, check)
     except LabError as error:
@@ -105,24 +105,43 @@ def lost_guarantees(
     before: the guarantees that held at the start.
     now: the guarantees that apply now, each with its problem, or "" if it holds.
     """
-    # A strict check also requires the aspects in STRICT if they did not hold at the start.
-    lost = {
-        guarantee: problem
-        for guarantee, problem in now.items()
-        if problem and (guarantee in before or (check.strict and guarantee.aspect in STRICT))
-    }
-    # The aspects in GONE are also lost by no longer being listed, e.g. "running" for a stopped resource.
-    for guarantee in before:
-        has_stopped = Guarantee("running", guarantee.name) not in now
-        follows_from_stop = guarantee.aspect in OF_RUNNING and has_stopped
-        if guarantee not in now and guarantee.aspect in GONE and not follows_from_stop:
-            lost[guarantee] = GONE[guarantee.aspect].with_values(name=guarantee.name, other=guarantee.other)
+    lost = _broken_guarantees(before, now, strict=check.strict) | _vanished_guarantees(before, now)
     first_loss_by_subject: dict[str, str] = {}
     for guarantee in sorted(lost, key=lambda loss: (ASPECTS.index(loss.aspect), loss)):
         if _is_judged(guarantee, check):
             subject = guarantee.name or guarantee.aspect  # a guarantee of the whole cluster has no name
             first_loss_by_subject.setdefault(subject, lost[guarantee])
     return list(first_loss_by_subject.values())
+
+
+def _broken_guarantees(
+    before: Collection[Guarantee], now: Mapping[Guarantee, str], *, strict: bool
+) -> dict[Guarantee, str]:
+    """Return the guarantees that held at the start and have a problem now, each with that problem.
+
+    strict: those with an aspect in STRICT count even if they did not hold at the start.
+    """
+    return {
+        guarantee: problem
+        for guarantee, problem in now.items()
+        if problem and (guarantee in before or (strict and guarantee.aspect in STRICT))
+    }
+
+
+def _vanished_guarantees(before: Collection[Guarantee], now: Mapping[Guarantee, str]) -> dict[Guarantee, str]:
+    """Return the guarantees that are lost because they are no longer listed, each with its finding.
+
+    For example, a stopped resource has no guarantee "running". GONE has the findings for such aspects.
+    """
+    vanished: dict[Guarantee, str] = {}
+    for guarantee in before:
+        if guarantee in now or guarantee.aspect not in GONE:
+            continue
+        has_stopped = Guarantee("running", guarantee.name) not in now
+        if has_stopped and guarantee.aspect in OF_RUNNING:
+            continue  # e.g. a stopped resource has also lost its address, but only the stop is reported
+        vanished[guarantee] = GONE[guarantee.aspect].with_values(name=guarantee.name, other=guarantee.other)
+    return vanished
 
 
 def _is_judged(guarantee: Guarantee, check: IntactCheck) -> bool:

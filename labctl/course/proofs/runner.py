@@ -66,30 +66,31 @@ class Prover:
         self._exercise = exercise
         self._before = before
         self._evaluate_again = again
-        self._possible_cause = ""  # the first that the current proof's repeated checks have found
+        self._possible_cause = ""  # of the current proof's failure, found by the checks that it repeats
         self._report = say
         self._proof_ids = [check.id for check in exercise.checks if isinstance(check, Proof)]
         self._number = 0  # of the current proof, from 1; 0 before the first
-        self._disturbed_at = 0.0  # monotonic() when the lab was last known to be stable
+        self._last_stable_at = 0.0  # monotonic() when the lab was last known to be stable
         self._cleanup = contextlib.ExitStack()
-        self._service: ServiceProof | None = None
+        self._service_proof: ServiceProof | None = None
 
     def prove(self, check: Proof) -> PointResult:
         """Run the next proof, once the lab has recovered from the previous one.
 
+        A proof is a check that disturbs the lab, e.g. by a reboot, and then repeats other checks.
         A failure that the lab's own slowness has caused is returned as not judged.
         """
         check = with_variables(check, self._env.variables)
-        self._possible_cause = ""  # set if a check fails when this proof repeats it
+        self._possible_cause = ""  # _repeat_with_new_facts() may set it while the proof runs
         is_stable = True
         is_first_proof = self._number == 0
         if is_first_proof:
             self._begin_proofs()
         elif not self._continues_service(check):
-            self._end_service()
+            self._end_service_proof()
             is_stable = await_recovery(self._env, self._exercise, self._before, check, self._say)
-        if is_stable:  # otherwise the previous proof's disturbance still lasts, so its time is kept
-            self._disturbed_at = monotonic()
+        if is_stable:  # _slowness() looks for its evidence from this time on
+            self._last_stable_at = monotonic()
         self._number = self._proof_ids.index(check.id) + 1
         if check.service:
             outcome = self._prove_service(check, check.service)
@@ -99,7 +100,7 @@ class Prover:
             return outcome
         if slowness := self._slowness():
             return self._not_judged(check, slowness)
-        if self._possible_cause:
+        if self._possible_cause:  # rebuild the message, so that it names this cause
             return with_message(replace(outcome, lead=self._possible_cause))
         return outcome
 
@@ -110,16 +111,16 @@ class Prover:
         """Prepare the lab for the first proof, and register what close() must undo after the last one."""
         # A proof may cut the power right after the student's last edit.
         flush_system_disks(self._env.engine, self._env.node_names)
-        # The course normally keeps a node's unsynced writes at a power loss, but a proof needs real losses.
+        # Suspend the course's rule that a power loss keeps unsynced writes: a proof needs real losses.
         self._cleanup.enter_context(rule_suspended(lab_paths(self._env.lab.name), self._env.engine))
         # Later gradings must not take the proofs' events for the student's.
         self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
-        self._cleanup.callback(self._end_service)
+        self._cleanup.callback(self._end_service_proof)
 
     def _repeat_with_new_facts(self, checks: Sequence[Check]) -> list[PointResult]:
         """Evaluate checks again, and remember the first possible cause (`lead`) that their results name.
 
-        It is kept now because its evidence may be gone once the proof has restored the lab.
+        The cause cannot be looked for later: its evidence may be gone once the proof has restored the lab.
         """
         results = self._evaluate_again(checks)
         self._possible_cause = self._possible_cause or next(
@@ -132,14 +133,14 @@ class Prover:
         self._report(Joined(" ", [f"[{self._number}/{count}]", message]) if count > 1 else message)
 
     def _slowness(self) -> LabTooSlow | None:
-        """Return an error if there is evidence that the lab's slowness has failed the current proof."""
+        """Return an error if there is evidence that the current proof has failed because the lab was slow."""
         cancellation().check()  # an interrupted proof looks like a failed one
-        if self._service and self._service.has_lost_writes:
-            return None  # slowness cannot explain lost writes
+        if self._service_proof and self._service_proof.has_lost_writes:
+            return None  # slowness cannot explain why the service has lost writes that it had confirmed
         self._say(Text("the test has failed; checking whether the lab was too slow"))
         # slow_boot comes first: it must see the nodes as they are now, and slow_fencing may wait a while.
         for find_evidence in (slow_boot, slow_fencing):
-            if evidence := find_evidence(self._env, self._before, self._disturbed_at, self._say):
+            if evidence := find_evidence(self._env, self._before, self._last_stable_at, self._say):
                 message = Text(
                     "The lab was too slow for this test: {evidence}. Try again when the host is less busy.",
                     evidence=evidence,
@@ -156,15 +157,15 @@ class Prover:
 
     def _continues_service(self, check: Proof) -> bool:
         """Whether this proof tests the same service, from the same client node, as the previous proof."""
-        previous = self._service
+        previous = self._service_proof
         if previous is None:
             return False
         return previous.service == check.service and (previous.client_node,) == check.on
 
-    def _end_service(self) -> None:
-        """Bring the service of the previous proofs back to where the student had it."""
-        proof = self._service
-        self._service = None
+    def _end_service_proof(self) -> None:
+        """Close the open ServiceProof, if any, which moves its service back to where the student had it."""
+        proof = self._service_proof
+        self._service_proof = None
         if proof is not None:
             proof.close()
 
@@ -174,18 +175,18 @@ class Prover:
         Consecutive proofs of the same service share one ServiceProof.
         """
         before = self._before  # the lab's facts before the first proof
-        client = before.targets(check)[0]
+        client = before.targets(check)[0]  # in a proof of a service, the key `on` names the client
         members = [name for name in views_by_node(before.lab, before.facts) if name in before.nodes]
         if not members:
             text = Text("no cluster is running on {names}", names=", ".join(before.nodes))
             return check_result(before, check, None, [text])
-        if self._service is None:
-            self._service = ServiceProof(
-                self._env, service, client, members, fails_finally=self._fails_finally, say=self._say
+        if self._service_proof is None:
+            self._service_proof = ServiceProof(
+                self._env, service, client, members, fails_finally=self._fails_permanently, say=self._say
             )
         try:
-            problems = self._service.problems(check, partial(self._recheck, check))
-        except TooFewWrites as error:
+            problems = self._service_proof.problems(check, partial(self._recheck, check))
+        except TooFewWrites as error:  # the client was not writing when the fault began
             return self._not_judged(check, error)
         except LabError as error:
             problems = [Text("the test could not be completed: {reason}", reason=error.message)]
@@ -202,7 +203,7 @@ class Prover:
             return []
         return _distinct_failures(self._repeat_with_new_facts(to_repeat))
 
-    def _fails_finally(self, proof: Proof, node: str) -> bool:
+    def _fails_permanently(self, proof: Proof, node: str) -> bool:
         """Whether one of the proof's checks fails on this node in a way that waiting cannot end.
 
         Only command checks that are marked `final` count, and only if their script itself reports a problem.
@@ -211,17 +212,14 @@ class Prover:
             is_final = check.id in proof.checks and check.final and isinstance(check, CommandCheck)
             if is_final and node in self._before.targets(check):
                 results = evaluate(self._env, self._before, check.model_copy(update={"on": (node,)}))
-                # A symptom, such as a timeout, is not certain: the node may just have been busy.
+                # A timeout or other indirect failure (`is_symptom`) may just mean that the node was busy.
                 if any(result.failed and not result.is_symptom for result in results):
                     return True
         return False
 
     def _repeat(self, checks: Sequence[Check]) -> list[PointResult]:
-        """Repeat checks after a disturbance, and return their results.
-
-        In a slow lab, the result is empty if all checks are commands that pass. That saves gathering new
-        facts, which takes slow nodes ten times as long as the commands.
-        """
+        """Repeat checks after a disturbance, and return their results. Passed ones may be left out."""
+        # Gathering new facts takes slow nodes ten times as long as the commands, so try without that first.
         if self._env.is_slow and self._commands_pass(checks):
             return []
         return self._repeat_with_new_facts(checks)
@@ -252,7 +250,7 @@ def _prove(
     """
     to_repeat = [candidate for candidate in exercise.checks if candidate.id in proof.checks]
     nodes = proof.on or ()
-    # check_result() needs only the lab and nodes
+    # check_result() reads only the lab and the node names from this, so no facts are gathered.
     no_facts = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
 
     def repeat_checks() -> list[str]:
@@ -264,6 +262,7 @@ def _prove(
         else:
             if failure := _disturb_all(env, proof, nodes, say):  # the reboot or the command itself has failed
                 symptom = check_result(no_facts, proof, None, [failure], is_symptom=True)
+                # Add the failed actions of stopped resources, which may be the reason.
                 return CauseFinder.now(env).explain(symptom)
             say(Text("test: repeating the checks"))
             prefix = _describe_disturbance(proof)
@@ -289,7 +288,6 @@ def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: Prog
         if problem := _disturb(env, check, node, say):
             return problem
     return ""
-    return next(filter(None, in_parallel(lambda node: _disturb(env, check, node, say), nodes)), "")
 
 
 def _distinct_failures(results: Iterable[PointResult]) -> list[str]:

@@ -97,18 +97,35 @@ def solutions_used(record: ExerciseRecord) -> int:
 def _help_totals(record: ExerciseRecord) -> dict[str, object]:
     """Return the fields that count the help of all attempts.
 
-    In an older record, they follow from one attempt's values, so store them before those are replaced.
+    A record of an older labctl lacks these totals, and they are derived from its counts for a single attempt.
+    A change that overwrites those counts must therefore store the totals.
     """
     return {"all_hints": hints_used(record), "solves": solutions_used(record)}
 
 
+def _help_of_attempt(record: ExerciseRecord, *, hints_shown: int, used_solution: bool) -> dict[str, object]:
+    """Return the fields that store the help of the current attempt.
+
+    `shown` and `helped` always describe the current attempt. `hints` and `solved` do so only until the
+    exercise is passed; then they keep describing the attempt that passed.
+    """
+    fields: dict[str, object] = {"shown": hints_shown, "helped": used_solution}
+    if not record.passed:
+        fields |= {"hints": hints_shown, "solved": used_solution}
+    return fields
+
+
 def changes_at_start(record: ExerciseRecord) -> dict[str, object]:
     """Return the fields that change when a new attempt starts. It has had no hints and no solution yet."""
-    changes = {"started": now(), "updated": now(), "finished": "", "shown": 0, "helped": False, "failing": {}}
-    changes |= {"ready": False, **_help_totals(record)}
-    if not record.passed:  # after a pass, `hints` and `solved` keep describing the attempt that passed
-        changes |= {"hints": 0, "solved": False}
-    return changes
+    return {
+        "started": now(),
+        "updated": now(),
+        "finished": "",
+        "failing": {},
+        "ready": False,  # no quick check has passed yet
+        **_help_totals(record),  # the help of earlier attempts still counts
+        **_help_of_attempt(record, hints_shown=0, used_solution=False),
+    }
 
 
 def changes_at_reopening(record: ExerciseRecord, *, shown: int, used_solution: bool) -> dict[str, object]:
@@ -118,12 +135,9 @@ def changes_at_reopening(record: ExerciseRecord, *, shown: int, used_solution: b
     used_solution: whether it has used the solution.
     The student has also seen the help of their latest attempt, so the greater amount of help counts.
     """
-    shown = max(shown, record.shown)
-    used_solution = used_solution or record.helped
-    changes = changes_at_start(record) | {"shown": shown, "helped": used_solution}
-    if not record.passed:  # after a pass, `hints` and `solved` keep describing the attempt that passed
-        changes |= {"hints": shown, "solved": used_solution}
-    return changes
+    return changes_at_start(record) | _help_of_attempt(
+        record, hints_shown=max(shown, record.shown), used_solution=used_solution or record.helped
+    )
 
 
 def changes_after_help(
@@ -139,16 +153,12 @@ def changes_after_help(
     used_solution = record.helped if solved is None else solved
     new_hints = max(0, hints_shown - record.shown)
     is_first_use_of_solution = used_solution and not record.helped
-    changes: dict[str, object] = {
-        "shown": hints_shown,
-        "helped": used_solution,
-        "solves": record.solves + int(is_first_use_of_solution),
-        "all_hints": hints_used(record) + new_hints,
+    return {
+        **_help_of_attempt(record, hints_shown=hints_shown, used_solution=used_solution),
+        "solves": record.solves + int(is_first_use_of_solution),  # the attempts that used the solution
+        "all_hints": hints_used(record) + new_hints,  # the hints of all attempts
         "updated": now(),
     }
-    if not record.passed:  # after a pass, `hints` and `solved` keep describing the attempt that passed
-        changes |= {"hints": hints_shown, "solved": used_solution}
-    return changes
 
 
 def changes_after_grading(record: ExerciseRecord, *, right: int, wrong: int, done: bool) -> dict[str, object]:
@@ -157,13 +167,16 @@ def changes_after_grading(record: ExerciseRecord, *, right: int, wrong: int, don
     right, wrong: the numbers of checks that passed and failed.
     done: the attempt has passed.
     """
-    changes: dict[str, object] = {"checks": record.checks + 1, "updated": now()}
+    grading_count = record.checks + 1
+    changes: dict[str, object] = {"checks": grading_count, "updated": now()}
     # A quick check skips some checks. After a pass, its lower count must not replace the full grading's.
     is_quick_check_after_pass = record.passed and not wrong and right < record.right
     if not is_quick_check_after_pass:
         changes |= {"right": right, "wrong": wrong}
-    # The first pass counts, unless it used the solution (`solved`) and this attempt (`helped`) did not.
-    is_better_pass = not record.passed or (record.solved and not record.helped)
+    # The first pass counts. Only a pass without the solution replaces one that used it.
+    earlier_pass_used_solution = record.solved
+    attempt_used_solution = record.helped
+    is_better_pass = not record.passed or (earlier_pass_used_solution and not attempt_used_solution)
     if done and is_better_pass:
         changes |= {"passed": now(), "hints": record.shown, "solved": record.helped, **_help_totals(record)}
     return changes
@@ -195,7 +208,7 @@ def merged_copies(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseReco
     """
     latest = max(first, second, key=lambda record: (record.started, record.updated))
     best = max(latest, first, second, key=_rank_of_pass)  # `latest` is listed first, so that it wins a tie
-    changes = best.model_dump(include={"passed", "hints", "solved"})
+    changes = best.model_dump(include={"passed", "hints", "solved"})  # the time of the pass, and its help
     changes["solves"] = max(first.solves, second.solves)
     changes["all_hints"] = max(first.all_hints, second.all_hints)
     return latest.model_copy(update=changes)

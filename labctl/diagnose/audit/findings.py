@@ -120,9 +120,9 @@ class CauseGroup:
         fixable_causes = self.causes  # without the simulated failure itself
         if weakness.breach:  # a rule brings its own advice
             return weakness.breach.advice
-        if weakness.design == "confined":
+        if weakness.design == "confined":  # the configuration ties the service to one node
             return Text("If that is not intended, allow another node that can really run the service.")
-        if weakness.design == "auxiliary":
+        if weakness.design == "auxiliary":  # the service only supports another one
             return Text(
                 "This follows from the design. Repair the failure soon, because the redundancy is gone."
             )
@@ -133,6 +133,7 @@ class CauseGroup:
                 return Text("Take the fence device {device} out of the group.", device=device)
             if all(failure.kind == "fence-device" for failure in self.example):
                 return Text("Check whether the service really has to depend on the fence device.")
+            # An operation has failed, and its on-fail may have kept the cluster from recovering the service.
             return Text("Unless an operator is meant to decide, remove the operation's on-fail.")
         return advice.for_causes(fixable_causes)
 
@@ -214,7 +215,9 @@ def group_into_findings(
 def _with_related_groups(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
     """Connect each group of weaknesses with an earlier one that has the same causes, and return the findings.
 
-    The earlier group is its leader. A group is merged into the leader, shown as part of it, or left alone.
+    The earlier group is its leader. An uncertain outcome that is already explained, by the leader's rule or
+    by the service's design, is merged into the leader. Any other group remains a finding, and is usually
+    marked as a part of its leader.
     """
     cause_keys = {group: {cause_key(cause) for cause in group.causes} for group in groups}
     findings: list[CauseGroup] = []
@@ -224,7 +227,7 @@ def _with_related_groups(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
             findings.append(group)
             continue
         is_explained_by_rule_or_design = bool(leader.first.breach or group.first.design)
-        if group.first.id == UNCERTAIN and is_explained_by_rule_or_design:  # it needs no finding of its own
+        if group.first.id == UNCERTAIN and is_explained_by_rule_or_design:
             leader.weaknesses += group.weaknesses
             continue
         # A stopped service, or a second finding with the leader's id, is always shown separately.
@@ -240,6 +243,7 @@ def _finding_with_same_causes(
 ) -> CauseGroup | None:
     """Return the first of the earlier findings that has the same causes as this group; None if none has.
 
+    Outages that the same kind of design intends belong together, even if their causes differ.
     cause_keys: the causes of every group, in a form that can be compared.
     """
     causes = cause_keys[group]
@@ -262,9 +266,9 @@ def _finding_with_same_causes(
 
 
 def _finding_order(group: CauseGroup) -> tuple[int, ...]:
-    """Return the sort key of a finding, by which the open and worst ones come first."""
+    """Return the sort key of a finding, by which the worst come first, and waived or resolved ones last."""
     first = group.first
-    is_gone = group.change == "better"
+    is_gone = group.change == "better"  # only the old one of two compared clusters has it
     is_waived = group.waived is not None
     needs_two_failures = bool(first.scenario and first.scenario.is_pair)
     defect = first.breach.defect if first.breach else None

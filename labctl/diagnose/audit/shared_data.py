@@ -18,6 +18,7 @@ def lock_blockers(played: PlayedScenario, ending: ScenarioEnding, service: str) 
     """Return the reasons why a service waits forever for cluster-wide locks; none if it does not.
 
     The lock manager (DLM) grants no lock until the lost nodes that held locks are fenced.
+    played, ending: a simulated scenario, and one of the ways in which it can end.
     """
     baseline = played.baseline
     holders = lost_lock_holders(played, ending, service)
@@ -36,7 +37,10 @@ def lock_blockers(played: PlayedScenario, ending: ScenarioEnding, service: str) 
 def lost_lock_holders(played: PlayedScenario, ending: ScenarioEnding, service: str) -> set[str]:
     """Return the cluster nodes that took part in a service's locking, and are missing in the end."""
     baseline = played.baseline
-    if service not in baseline.lock_users or not ending.sides:
+    is_any_partition_left = bool(ending.sides)
+    if service not in baseline.lock_users or not is_any_partition_left:
         return set()
     lost_nodes = baseline.members - ending.recovering_side.members
-    return set(lost_nodes.intersection(baseline.simulation.placement.any_nodes(baseline.lock_users[service])))
+    locking_primitives = baseline.lock_users[service]
+    locking_nodes = baseline.simulation.placement.any_nodes(locking_primitives)
+    return set(lost_nodes.intersection(locking_nodes))

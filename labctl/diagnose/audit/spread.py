@@ -32,14 +32,15 @@ def new_exposures(old: AuditRun, new: AuditRun, findings: Sequence[CauseGroup]) 
     fixed_weaknesses = [weakness for finding in findings for weakness in finding.weaknesses]
     interruptions = list(_interruptions(old, new, ClusterDefects(old.baseline, fixed_weaknesses)))
     # The comparison needs the same scenarios in the old audit, so simulate those that it has skipped.
-    old_scenario_by_key = {failure.key: (failure,) for failure in single_failures(old.baseline)}
+    # A scenario is given as a tuple of failures. With a single failure, it has the key of that failure.
+    old_failures_by_key = {failure.key: (failure,) for failure in single_failures(old.baseline)}
     needed_keys = dict.fromkeys(scenario.key for _, scenario in interruptions)
-    old.complete([old_scenario_by_key[key] for key in needed_keys if key in old_scenario_by_key])
+    old.complete([old_failures_by_key[key] for key in needed_keys if key in old_failures_by_key])
     exposures = []
     for service, after_fix in interruptions:
-        if after_fix.key not in old_scenario_by_key:  # e.g. the failure of a monitor that the fix adds
+        if after_fix.key not in old_failures_by_key:  # e.g. the failure of a monitor that the fix adds
             continue
-        before_fix = old.verdicts[old_scenario_by_key[after_fix.key]]
+        before_fix = old.verdicts[old_failures_by_key[after_fix.key]]
         old_verdict = before_fix.of(service)
         if old_verdict and old_verdict.outcome == "unaffected":
             fences_more_nodes = bool(after_fix.fenced - before_fix.fenced)
@@ -62,6 +63,7 @@ def _interruptions(
         failure = scenario.failures[0]
         for verdict in scenario.services:
             service = verdict.service
+            # A service's own failed operation is expected to interrupt it.
             is_own_failure = (
                 failure.is_operation and new.baseline.cluster.outermost(failure.target) == service
             )
@@ -70,7 +72,7 @@ def _interruptions(
             if fixed_defects.of_service(service):
                 continue  # the service was defective, so it only seemed to be unaffected before the fix
             if failure.kind in MEMBERSHIP_KINDS and service in moved:
-                continue  # the service has moved, so it now depends on another node, and not on one more
+                continue  # the service now depends on its new node instead of its old one, which adds no risk
             yield service, scenario
 
 

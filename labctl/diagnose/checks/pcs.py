@@ -16,7 +16,7 @@ def wanted_hosts(lab: LabSpec, roster: Roster | None, *, labs_own: bool) -> dict
     """Return the machines that a machine's pcs must have tokens for, by the names that pcs uses for them.
 
     roster: the machine's cluster, if it is a member. pcs uses the members' names from corosync.conf.
-    labs_own: labctl has set the lab up, and with it the tokens for every machine that runs pcsd.
+    labs_own: whether labctl has set the lab up. If so, pcs must know every machine that runs pcsd.
     """
     members = roster.members if roster else ()
     member_by_name = {member.name: lab.node(member.machine) for member in members if member.machine}
@@ -36,7 +36,8 @@ def check_tokens(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[s
         return skipped("pcs.hosts", node.name, Text("pcs is not set up on {node}.", node=node.name))
     missing = ", ".join(name for name in wanted if name not in (answer.pcs_hosts or ()))
     # In a cluster, pcs passes new tokens on, so one command repairs all members that lack the same tokens.
-    # Their problems share this part, which makes only the first one a root cause.
+    # Each member's problem therefore `breaks` the same part of the lab, these tokens, and is also explained
+    # by an earlier problem with that part (`after`). So only the first member's is shown as a root cause.
     token_part = of_name("token", missing) if answer.corosync_conf else frozenset()
     text = Text("pcs is not authenticated to {hosts}", hosts=missing)
     good = Text("pcs is authenticated to all {count} hosts.", count=len(wanted))
@@ -56,6 +57,8 @@ def check_pcsd_reachable(
     machine_by_name = {name: machine for machine in lab.nodes for name in lab.host_names(machine)} | wanted
     tested = {host: machine_by_name[host] for host in node_facts.pcsd if host in machine_by_name}
     hint = _host_auth_command(lab, node, wanted | tested)
+    # A problem names the parts of the lab that it `breaks`, and those whose failure explains it (`after`).
+    # With the same part in both, only the first node that reports the problem is shown as a root cause.
     problems: list[CheckProblem] = []
     starting: list[str] = []
     for host, peer in tested.items():
@@ -68,20 +71,16 @@ def check_pcsd_reachable(
             starting.append(peer.name)
         elif error == "token":
             text = Text("pcsd on {node} rejects this node's authentication token", node=peer.name)
-            problems.append(CheckProblem(text, breaks=of_name("token", host), after=of_name("token", host)))
+            token_part = of_name("token", host)
+            problems.append(CheckProblem(text, breaks=token_part, after=token_part))
         else:
             reason = Text("no service is listening at that address") if error == "address" else error
             text = Text("pcsd on {node} cannot be reached: {reason}", node=peer.name, reason=reason)
             pcsd_part = of_unit(peer.name, "pcsd")
             network_parts = of_machines([node.name, peer.name], "reach") | of_machine(node.name, "names")
             problems.append(CheckProblem(text, breaks=pcsd_part, after=pcsd_part | network_parts))
-            daemon = peer_facts.unit("pcsd")
-            if daemon is None or daemon.active != "active":
-                hint = in_node(peer.name, "systemctl", "start", "pcsd")
-            elif node_facts.names.get(host) == ():  # the name resolves to no address
-                hint = "labctl up"
-            elif peer_facts.filters or node_facts.filters:
-                hint = in_node(peer.name if peer_facts.filters else node.name, "nft", "list", "ruleset")
+            # The result has a single hint, so the last specific one replaces the others.
+            hint = _unreachable_hint(host, node, node_facts, peer, peer_facts) or hint
     if starting and not problems:
         return skipped(
             check, node.name, Text("pcsd is still starting on {nodes}.", nodes=", ".join(starting))
@@ -95,6 +94,23 @@ def check_pcsd_reachable(
         count=len({peer.name for peer in tested.values()}),
     )
     return judged(check, node.name, problems, good=good, hint=hint)
+
+
+def _unreachable_hint(
+    host: str, node: NodeSpec, node_facts: NodeFacts, peer: NodeSpec, peer_facts: NodeFacts
+) -> str:
+    """Return the command that repairs or shows why a node cannot reach a peer's pcsd; "" if that is unknown.
+
+    host: the name that the node's pcs uses for the peer.
+    """
+    daemon = peer_facts.unit("pcsd")
+    if daemon is None or daemon.active != "active":
+        return in_node(peer.name, "systemctl", "start", "pcsd")
+    if node_facts.names.get(host) == ():  # the name resolves to no address
+        return "labctl up"
+    if peer_facts.filters or node_facts.filters:  # one of them has packet filter rules
+        return in_node(peer.name if peer_facts.filters else node.name, "nft", "list", "ruleset")
+    return ""
 
 
 def _host_auth_command(lab: LabSpec, node: NodeSpec, wanted: dict[str, NodeSpec]) -> str:

@@ -46,6 +46,7 @@ def is_held(view: ClusterView, resource: Resource) -> bool:
 def stopped_resources_in(view: ClusterView) -> list[Resource]:
     """The resources that run on no node, excluding fence devices, which have their own check."""
     resource_by_id = {resource.id: resource for resource in view.resources if not resource.fences}
+    # A resource that is only listed on unreachable nodes (is_held) does not count as running.
     running_ids = {
         resource.id for resource in view.resources if resource.runs and not is_held(view, resource)
     }
@@ -55,7 +56,7 @@ def stopped_resources_in(view: ClusterView) -> list[Resource]:
 def unmanaged_resources(view: ClusterView) -> list[Resource]:
     """Running resources that are explicitly unmanaged, rather than blocked or in maintenance mode."""
     in_maintenance = {node.name for node in view.nodes if node.maintenance or view.maintenance}
-    running_by_id = {
+    running_by_id = {  # the instances of a clone share their id, and are listed once
         resource.id: resource
         for resource in view.resources
         if resource.runs and in_maintenance.isdisjoint(resource.nodes)
@@ -77,7 +78,7 @@ def unpromoted_clones(view: ClusterView, config: ClusterPolicy) -> list[Resource
     promoted_ids = {
         resource.id for resource in view.resources if resource.role in (*PROMOTED, "Promoting", "Demoting")
     }
-    promoted_only_with_ticket = config.to_promote
+    promoted_only_with_ticket = config.to_promote  # from the ticket constraints
     return [
         resource
         for name, resource in unpromoted_by_id.items()

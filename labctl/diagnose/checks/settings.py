@@ -35,6 +35,7 @@ def check_empty_files(
     """
     problems = []
     for path in answer.empty_files:
+        # corosync cannot start without its files, so this problem explains the later checks that need them.
         breaks = of_machine(node.name, "files") if path in COROSYNC_FILES else frozenset()
         problems.append(CheckProblem(empty_file(path), breaks))
     hint = "labctl up" if labs_own else _copy_from_peer(facts, node, peers, answer.empty_files)
@@ -42,7 +43,7 @@ def check_empty_files(
 
 
 def _copy_from_peer(facts: Facts, node: NodeSpec, peers: Sequence[NodeSpec], paths: Sequence[str]) -> str:
-    """Return the command that copies the files from an intact peer, or else one that shows them."""
+    """Return a command that copies the files from an intact peer. Without such a peer, it only lists them."""
     for peer in peers:
         peer_facts = facts.get(peer.name)
         if isinstance(peer_facts, NodeFacts) and peer_facts.conf and not peer_facts.empty_files:
@@ -95,13 +96,13 @@ def check_properties(roster: Roster, facts: Facts) -> CheckResult:
     An unparsable value that comes from the lab file is not reported here, because `up` warns about it.
     """
     check = "cluster.properties"
-    reference = roster.reference or ""
+    reference = roster.reference or ""  # the node whose view of the cluster is used
     reference_facts = facts.get(reference)
     if not isinstance(reference_facts, NodeFacts) or reference_facts.configuration is None:
         return skipped(check, None, NO_CLUSTER)
     in_cluster = reference_facts.configuration.properties
     in_lab_file = roster.lab.cluster.properties
-    # Each item is a property's name, which is the last key of the reported path, and what is wrong with it.
+    # Collect pairs of a name and its problem. wrong_properties() gives a key path, which ends with the name.
     wrong = [(str(path[-1]), problem) for path, _, problem in wrong_properties(in_cluster)]
     not_from_lab_file = {name: value for name, value in in_cluster.items() if in_lab_file.get(name) != value}
     wrong += unparsable_values(not_from_lab_file)

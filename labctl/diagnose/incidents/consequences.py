@@ -52,8 +52,8 @@ def listed_steps(draft: IncidentDraft, devices: Collection[str]) -> list[ListedS
             entry_by_step[original].count += 1
 
     first_cause = draft.origin
-    # The first cause has a message of its own, so it is not listed. A stop or a fencing result is listed
-    # nevertheless, because that message only gives its reason.
+    # The incident's summary already states its first cause, so that step is not listed. The exceptions are a
+    # successful operation, such as a stop, and a fencing result: for them, the summary only gives the reason.
     if not isinstance(first_cause.event, events.OperationSucceeded | events.FenceResult):
         entry_by_step.pop(first_cause, None)
 
@@ -92,7 +92,8 @@ def _original_by_step(draft: IncidentDraft, devices: Collection[str]) -> dict[In
             originals[step] = step
         latest_report[occurrence] = step
         if kind == "fenced":
-            # Forget the fence decisions about this node or by it, so that a later one is no repeat of them.
+            # The fencing ends the decisions to fence this node, and those that the node has made as the DC.
+            # Forget them, so that a later decision is listed as a new one.
             for earlier in list(latest_report):
                 if earlier.kind == "to-fence" and occurrence.node in (earlier.node, earlier.decider):
                     del latest_report[earlier]

@@ -84,9 +84,10 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     index = RecordIndex(logs, node_names_by_id.values())
     devices = _fence_devices(configuration, index)
 
-    # Find the incidents. Even those that are not shown are needed, to tell which messages belong to none.
+    # Find the incidents, as drafts that are not yet put into words. Even those that are not shown are needed,
+    # to tell which messages belong to none.
     all_drafts = find_incidents(index, node_names_by_id, devices, _cloned_primitives(configuration))
-    add_doubts(all_drafts, index)
+    add_doubts(all_drafts, index)  # marks the open outages that may have ended after all
     wanted_names = _with_members(name, configuration)
     wanted_drafts = [draft for draft in all_drafts if not name or wanted_names & _incident_subjects(draft)]
     shown_drafts = wanted_drafts[-MAX_INCIDENTS:]
@@ -97,7 +98,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     nearby_warnings, all_warnings = warning_lines(
         index, {draft: windows[draft] for draft in shown_drafts}, with_rest=not files.is_live
     )
-    aftermath = Aftermath(index, all_drafts)
+    aftermath = Aftermath(index, all_drafts)  # tells whether the cluster went on working after a message
     index.add_symptoms(notable_errors(index, aftermath, all_warnings))
     finder = ReasonFinder(windows, index, devices)
     reasons = {draft: finder.reasons(draft) for draft in shown_drafts}
@@ -109,11 +110,10 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     # Correct the times from a lab's history, and put the answer into words.
     apply_history(all_drafts, files.history)
     if files.is_live:
-        mark_restores(all_drafts, index.nodes)
+        mark_restores(all_drafts, index.nodes)  # the restore of a snapshot looks like a restart of all nodes
     mask = PasswordMask(configuration)
-    formatter = IncidentFormatter(
-        index, devices, files.corosync, mask, inputs.name, offers_twin=not files.is_live
-    )
+    offers_twin = not files.is_live  # `import` can build a lab from saved files, but not from a node's
+    formatter = IncidentFormatter(index, devices, files.corosync, mask, inputs.name, offers_twin=offers_twin)
     incidents = _formatted_incidents(formatter, reasons, nearby_warnings, inputs)
     newest_faults = wanted_faults[-MAX_FAULTS:]
     warnings = [] if name else _other_warnings(all_warnings, incidents, wanted_faults, aftermath)
@@ -144,8 +144,8 @@ def _merged_logs(files: ClusterFiles, nodes: Sequence[str], inputs: SchedulerInp
         map(_read, files.logs),
         nodes,
         zones=files.zones,
-        input_time=inputs.time,
-        written=_latest_operation_time(files.cib),
+        input_time=inputs.time,  # the time in a scheduler input reveals its node's time zone
+        written=_latest_operation_time(files.cib),  # gives the year to logs that have none
     )
     inputs.has_zone = logs.has_zone
     return logs
@@ -173,7 +173,8 @@ def _formatted_incidents(
 ) -> list[Incident]:
     """Put the incidents into words, and let the scheduler check the newest and the worst ones.
 
-    reasons, context: the symptoms and the nearby warnings of each incident, oldest incident first.
+    reasons: the symptoms that explain each incident, oldest incident first.
+    context: the warnings that were logged near each incident.
     """
     drafts = list(reasons)
     # First without the scheduler's verdict, because the worst incidents are chosen by their formatted result.
@@ -186,7 +187,7 @@ def _formatted_incidents(
     for draft in dict.fromkeys([*newest, *worst]):
         is_planned_shutdown = incidents[draft].intended and incidents[draft].cause.code == "shutdown"
         if is_planned_shutdown and draft is not drafts[-1]:
-            continue  # the logs leave no doubt about it, and only the newest incident is shown in full
+            continue  # the logs suffice to explain a shutdown, unless it is shown in full as the newest one
         verdict = inputs.verdict(draft)
         if verdict != empty_verdict:
             incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], verdict)
@@ -206,9 +207,9 @@ def _other_warnings(
     cited: set[tuple[str, int]] = set()
     for incident in incidents:
         cited.update((evidence.file, evidence.line) for evidence in incident.evidence)
-    for repeats in faults:
-        if fault_code(repeats[0].event) not in UNKNOWN_ERRORS:
-            cited.update((record.file, record.line) for record in repeats)
+    for records_of_fault in faults:  # a fault has one record for each time that it was logged
+        if fault_code(records_of_fault[0].event) not in UNKNOWN_ERRORS:
+            cited.update((record.file, record.line) for record in records_of_fault)
     others = [line for line in lines if (line.file, line.line) not in cited]
     if incidents:
         others = [line for line in others if not aftermath.is_settled(line.host, line.at)]

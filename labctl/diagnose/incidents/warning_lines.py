@@ -75,7 +75,7 @@ def _node_windows(faults: Sequence[FaultWindow], index: RecordIndex) -> list[Win
     """Split the windows of an incident's faults into one window for each node."""
     windows: list[Window] = []
     for fault in faults:
-        # A fencing's window has all nodes. Only its first, which has logged the step, is searched.
+        # A fencing's window lists all nodes. Search only the first node, which has logged the step.
         nodes = fault.nodes[:1] if fault.kind is StepKind.FENCING else fault.nodes
         for node in nodes:
             window = Window(node, _after_startup(index, node, fault), fault.end)
@@ -91,8 +91,9 @@ def _after_startup(index: RecordIndex, node: str, fault: FaultWindow) -> float:
     is the end of that startup instead, because the startup's warnings were harmless.
     """
     fault_time = fault.step.since
-    # A start just before the fault is ignored: its warnings may be the reason.
-    starts = index.between(fault.start - STARTUP_SECONDS, fault_time - 2 * STARTUP_SECONDS, NodeStarted, node)
+    earliest_start = fault.start - STARTUP_SECONDS  # its startup still reaches into the window
+    latest_start = fault_time - 2 * STARTUP_SECONDS  # the warnings of a later start may be the fault's reason
+    starts = index.between(earliest_start, latest_start, NodeStarted, node)
     if not starts:
         return fault.start
     last_start = starts[-1].at

@@ -38,7 +38,8 @@ def fault_windows(draft: IncidentDraft, index: RecordIndex) -> list[FaultWindow]
     windows: dict[tuple[events.LoggedEvent, str], FaultWindow] = {}
     origin = draft.origin
     for step in (origin, *draft.steps):
-        kind = _step_kind(step, is_first=step is origin or step.link is None)
+        has_no_earlier_cause = step.link is None
+        kind = _step_kind(step, is_first=step is origin or has_no_earlier_cause)
         if kind is None:
             continue
         fault = (step.event, node_of(step.record))  # equal for the repeats of a fault
@@ -61,6 +62,7 @@ def _step_kind(step: IncidentStep, *, is_first: bool) -> StepKind | None:
             return StepKind.RESET
         case events.QuorumLost():
             return StepKind.QUORUM
+        # Each of these shows that a node was lost. A FenceResult without an error is a successful fencing.
         case (
             events.FenceResult(error="")
             | events.FenceDecided()
@@ -115,14 +117,17 @@ def _suspected_nodes(loss: NodeLoss) -> list[str]:
 
 
 def _fencing_window(step: IncidentStep, index: RecordIndex) -> FaultWindow:
-    """Make the window of a request to fence, or of a failed attempt. Any node may have run the agent."""
+    """Choose the nodes and the period in which to look for the reason of a fence request or failed attempt.
+
+    All nodes are included, because any of them may have run the agent. The one that logged the step is first.
+    """
     nodes = list(dict.fromkeys([step.record.host, *index.nodes]))
     start, end = step.since - LOOKBACK_SECONDS, step.at + LOG_DELAY_SECONDS
     if isinstance(step.event, events.FenceRequested):  # from the request to its result
         later_results = [record.at for record in step.incident.of(events.FenceResult) if record.at >= step.at]
         start = step.at - LOG_DELAY_SECONDS
         end = min(later_results, default=step.at + LOOKBACK_SECONDS)
-    elif step.link:  # a failed attempt within an incident: its reason cannot precede that incident
+    elif step.link:  # an earlier step has led to this attempt, so its reason cannot precede the incident
         start = max(start, step.incident.steps[0].since - LOG_DELAY_SECONDS)
     return FaultWindow(step, StepKind.FENCING, nodes, start, end)
 

@@ -48,10 +48,9 @@ def _unfenceable_node(baseline: Baseline, node: str, attempt: FenceAttempt) -> R
 
     attempt: the simulated fencing. Its `succeeds` is False, or None if the result is unknown.
     """
-    # Scenarios use the same two codes, so this report and theirs are grouped into one finding.
-    cause = cause_without_edit(
-        "unfenceable" if attempt.succeeds is False else "fencing", attempt.obstacle, node
-    )
+    # A scenario gives a failed or uncertain fencing the same code, so both reports form one finding.
+    cause_code = "unfenceable" if attempt.succeeds is False else "fencing"
+    cause = cause_without_edit(cause_code, attempt.obstacle, node)  # no edit of the CIB is proposed for it
     fix: str
     if attempt.is_pretended:  # a test agent reports success without fencing anything
         fix = Text("Replace the test agent with a real fence device.")
@@ -101,14 +100,9 @@ def _certainly_hits_wrong_node(baseline: Baseline, device_by_node: Mapping[str, 
         return False
     devices = set(device_by_node.values())
     for name in devices:
-        # For an agent that is not from the fence-agents package, `port` may be a TCP port and not a plug.
-        has_known_parameters = fencer.agents[name].startswith("fence_") or name in bmc_devices(baseline)
-        # A rule can give a device other parameters on each node. Such a parameter is only in `possible`.
-        parameters = baseline.cluster.configuration.parameters(baseline.cluster.elements[name])
-        has_rule = parameters.possible.keys() != parameters.keys()
         # Without an address, a parameter that the audit does not compare may tell two devices apart.
         may_differ = len(devices) > 1 and not _has_address(fencer.devices[name].options)
-        if not has_known_parameters or has_rule or may_differ:
+        if not _has_certain_parameters(baseline, name) or may_differ:
             return False
     fenced_this_way = [
         node
@@ -116,6 +110,16 @@ def _certainly_hits_wrong_node(baseline: Baseline, device_by_node: Mapping[str, 
         if node in fencer.nodes_relying_on(name, baseline.members)
     ]
     return len(fenced_this_way) > 1
+
+
+def _has_certain_parameters(baseline: Baseline, device: str) -> bool:
+    """Tell whether the audit knows both the meaning and the values of a fence device's parameters."""
+    # For an agent that is not from the fence-agents package, `port` may be a TCP port and not a plug.
+    has_known_agent = baseline.fencer.agents[device].startswith("fence_") or device in bmc_devices(baseline)
+    # A rule can give a parameter another value on each node. Its name is then only in `parameters.possible`.
+    parameters = baseline.cluster.configuration.parameters(baseline.cluster.elements[device])
+    depends_on_rule = parameters.possible.keys() != parameters.keys()
+    return has_known_agent and not depends_on_rule
 
 
 def _nodes_sharing_a_machine(baseline: Baseline) -> list[dict[str, str]]:
@@ -211,11 +215,11 @@ def _fixed_plug(baseline: Baseline, device: str) -> RuleBreach | None:
 def _unknown_target_parameter(
     baseline: Baseline, device: str, named_nodes: Collection[str]
 ) -> RuleBreach | None:
-    """Report a device without a host list that may be limited to the node that one of its parameters names.
+    """Report a device that has no host list, but a parameter whose value names a node.
 
-    That is only a problem if other nodes rely on this device for their fencing.
-    named_nodes: the nodes that appear in the parameters of any device without a host list. Each of them has a
-    device even if such parameters do limit the devices.
+    The device may then be able to fence only that node, which endangers the other nodes that rely on it.
+    named_nodes: the nodes that a parameter of any such device names. They are not endangered, because the
+    device that names them can fence them in either case.
     """
     endangered_nodes = baseline.fencer.nodes_relying_on(device, baseline.members).difference(named_nodes)
     for parameter, value in baseline.fencer.devices[device].options.items():

@@ -46,10 +46,11 @@ class FailureInjector:
             doubts=list(baseline.simulation.doubts),
         )
         side.cib.tick()  # the failures must be more recent than the existing history
-        # A scenario may be repeated with a second guess at the promotion scores of unknown agents.
+        # A scenario may be repeated with a second guess at the promotion scores of unknown agents. Only then
+        # does this injector have a copy of the baseline's agents.
         uses_second_guess = self._agents is not baseline.agents
         if uses_second_guess:
-            self._replace_typical_scores(side)
+            self._apply_second_guess(side)
         side.set_quorum(is_quorate)
         if members != baseline.members:
             self._lose_other_nodes(side)
@@ -65,18 +66,21 @@ class FailureInjector:
         """Tell whether a side keeps quorum when a node leaves. Return None if that depends on timing."""
         quorum = self._baseline.quorum
         outcomes = quorum.outcomes([members], members_before, device_works=self.quorum_device_works)
-        (is_quorate,) = outcomes[0]  # a single partition has a single outcome
+        quorate_by_partition = outcomes[0]  # without a rival partition, there is only one possible outcome
+        (is_quorate,) = quorate_by_partition
         if is_quorate:
             return True
         # last_man_standing lowers the expected votes, but only some time after the previous loss.
         is_second_loss = len(members_before) < len(quorum.nodes)
-        if is_second_loss and quorum.number("quorum", "last_man_standing"):
+        has_last_man_standing = bool(quorum.number("quorum", "last_man_standing"))  # from corosync.conf
+        if is_second_loss and has_last_man_standing:
             return None
         return False
 
-    def _replace_typical_scores(self, side: ClusterSide) -> None:
-        """Overwrite the guessed promotion scores of undescribed agents with this injector's own guess.
+    def _apply_second_guess(self, side: ClusterSide) -> None:
+        """Write the second guess at the promotion scores of unknown agents into a side's CIB.
 
+        The CIB has the baseline's first guess. Trying another shows whether the result depends on the guess.
         A resource that has real scores in the audited CIB keeps them.
         """
         baseline = self._baseline
@@ -128,14 +132,15 @@ class FailureInjector:
 
     def _fail_instance(self, side: ClusterSide, failure: InjectedFailure, name: str, node: str) -> None:
         """Record the failed start, stop or monitor of an instance, and add the time until it is noticed."""
-        side.dead.add((name, node))
+        side.dead.add((name, node))  # it no longer works, whatever the cluster believes
         if node in self._baseline.simulation.nodes(name, promoted=True):
             side.failed_primaries.add((name, node))
             self._agents.fail_primary(side.cib, name, node)
         if failure.kind == "start":
             side.broken.add((name, node))  # further starts on this node fail as well
-            is_recorded = side.fail_start(name, node)
-            if not is_recorded:  # the cluster retries forever; record only the first failure
+            # fail_start() records the failures only if the cluster gives up on this node in the end.
+            cluster_gives_up = side.fail_start(name, node)
+            if not cluster_gives_up:  # it retries forever, so record only the first failure
                 side.cib.record_failure(node, name, "start", interval=0, count="1")
         elif failure.kind == "stop":
             side.cib.record_failure(node, name, "stop", interval=0, count="INFINITY")

@@ -28,14 +28,17 @@ def changes(old: AuditRun, new: AuditRun, *, is_complete: bool) -> Iterator[tupl
     for weakness in worse_weaknesses(after, before):
         if weakness.key not in stopped:  # otherwise it was yielded above
             yield "worse", weakness
-    examined_keys = {scenario.key for scenario in new.verdicts.values()}
+    examined_scenario_keys = {scenario.key for scenario in new.verdicts.values()}
     not_running = set(new.baseline.top_level_resources) - {service.id for service in new.baseline.services}
     for weakness in worse_weaknesses(before, after):
-        was_not_repeated = weakness.scenario is not None and weakness.failure not in examined_keys
+        scenario = weakness.scenario  # None for the breach of a rule
+        was_not_repeated = scenario is not None and scenario.key not in examined_scenario_keys
         if was_not_repeated and not is_complete:  # the new audit may just not have reached that scenario
             continue
-        # A service that no longer runs has lost its weaknesses, but that is no improvement.
-        if new.baseline.cluster.outermost(weakness.subject) in not_running and weakness.id != STOPPED:
+        # A service that no longer runs has lost its weaknesses, but that is no improvement. The exception is
+        # the weakness that reports the service as stopped.
+        is_service_stopped = new.baseline.cluster.outermost(weakness.subject) in not_running
+        if is_service_stopped and weakness.id != STOPPED:
             continue
         yield "better", weakness
 

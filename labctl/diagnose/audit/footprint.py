@@ -120,7 +120,8 @@ class ProofScope:
         self._finding_scenarios: list[Failures] = []
         for finding in findings:
             self._finding_scenarios += [scenario.failures for scenario in finding.scenarios]
-        self._finding_keys = {failure.key for failure in chain.from_iterable(self._finding_scenarios)}
+        failures_of_findings = chain.from_iterable(self._finding_scenarios)
+        self._failure_keys_of_findings = {failure.key for failure in failures_of_findings}
 
     def scenarios(self, changed: AuditRun) -> list[Failures]:
         """Return the scenarios that must be simulated again to verify the fixes.
@@ -131,8 +132,8 @@ class ProofScope:
         # A resource may run on another node after the fixes, so failures are matched by their keys.
         by_key = {failure.key: failure for failure in single_failures(changed.baseline)}
         scenarios: list[Failures] = [(failure,) for failure in by_key.values() if self._may_differ(failure)]
-        only_adds_monitors = not self._footprint
-        if not only_adds_monitors:
+        if self._footprint:  # the resources whose recovery the fixes can alter; new monitors alter none
+            # Add the node losses and splits that the audit tries once more after a failover.
             scenarios += [(failure,) for failure in changed.failover_failures]
         for failures in self._finding_scenarios:
             still_possible = tuple(by_key[failure.key] for failure in failures if failure.key in by_key)
@@ -142,7 +143,7 @@ class ProofScope:
 
     def _may_differ(self, failure: InjectedFailure) -> bool:
         """Tell whether a single failure may have another outcome after the fixes."""
-        if failure.key in self._finding_keys:  # the fixes are meant to change its outcome
+        if failure.key in self._failure_keys_of_findings:  # the fixes are meant to change its outcome
             return True
         if failure.kind == "monitor" and failure.target in self._newly_monitored:
             return True
@@ -151,12 +152,16 @@ class ProofScope:
             return False
         if EVERYTHING in affected_resources or failure.target in affected_resources:
             return True
-        if not failure.is_operation:  # a node, split or device concerns every resource
+        if not failure.is_operation:  # a lost node, a split or a failed device can affect any resource
             return True
         if failure not in self._old_failures:  # the fixes have moved the failing resource to another node
             return True
         # What remains is the failure of an unrelated resource. At worst it gets its node fenced, which the
         # scenario of that node's loss already covers. The exception is a fencing that costs quorum.
+        return self._may_cost_quorum(failure)
+
+    def _may_cost_quorum(self, failure: InjectedFailure) -> bool:
+        """Tell whether a failed operation may cost quorum, according to the audit before the fixes."""
         old_verdict = self._old.verdicts.get((failure,))
         if old_verdict:
             return old_verdict.loses_quorum

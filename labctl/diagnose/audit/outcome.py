@@ -97,9 +97,11 @@ class ScenarioJudge:
     def _in_ending(self, service: AuditedService, ending: ScenarioEnding) -> ServiceVerdict:
         """Judge one service in one of the ways in which the scenario can end.
 
-        The causes of the returned verdict are doubts about it, except for "at-risk", where they are reasons.
+        For the outcome "at-risk", the verdict's `causes` say why the service can run twice. For any other,
+        they are doubts: reasons why the real cluster may behave differently from the simulation.
         """
-        # These doubts concern every service. Those about fencing do not, and are left to _doubts().
+        # A doubt about a surviving partition ("side") makes every service uncertain. The exception is a doubt
+        # about fencing: _doubts() adds that only for the services that wait for fencing.
         general_doubts = []
         for side in ending.surviving_sides():
             general_doubts += [doubt for doubt in side.doubts if doubt.code != "fencing"]
@@ -118,9 +120,9 @@ class ScenarioJudge:
 
     def _doubts(self, verdict: ServiceVerdict, ending: ScenarioEnding) -> Iterator[Suspect]:
         """Yield the reasons why a service may end differently on the real cluster than in the simulation."""
-        influence = self._influence
+        influence = self._influence  # knows how the real agents can change an outcome
         service = verdict.service
-        sides = ending.surviving_sides()
+        sides = ending.surviving_sides()  # the partitions that are left
         is_affected = verdict.outcome != "unaffected"
         is_down = verdict.outcome == "down"
         # A recovery waits for fencing, and so do the cluster-wide locks of a lost node.
@@ -129,7 +131,8 @@ class ScenarioJudge:
             for side in sides:
                 yield from side.doubts  # these include the doubts about fencing
         for side in sides:
-            if unstable := sorted(side.unstable & influence.needs[service]):
+            needed_primitives = influence.needs[service]
+            if unstable := sorted(side.unstable & needed_primitives):  # these never come to rest
                 text = Text("the scheduler acts on {names} again in every transition", names=listed(unstable))
                 yield cause_without_edit("unstable", text)
             # The real agents may behave differently, but none can restore a service without quorum.
@@ -137,7 +140,9 @@ class ScenarioJudge:
             if is_affected and not is_down_without_quorum:
                 yield from influence.doubts(service, side)
                 yield from influence.switchover_doubts(service, side, self._played.failures)
-        if not is_down:  # even a service that seems unaffected may depend on a lost instance
+        # If a clone's instances are not all replicas (scale-out), even a service that seems unaffected may
+        # depend on a lost instance.
+        if not is_down:
             yield from influence.scale_out_doubts(service, ending.recovering_side)
 
     def _alternatives(
@@ -256,6 +261,6 @@ def _merged_verdict(verdicts: Sequence[ServiceVerdict]) -> ServiceVerdict:
     alternatives = tuple(node for node in dict.fromkeys(all_nodes) if node not in main_verdict.nodes)
     outage = None
     if outages := [verdict.outage for verdict in verdicts if verdict.outage]:
-        shortest = min(span.least for span in outages)
-        outage = last_of(*outages)._replace(least=shortest)
+        longest = last_of(*outages)  # has the maximum of each bound
+        outage = longest._replace(least=min(span.least for span in outages))
     return replace(main_verdict, outage=outage, alternatives=alternatives)

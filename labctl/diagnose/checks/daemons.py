@@ -37,7 +37,7 @@ def check_daemons(
     roster: the machine's cluster, if it is in one.
     set_up: the lab was brought up beyond bare nodes.
     """
-    if error := answer.silent.get("units"):
+    if error := answer.silent.get("units"):  # why the node could not list its units
         message = Text("systemd is not responding: {reason}", reason=error)
         return failed(CHECK, node.name, message, f"labctl logs {node.name}")
     if roster and _is_member(node, roster) and not answer.corosync_conf and answer.corosync is None:
@@ -52,11 +52,8 @@ def check_daemons(
 
     problems: list[CheckProblem] = []
     starting: list[str] = []
-    units_by_verb: dict[tuple[str, ...], list[str]] = {
-        ("unmask",): [],
-        ("enable", "--now"): [],
-        ("start",): [],
-    }
+    # The repair: systemctl's subcommands in the order in which they must run, each with its units.
+    units_by_verb: dict[str, list[str]] = {"unmask": [], "enable --now": [], "start": []}
     for names in services:
         unit = answer.unit(*names)
         # In a user's own cluster, the cluster's daemons may be started by hand.
@@ -66,9 +63,9 @@ def check_daemons(
         elif text := _unit_trouble(names[0], unit, at_boot=must_start_at_boot):
             name = unit.name if unit else names[0]
             problems.append(_unit_problem(text, node, name, unit, stopped_cluster))
-            units_by_verb[("enable", "--now") if must_start_at_boot else ("start",)].append(name)
+            units_by_verb["enable --now" if must_start_at_boot else "start"].append(name)
             if unit and unit.enabled.startswith("masked"):
-                units_by_verb[("unmask",)].append(name)
+                units_by_verb["unmask"].append(name)
     if starting and not problems:
         too_early = Text("These services are still starting: {units}.", units=", ".join(starting))
         return skipped(CHECK, node.name, too_early)
@@ -80,21 +77,28 @@ def check_daemons(
         else Text("These services are active: {units}.", units=service_names)
     )
     hint = _systemctl_hint(node, units_by_verb, set_up=set_up)
+    # A problem's `after` has the failures that would explain it.
     is_only_cluster_stopped = bool(problems) and all(problem.after & stopped_cluster for problem in problems)
     if roster and is_only_cluster_stopped:
-        pcs_knows_all_members = {member.name for member in roster.members} <= set(answer.pcs_hosts or ())
-        if pcs_knows_all_members:
-            hint = in_node(node.name, "pcs", "cluster", "start", "--all")
-        elif not node.is_plain:
-            hint = "labctl up"
+        hint = _cluster_start_hint(node, answer, roster) or hint
     return judged(CHECK, node.name, problems, good=good, hint=hint)
+
+
+def _cluster_start_hint(node: NodeSpec, node_facts: NodeFacts, roster: Roster) -> str:
+    """Return one command that starts the whole cluster, or "" if there is none."""
+    pcs_knows_all_members = {member.name for member in roster.members} <= set(node_facts.pcs_hosts or ())
+    if pcs_knows_all_members:
+        return in_node(node.name, "pcs", "cluster", "start", "--all")
+    runs_users_image = node.is_plain
+    return "" if runs_users_image else "labctl up"
 
 
 def _unit_problem(
     text: str, node: NodeSpec, name: str, unit: Unit | None, stopped_cluster: frozenset[Part]
 ) -> CheckProblem:
-    """Return the problem of the unit `name`, with the parts that it breaks and those that would explain it.
+    """Return the problem of the unit `name`, with its effects (`breaks`) and possible causes (`after`).
 
+    Both are sets of parts of the lab, such as a unit or a node's corosync files.
     unit: its state, or None if it is not installed.
     stopped_cluster: the part that stands for a stop of the whole cluster; empty if there was no such stop.
     """
@@ -102,20 +106,21 @@ def _unit_problem(
     breaks = frozenset() if is_active else _parts_needing(node.name, name)
     if name not in CLUSTER_UNITS:
         return CheckProblem(text, breaks)
-    # The stop is in both sets, so that its first report is the root cause of those of the other members.
-    after = stopped_cluster | of_machine(node.name, "files")
-    return CheckProblem(text, breaks=breaks | stopped_cluster, after=after)
+    # Every member reports a stop of the cluster. As both an effect and a cause, it makes the first report
+    # the root cause of the others.
+    possible_causes = stopped_cluster | of_machine(node.name, "files")
+    return CheckProblem(text, breaks=breaks | stopped_cluster, after=possible_causes)
 
 
-def _systemctl_hint(
-    node: NodeSpec, units_by_verb: dict[tuple[str, ...], list[str]], *, set_up: bool
-) -> str | Fix:
+def _systemctl_hint(node: NodeSpec, units_by_verb: dict[str, list[str]], *, set_up: bool) -> str | Fix:
     """Return the systemctl commands that repair these units, as a Fix if `up` may run them.
 
+    units_by_verb: the units for each subcommand of systemctl, such as "enable --now".
     set_up: labctl has set up the cluster. Otherwise, only the user may start the cluster's daemons.
     """
-    argv = in_order(("systemctl", *verb, *units) for verb, units in units_by_verb.items() if units)
-    starts_cluster = not CLUSTER_UNITS.isdisjoint(units_by_verb[("start",)])
+    argv = in_order(("systemctl", *verb.split(), *units) for verb, units in units_by_verb.items() if units)
+    # Without `set_up`, the cluster's daemons need not be enabled, so they are never under "enable --now".
+    starts_cluster = not CLUSTER_UNITS.isdisjoint(units_by_verb["start"])
     if starts_cluster and not set_up:
         return in_node(node.name, *argv)
     return Fix(node.name, argv)
@@ -154,7 +159,8 @@ def _without_conf(node: NodeSpec, roster: Roster) -> CheckProblem:
     if other_node_has_conf:
         text = Text("Cluster {name} lists this node, but the node has no corosync.conf.", name=roster.name)
         return CheckProblem(text, breaks)
-    # Every member reports this. With the cluster in both sets, only the first report is the root cause.
+    # Every member reports this. The stopped cluster is both its effect (`breaks`) and its possible cause
+    # (`after`), so only the first report counts as the root cause.
     whole_cluster = of_cluster(roster.name, "stopped")
     text = Text("There is no cluster: no node has a corosync.conf.")
     return CheckProblem(text, breaks=breaks | whole_cluster, after=whole_cluster)

@@ -31,7 +31,7 @@ def partitions(roster: Roster, known: Mapping[str, Membership]) -> tuple[Partiti
     known: what each machine reports about its cluster's members.
     """
     node_id_by_machine = {member.machine: member.id for member in roster.members}
-    # A machine has a view only if Pacemaker responds on it.
+    # A view is the cluster's status as one machine sees it. It exists only if Pacemaker responds there.
     views = {
         machine: view for machine in node_id_by_machine if machine in known and (view := known[machine].view)
     }
@@ -46,10 +46,12 @@ def partitions(roster: Roster, known: Mapping[str, Membership]) -> tuple[Partiti
             return node_id_by_machine[other] in corosync.members
         return roster.name_of(other) in views[machine].online
 
-    # Each round takes the most reliable of the remaining nodes, and all that are together with it.
+    # Each round takes the remaining machine with the most reliable view (the reference), and all that are
+    # together with it.
     found = []
     remaining = dict(views)
     while True:
+        # The choice needs Pacemaker's node names. If the roster has none, the machine's name stands in.
         view_by_name = {roster.name_of(machine) or machine: view for machine, view in remaining.items()}
         reference_name = authoritative_node(view_by_name)
         if not reference_name:  # no machine remains

@@ -45,7 +45,9 @@ def _without_premature_command(
     That applies to the failure's cleanup, and to every command if the operation's resource is down.
     details_command: shows the failure's details. It replaces the cleanup if the failure's cause is unknown.
     """
+    # A line's `argv` is a command for a node, and its `command` is one for the host.
     suggests_cleanup = line.argv == operation.cleanup
+    # A cause without a text means that the nodes were examined, and told nothing new.
     is_cause_unknown = operation.cause is not None and not operation.cause.text
     if suggests_cleanup and is_cause_unknown:
         return replace(line, argv=(), command=details_command)

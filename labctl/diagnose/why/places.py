@@ -67,7 +67,8 @@ class Places:
     def _clause_and_obstacles(self, node: str, findings: Sequence[GoalFinding]) -> tuple[str, list[Obstacle]]:
         """Return a clause that says whether the resource can run on a node, and the obstacles there.
 
-        findings: the causes that the scheduler has confirmed, for each goal that the resource misses.
+        findings: the causes that the scheduler has confirmed, for each goal (e.g. "runs on node1") that the
+        resource misses. The user sees these causes above the list of nodes.
         """
         if node in self._nodes_after and node in self._nodes_now:
             return Text("the resource is running on this node"), []
@@ -81,55 +82,68 @@ class Places:
             (suspect.code, suspect.text) for goal, suspect in causes if goal.node or node in suspect.nodes
         ]
         obstacles = list(dict.fromkeys([*confirmed_obstacles, *self.obstacles(node)]))
+        return self._why_not_here(node, obstacles, relevant_findings), obstacles
+
+    def _why_not_here(self, node: str, obstacles: Sequence[Obstacle], findings: Sequence[GoalFinding]) -> str:
+        """Return the clause for a node on which the scheduler does not place the resource.
+
+        findings: the missed goals that concern this node, with their confirmed causes.
+        """
         clauses = [clause for _, clause in obstacles]
-        # The answer has already named the causes that apply to all nodes, so they are not repeated for each.
-        clauses_for_all_nodes = {
-            suspect.text for _, suspect in causes if set(suspect.nodes) >= set(self.nodes)
-        }
+        causes = [cause.suspect for finding in findings for cause in finding.causes]
+        # A cause that applies to all nodes is shown above the list of nodes, and not repeated for each.
+        clauses_for_all_nodes = {cause.text for cause in causes if set(cause.nodes) >= set(self.nodes)}
         is_repetition = len(self.nodes) > 1 and clauses_for_all_nodes.issuperset(clauses)
         if clauses and not is_repetition:
-            text: str = Joined("; ", clauses)
-        elif causes:
-            text = Text("same reason as above")
-        elif any(finding.error for finding in relevant_findings):
-            text = Text("not examined")
-        elif relevant_findings or not self._nodes_after or self._scores.get(node, 0) < 0:
-            text = Text("the scheduler does not use this node; the cause is unknown")
-        else:
-            text = Text("the resource could run on this node")
-        return text, obstacles
+            return Joined("; ", clauses)
+        if causes:
+            return Text("same reason as above")
+        if any(finding.error for finding in findings):
+            return Text("not examined")
+        misses_goal = bool(findings)
+        runs_nowhere = not self._nodes_after
+        has_negative_score = self._scores.get(node, 0) < 0
+        if misses_goal or runs_nowhere or has_negative_score:
+            return Text("the scheduler does not use this node; the cause is unknown")
+        return Text("the resource could run on this node")
 
     def _concerns_node(self, goal: Goal, node: str) -> bool:
-        """Whether the causes that keep a goal from being reached say why the resource is not on this node."""
+        """Whether the causes of a missed goal (a wanted state) say why the resource is not on this node."""
         if goal.promoted:
-            return False  # they only say why it is not promoted
-        # A goal without a node is "run anywhere". If a part of the resource runs, it is about other parts.
+            return False  # the causes only say why the resource is not promoted
+        # The goal "run anywhere" concerns every node, unless some parts of the resource run. Its causes are
+        # then about the other parts.
+        is_any_node_wanted = not goal.node
         is_stopped_everywhere = not self._nodes_after
-        return goal.node == node or (not goal.node and is_stopped_everywhere)
+        return goal.node == node or (is_any_node_wanted and is_stopped_everywhere)
 
     def obstacles(self, node: str) -> list[Obstacle]:
         """List why the resource cannot run on a node, as far as the configuration and the scores show it."""
-        cluster = self._cluster
         is_excluded = self._scores.get(node, -1) < 0  # the scheduler gave the node a negative score, or none
-        obstacles = self._barring_suspects(node, is_excluded=is_excluded)
+        obstacles = self._barring_suspects(node, is_excluded=is_excluded)  # e.g. a ban or standby
         if is_excluded:
             obstacles += self._colocation_obstacles(node)
-        runs_nowhere = not self._nodes_after
-        is_exclusion_explained = is_excluded and bool(obstacles)
-        if runs_nowhere or is_exclusion_explained:
+            if obstacles:  # they explain the score
+                return obstacles
+        runs_elsewhere = bool(self._nodes_after)
+        if not runs_elsewhere:
             return obstacles
-        # The resource runs elsewhere. The node may lack capacity, or no further instance may be allowed.
-        if cluster.properties.get("placement-strategy", "default") != "default":
+        if self._cluster.properties.get("placement-strategy", "default") != "default":
             obstacles += self._utilization_obstacles(node)
-        has_all_instances = len(self._nodes_after) >= cluster.numeric_meta(
-            self._top, "clone-max", default=INFINITY
-        )
-        if has_all_instances and not obstacles:
-            limits = (suspect for suspect in self._relevant_suspects if suspect.id == "clone-max")
-            obstacles = [(limit.code, limit.text) for limit in limits]
-        if is_excluded and not obstacles:
+        # The remaining explanations are fallbacks, each used only if nothing has been found so far.
+        if not obstacles:
+            obstacles = self._clone_max_obstacles()
+        if not obstacles and is_excluded:
             obstacles = list(self._indirect_obstacles(node))
         return obstacles
+
+    def _clone_max_obstacles(self) -> list[Obstacle]:
+        """List the option clone-max as an obstacle, if all the instances that it allows are placed."""
+        clone_max = self._cluster.numeric_meta(self._top, "clone-max", default=INFINITY)
+        if len(self._nodes_after) < clone_max:
+            return []
+        limits = (suspect for suspect in self._relevant_suspects if suspect.id == "clone-max")
+        return [(limit.code, limit.text) for limit in limits]
 
     def _barring_suspects(self, node: str, *, is_excluded: bool) -> list[Obstacle]:
         """List the suspects that keep the resource off a node, e.g. a ban or standby.
@@ -197,12 +211,12 @@ class Places:
         if cluster.is_bundle(self._top):
             yield "limit", Text("each replica of the bundle {name} has its own nodes", name=self._top)
             return
-        if provider := cluster.guest_providers.get(
-            self._primitive
-        ):  # a guest's connection has the guest node's name
+        # The connection resource of a guest node has that node's name.
+        if provider := cluster.guest_providers.get(self._primitive):
             yield "with", Text("the connection to a guest node runs where {name} does", name=provider)
             return
-        dependents = [name for name in self._colocated_dependents.steps if name != self._primitive]
+        colocated_primitives = self._colocated_dependents.steps.keys()
+        dependents = [name for name in colocated_primitives if name != self._primitive]
         for suspect in self._suspects.of(dependents):
             if suspect.keeps_off_nodes and node in suspect.nodes:
                 yield (

@@ -96,17 +96,18 @@ class Search:
         return []
 
     def _candidate_sets(self) -> Iterator[list[Suspect]]:
-        """Yield ever larger sets of suspects to try.
+        """Yield ever larger sets of suspects (possible causes) to remove from the CIB on trial.
 
-        Small sets come first, because removing too much from the CIB can create new obstacles. A set grows
-        by more resources, and by the rank of the suspects: obstacles, then preferences, then links.
+        Small sets come first, because removing too much can create new obstacles. A set grows by more
+        resources, and by the rank of the suspects: obstacles, then preferences, then links between resources.
         """
         suspects = self._suspects
         links = suspects.links
         node = self._goal.node
         reach = self._reach  # the resources whose suspects are tried; at first only those of the goal
         if self._goal.promoted:
-            reach.promoted.update(reach.steps)  # so that the suspects against their promotion count, too
+            goal_primitives = reach.steps.keys()
+            reach.promoted.update(goal_primitives)  # so that obstacles to their promotion are tried, too
         # The goal's resources, and those that they need but that do not run.
         reach.extend(lambda name: self._unmet(self._needed_steps(name)))
         yield self._reached_suspects(Rank.OBSTACLE)
@@ -125,11 +126,14 @@ class Search:
         yield sorted(suspects.all, key=lambda suspect: suspect.rank)
 
     def _needed_steps(self, primitive: str) -> Iterator[DependencyStep]:
-        """Yield the mandatory dependencies of a primitive; those of its promotion only if that is wanted."""
+        """Yield the mandatory dependencies of a primitive.
+
+        Those that only affect its promotion count if the goal, or a dependent resource, needs it promoted.
+        """
+        must_be_promoted = self._reach.promoted
         for step in self._suspects.links.primaries(primitive):
-            if step.link.is_needed and (
-                primitive in self._reach.promoted or not step.link.affects_only_promotion
-            ):
+            is_relevant = primitive in must_be_promoted or not step.link.affects_only_promotion
+            if step.link.is_needed and is_relevant:
                 yield step
 
     def _unmet(self, steps: Iterable[DependencyStep]) -> Iterator[DependencyStep]:
@@ -142,16 +146,18 @@ class Search:
         )
 
     def _reached_suspects(self, highest_rank: Rank) -> list[Suspect]:
-        """List the general suspects and those of the resources reached so far, sorted by rank.
+        """List the suspects of the resources that the search includes so far, and the cluster-wide ones.
 
+        They are sorted by rank: obstacles, then preferences, then links between resources.
         highest_rank: suspects of a later rank are left out.
         """
         suspects, reach = self._suspects, self._reach
+        reached_primitives = reach.steps.keys()
         # A suspect that only concerns promotion counts only for a resource that must be promoted.
         suspects_of_promoted = set(suspects.of(reach.promoted))
         resource_suspects = [
             suspect
-            for suspect in suspects.of(reach.steps)
+            for suspect in suspects.of(reached_primitives)
             if not suspect.is_about_promotion or suspect in suspects_of_promoted
         ]
         distinct_suspects = dict.fromkeys([*resource_suspects, *suspects.general])
@@ -182,13 +188,14 @@ class Search:
         return self._causes_in(candidates) if self._is_remedy(candidates) else {}
 
     def _causes_on_nodes(self, node_remedies: list[list[Suspect]]) -> dict[Suspect, Trial]:
-        """Find the causes in several remedies, and map each cause to the first reduced remedy that has it.
+        """Find the causes on each node that could serve the goal, and merge them.
 
-        node_remedies: for each node that can serve the goal, the suspects whose removal lets it do so.
+        node_remedies: for each such node, a remedy: the suspects whose removal reaches the goal there.
+        Returns each cause with the suspects that must be removed together with it, itself included.
         """
         first_remedy, *other_remedies = node_remedies
         causes = self._causes_in(first_remedy)
-        trials = []
+        trials = []  # the other remedies, shortened, so that each must be tested again
         for remedy in other_remedies:
             # A suspect without nodes applies everywhere. If it was no cause on the first node, it is dropped.
             trial = [suspect for suspect in remedy if suspect.nodes or suspect in causes]
@@ -200,14 +207,15 @@ class Search:
             if self._scheduler_runs >= MAX_RUNS:
                 self.is_complete = False
                 break
-            causes = self._causes_in(trial) | causes
+            causes = self._causes_in(trial) | causes  # a known cause keeps its earlier remedy
         return causes
 
     def _trials_per_node(self, candidates: list[Suspect]) -> list[list[Suspect]]:
         """For each node that could serve the goal, list the candidates that apply there or everywhere."""
         nodes = self._suspects.cluster.nodes
         goal_node = self._goal.node  # empty if any node will do
-        # If the goal's node is remote, its connection needs a cluster node, so each node is tried with it.
+        # A remote node also needs another node to run its connection. So if the goal names a remote node,
+        # each trial has that node's candidates together with those of one more node.
         is_goal_on_cluster_node = bool(goal_node) and not nodes[goal_node].remote
         tried_nodes = [goal_node] if is_goal_on_cluster_node else list(nodes)
         trials = []
@@ -223,11 +231,11 @@ class Search:
     def _causes_in(self, remedy: list[Suspect]) -> dict[Suspect, Trial]:
         """Find the causes in a remedy, i.e. in a set of suspects whose removal reaches the goal.
 
-        The remedy is first reduced to the suspects that it needs. One of those is a cause if the goal is
-        missed when it alone stays in the CIB. The result maps each cause to the reduced remedy.
+        The remedy is first reduced to the suspects that it needs. Such a suspect is a cause if removing only
+        the others misses the goal. The result maps each cause to the reduced remedy.
         """
         reduced = self._reduced(remedy)
-        tested = reduced[:MAX_PARTS]
+        tested = reduced[:MAX_PARTS]  # each test costs a run of the scheduler
         if len(tested) < len(reduced):
             self.is_complete = False
         trial_by_suspect = {suspect: _excluding(reduced, [suspect]) for suspect in tested}
@@ -248,7 +256,7 @@ class Search:
         while True:
             size = len(remedy)
             part_count = size if size <= 4 else min(part_count, size)  # few suspects are tested one by one
-            parts = [remedy[size * n // part_count : size * (n + 1) // part_count] for n in range(part_count)]
+            parts = _split_evenly(remedy, part_count)
             # Run the scheduler in one batch; _is_remedy() then uses the stored answers.
             self._schedule([_excluding(remedy, part) for part in parts])
             spare_parts = [part for part in parts if self._is_remedy(_excluding(remedy, part))]
@@ -262,7 +270,7 @@ class Search:
                 )
                 part_count = max(2, part_count - len(spare_parts))
             elif part_count == size or part_count >= MAX_PARTS:
-                return remedy
+                return remedy  # every part is needed, and the parts cannot or may not get smaller
             else:
                 part_count = min(2 * part_count, MAX_PARTS)
 
@@ -306,13 +314,25 @@ class Search:
 
 
 def _is_only_a_consequence(cause: Suspect, remedy_by_cause: dict[Suspect, Trial]) -> bool:
-    """Whether a cause is of a kind that can follow from others, and its remedy also has an independent cause.
+    """Whether a cause may merely follow from another cause, which has to be removed together with it.
 
     For example, a promotion score is missing on a node if a ban keeps the agent from running there.
+    remedy_by_cause: each confirmed cause, with the suspects whose joint removal reaches the goal.
     """
     if not cause.may_be_consequence:
         return False
-    return any(other in remedy_by_cause and not other.may_be_consequence for other in remedy_by_cause[cause])
+    joint_causes = [suspect for suspect in remedy_by_cause[cause] if suspect in remedy_by_cause]
+    return any(not other.may_be_consequence for other in joint_causes)
+
+
+def _split_evenly(suspects: list[Suspect], count: int) -> list[list[Suspect]]:
+    """Cut a list into `count` consecutive parts, whose lengths differ by at most one."""
+    size = len(suspects)
+    parts = []
+    for index in range(count):
+        start, end = size * index // count, size * (index + 1) // count
+        parts.append(suspects[start:end])
+    return parts
 
 
 def _excluding(remedy: Trial, part: Iterable[Suspect]) -> list[Suspect]:

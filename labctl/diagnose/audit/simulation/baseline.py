@@ -97,9 +97,12 @@ class Baseline:
         self.simulation = self.new_side(self.cib)
 
     def prepare(self) -> Steps[None]:
-        """Let the scheduler finish its pending actions, and find the services. Raises ActionFailed."""
+        """Let the scheduler finish its pending actions, and find the services. Raises ActionFailed.
+
+        Needless probe results are then dropped from the CIB, which speeds up the simulations that follow.
+        """
         if not self.has_status:  # assume the attributes and tickets that a running cluster would have
-            self.agents.preset_bundles(self.cib)
+            self.agents.preset_bundles(self.cib)  # the node attributes that agents in bundles would set
             self._grant_tickets()
         yield from self._come_to_rest()
         self.cib = self._without_probes()
@@ -180,9 +183,10 @@ class Baseline:
         running_parts = tuple(member for member in members if self.simulation.nodes(member))
         if not running_parts:
             return None
-        promoted_max = 0  # the promoted-max, but only if an instance is promoted
-        if any(self.simulation.nodes(part, promoted=True) for part in running_parts):
-            promoted_max = cluster.promoted_max(name) or 1
+        has_promoted_instance = any(self.simulation.nodes(part, promoted=True) for part in running_parts)
+        promoted_max = 0  # stands for a service that is not promoted
+        if has_promoted_instance:
+            promoted_max = cluster.promoted_max(name) or 1  # 1 is Pacemaker's default
         is_cloned = cluster.is_clone(name) or cluster.is_bundle(name)
         return AuditedService(name, running_parts, is_cloned, promoted_max)
 
@@ -300,13 +304,14 @@ class Baseline:
         """Return the top-level resources that cannot run without a resource, including the one it is in."""
 
         def mandatory_dependents(primitive: str) -> list[DependencyStep]:
-            # With require-all=false (needs_all), another resource of a set can stand in for this one.
+            # `needs_all` is off with require-all=false: another resource of the set can then stand in.
             steps = self.links.dependents(primitive)
             return [step for step in steps if step.link.is_needed and step.link.needs_all]
 
         reach = Reach(self.cluster, self.cluster.primitives_in(resource))
         reach.extend(mandatory_dependents)
-        return {self.cluster.outermost(primitive) for primitive in reach.steps}
+        reached_primitives = reach.steps.keys()
+        return {self.cluster.outermost(primitive) for primitive in reached_primitives}
 
     @cached_property
     def lock_users(self) -> dict[str, list[str]]:

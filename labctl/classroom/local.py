@@ -33,11 +33,13 @@ class LocalPage:
     """The page of a lab on this host, in this process."""
 
     def __init__(self, name: str, spec: ClassLabSpec, hosts: Sequence[str]) -> None:
+        """Create the web application for the lab `name`. hosts: the server names that requests may use."""
         from labctl.web.app import create_app
 
         self._token = new_token()
         lab = student_lab(name, spec)
-        set_defaults(lab, spec.settings)  # the student may remove the lab and create it again
+        # If the student removes the lab and creates it again, it must get the class's settings.
+        set_defaults(lab, spec.settings)
         self._app = create_app(lab, self._token, hosts=hosts, courses=spec.courses)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -55,9 +57,10 @@ class LocalPage:
 
 class ThisHost(ClassBackend):
     def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
-        running = states(current())
+        """Return the state of each enrolled student's lab, by student id."""
+        is_running_by_lab = states(current())  # has only the labs that exist
         return {
-            student.id: PlacedLab(_state(student, running.get(record.lab_of(student))))
+            student.id: PlacedLab(_state(student, is_running_by_lab.get(record.lab_of(student))))
             for student in record.enrolled
         }
 
@@ -92,32 +95,34 @@ class ThisHost(ClassBackend):
         decides the class's family (the nodes' distribution). The others then start in parallel.
         """
         record = self.store.load()
-        on_event = current().on_event
+        show_progress = current().on_event  # the callback of the running operation
         waiting = [student for student in record.enrolled if student.id in pending]
         fatal_errors: list[HostLacks | BadFile | UsageError] = []
 
-        def start(student: Student) -> None:
+        def start_lab(student: Student) -> None:
             latest = self.store.load()  # has the family, once the first lab has started
             spec = ClassLabSpec.of(latest)
             lab = student_lab(latest.lab_of(student), spec)
             is_first_lab = not latest.family
             if is_first_lab:  # only this one shows its progress
-                lab = lab.with_context(on_event=on_event)
+                lab = lab.with_context(on_event=show_progress)
             try:
                 family = Start().run(lab, spec)
             except (HostLacks, BadFile, UsageError) as error:
                 fatal_errors.append(error)  # for_each() turns the error into an outcome, so keep it here
                 raise
-            self.store.change(
-                lambda now: now.with_student(student.id, ready=True).model_copy(update={"family": family})
-            )
+
+            def with_started_lab(stored: ClassRecord) -> ClassRecord:
+                return stored.with_student(student.id, ready=True).model_copy(update={"family": family})
+
+            self.store.change(with_started_lab)
 
         outcomes: list[StudentOutcome] = []
         while waiting and self.store.load().family is None:
-            outcomes += self.for_each(record, [waiting.pop(0)], "start", start)
+            outcomes += self.for_each(record, [waiting.pop(0)], "start", start_lab)
             if fatal_errors:  # every other lab would fail in the same way
                 raise fatal_errors[0]
-        return outcomes + self.for_each(record, waiting, "start", start)
+        return outcomes + self.for_each(record, waiting, "start", start_lab)
 
     def run(self, record: ClassRecord, student: Student, task: Task) -> JsonValue:
         spec = ClassLabSpec.of(record)

@@ -108,14 +108,10 @@ def reset_for(
     # An exercise with `keep` saves its prepared lab, so that the next start only has to restore it.
     is_prepared = exercise.keep and _try_restore(env, prepared_snapshot(exercise))
     if not is_prepared and not is_new and (reset or not _is_in_start_state(env, state, exercise)):
-        # A preparation that waits for an idle cluster also waits for the fence devices.
-        env.control.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
-        env.disconnect()
-    if progress.of_lab(paths).active:  # the first _deactivate() met a full disk
+        _restore_start_state(env, exercise)
+    if progress.of_lab(paths).active:  # a full disk made _deactivate() fail, but the reset has freed space
         _deactivate(paths)
-    if progress.load(paths).of(exercise.id).started:
-        # The student's earlier attempt may have left snapshots on the host, which no reset removes.
-        run_steps(env, exercise, [step for step in exercise.cleanup if step.on == (HOST,)], keep_going=True)
+    _clean_up_host_after_earlier_attempt(env, paths, exercise)
 
     attempt_notes.discard(paths)
     intent.save(paths, Intent())
@@ -132,6 +128,24 @@ def reset_for(
             _save_prepared_lab(env, exercise)
     _record_baseline(env, paths, exercise)
     return backup_name
+
+
+def _restore_start_state(env: ExerciseEnv, exercise: Exercise) -> None:
+    """Discard the lab's content, and put the lab into the state from which the exercise is prepared."""
+    # A step with `settle` waits for an idle cluster, so the restore need not wait for the fence devices.
+    preparation_waits = any(step.settle for step in exercise.prepare)
+    env.control.go_to(exercise.start, fencing=not preparation_waits)
+    env.disconnect()
+
+
+def _clean_up_host_after_earlier_attempt(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> None:
+    """Run the exercise's cleanup steps for the host, if the student has started the exercise before.
+
+    That attempt may have left snapshots on the host, which no reset removes.
+    """
+    if progress.load(paths).of(exercise.id).started:
+        host_steps = [step for step in exercise.cleanup if step.on == (HOST,)]
+        run_steps(env, exercise, host_steps, keep_going=True)
 
 
 def _back_up_before_first_exercise(env: ExerciseEnv, state: CourseProgress, say: ProgressCallback) -> str:
@@ -164,12 +178,13 @@ def _record_baseline(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> N
     """Record the state of the prepared lab, so that grading counts only later changes and events."""
     # The diagnosis must not report the standby or maintenance that the exercise intends.
     intent.save(paths, Intent(frozenset(exercise.standby), frozenset(exercise.maintenance)))
-    intact.record_start(env, exercise)
+    intact.record_start(env, exercise)  # what works now, and must not be broken by the student
     shell_history.start_recording(env)
     journal.mark_start(env, exercise)
-    work.record_start(env, exercise)  # after labctl's last change, which must not count as the student's work
+    # Record the nodes' files after labctl's last change, which must not count as the student's work.
+    work.record_start(env, exercise)
     flush_system_disks(env.engine, env.node_names)  # the first task may be to fence a node
-    # This file reports a boot that may have undone a preparation. No boot has followed the new one.
+    # This file marks a boot that may have undone a preparation. The lab has been prepared anew since.
     paths.boot.unlink(missing_ok=True)
 
 
@@ -177,10 +192,12 @@ def _record_baseline(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> N
 def await_resumable(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Iterator[None]:
     """Wait until a lab that has just booted is ready to continue the exercise. Raises LabError.
 
-    The checks ignore the journal's events from that boot up to the end of the block.
+    In the block, the caller can restore what the boot has undone. The checks ignore the journal's events from
+    the boot up to the end of the block.
     """
     say(Text("waiting for the cluster to start its resources"))
-    await_pcsd_everywhere(env)  # first, because polling would slow down the boot of emulated nodes
+    # This comes first, because await_stable() polls the nodes, which would slow down an emulated boot.
+    await_pcsd_everywhere(env)
     await_stable(env, exercise)
     yield
     journal.exclude_boot(env, exercise)
@@ -198,17 +215,18 @@ def _set_marker(marker: Path, is_set: bool) -> None:
 def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
     """Run the exercise's preparation, and wait until the nodes are ready for the student."""
     is_lesson = exercise.experiment is not None
-    shop_installation = shop.installation() if is_lesson else ()
+    shop_installation = shop.installation() if is_lesson else ()  # the web shop that lessons experiment on
     steps = (*shop_installation, *exercise.prepare)
+    is_saved_afterwards = exercise.keep  # as a snapshot, which later starts restore instead of preparing
     if steps:
         say(
             Text("preparing {id}; the first time, this can take minutes", id=exercise.id)
-            if exercise.keep
+            if is_saved_afterwards
             else Text("preparing {id}", id=exercise.id)
         )
-    provide_pcs_timeouts(env)
+    provide_pcs_timeouts(env)  # pcs needs longer timeouts in a slow lab
     run_preparation(env, exercise, steps)
-    if exercise.keep:  # the caller takes a snapshot next, which must not catch a node in its boot
+    if is_saved_afterwards:  # the snapshot must not catch a node in its boot
         in_parallel(lambda node: await_boot(env, node), env.node_names)
     if exercise.prepare and not is_lesson:
         await_pcsd_everywhere(env)
@@ -286,8 +304,13 @@ def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise, *, clean_up: b
 
     def deactivate(known: CourseProgress) -> CourseProgress:
         ended = known.with_record(exercise.id, finished=record.now())
-        # With `at` and `rest`, the next start can tell that the lab is still in this start state.
-        fields = {"active": "", "at": exercise.start, "rest": lab_digest, "home": ""}
+        fields = {
+            "active": "",
+            # The start state and the digest let the next start skip its reset if the lab has not changed.
+            "at": exercise.start,
+            "rest": lab_digest,
+            "home": "",  # no other lab passes its course commands on to this one any more
+        }
         return ended.model_copy(update=fields)
 
     progress.change(paths, deactivate)

@@ -79,7 +79,7 @@ class Catalog:
         return tuple(exercise for exercise in self.exercises if exercise.day == day)
 
     def find(self, word: str) -> Exercise:
-        """Find an exercise by id or unique name, optionally followed by /CASE.
+        """Find an exercise by id or unique name. /CASE may follow, to select one of its cases (variants).
 
         Raises UsageError, or BadFile if it is a teacher's exercise whose file has errors.
         """
@@ -108,6 +108,7 @@ class Catalog:
         if mistakes := [mistake for mistake in self.broken if Path(mistake.where.file).stem == name]:
             raise bad_course(mistakes)
         ids = [exercise.id for exercise in self.exercises]
+        # In place of an exercise, a command may also name a day or the beginners' path (PATH).
         other_valid_words = [*(exercise.name for exercise in self.exercises), *self.days, PATH]
         raise unknown(
             Text("exercise"),

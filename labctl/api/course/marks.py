@@ -68,7 +68,8 @@ def _deferred_proofs(exercise: Exercise, checks: Sequence[PointResult]) -> set[s
     runnable_proofs: set[str] = set()
     for check in exercise.checks:
         if isinstance(check, Proof):
-            unpassed_dependencies = unpassed.intersection([*check.requires, *check.checks])
+            repeated_checks = check.checks  # the proof runs these again after its disturbance
+            unpassed_dependencies = unpassed.intersection([*check.requires, *repeated_checks])
             if unpassed_dependencies <= runnable_proofs:
                 runnable_proofs.add(check.id)
     skipped = {check.id for check in checks if check.status is CheckStatus.SKIPPED}

@@ -48,7 +48,7 @@ class LabChoice(LabOptions):
         given = self.model_dump(exclude_defaults=True)
         needed = needs.options_for(exercise, self._default_lab)
         if self.mode == "vm":
-            given |= needs.MACHINES
+            given |= needs.MACHINES  # also selects a storage driver that works with VMs
             # Drop the exercise's own memory size, and its node count unless it needs more than the default,
             # so that the exercises can share one lab of VMs.
             needed.pop("vm_memory", None)
@@ -89,12 +89,13 @@ class ExerciseTester:
     ) -> None:
         self.context = context
         self._choice = choice
-        self._journals = journals
+        self._journal_directory = journals
         self._directories = directories
         lab = LabHandle(random_name(prefix), context)
-        # The record is among the lab's logs, so it survives a restore and is removed with the lab.
+        # Among the lab's logs, the test student's record survives a restore and is removed with the lab.
         self._lab = lab.with_context(student=STUDENT, students_dir=lab.paths.logs / "students")
         self._temporary = TemporaryLab(self._lab)
+        # For each start state, what the nodes look like without an exercise. The tests fill it in.
         self._fingerprint_by_start: dict[str, Fingerprint] = {}
         self._examples_run: set[str] = set()
 
@@ -108,11 +109,13 @@ class ExerciseTester:
     def provide_lab(self, exercise: Exercise) -> None:
         """Start the lab for this exercise if necessary. Raises LabError."""
         options = self._choice.options_for(exercise)
+        uses_vms = options.get("mode") == "vm"
         try:
-            if options.get("mode") == "vm" and self._choice.mode != "vm":
+            if uses_vms and self._choice.mode != "vm":
                 # Only the exercise asks for VMs. Fail if QEMU is missing, instead of letting `up` install it.
                 vm_needs.require()
-            is_new = self._temporary.provide(options, until=STARTS[exercise.start].value)
+            last_stage = STARTS[exercise.start]  # the stage of `up` that produces the exercise's start state
+            is_new = self._temporary.provide(options, until=last_stage.value)
         except LabError as error:
             if self._lab.name in error.fix:  # the temporary lab will be gone when the user reads the fix
                 error.fix = ""
@@ -120,7 +123,8 @@ class ExerciseTester:
         if is_new:
             self._fingerprint_by_start.clear()
             progress.update(self._lab.paths, owner=STUDENT)  # a lab with an owner gets no backup snapshot
-            if options.get("mode") == "vm" and (storage := self._choice.storage) in ("userspace", "none"):
+            storage = self._choice.storage
+            if uses_vms and storage in ("userspace", "none"):  # options_for() has overridden this choice
                 note = Text("The virtual machines use --storage auto instead of {storage}.", storage=storage)
                 self.context.note(note)
 
@@ -168,7 +172,7 @@ class ExerciseTester:
         return result if error is None else _as_failed(result, error)
 
     def _example_clauses(self, exercise: Exercise, *, record: bool) -> list[Clause]:
-        """Return the step that runs the exercise's worked example, or no step if it has none.
+        """Return the clause (test step) that runs the exercise's worked example; none if it has no example.
 
         An example that several exercises share is tested only with the first of them.
         record: run the example in any case, and save its output.
@@ -202,10 +206,10 @@ class ExerciseTester:
 
         Returns the file's path, or None if they could not be saved.
         """
-        path = self._journals / f"{exercise.word.replace('/', '-')}.log"
+        path = self._journal_directory / f"{exercise.word.replace('/', '-')}.log"
         try:
             sections = logs(self._lab, lines=JOURNAL_LINES).logs
-            self._journals.mkdir(parents=True, exist_ok=True)
+            self._journal_directory.mkdir(parents=True, exist_ok=True)
             output_file.write(path, "".join(f"== {log.name}\n{log.text}\n" for log in sections), private=True)
         except (LabError, OSError) as error:
             reason = error.message if isinstance(error, LabError) else str(error)

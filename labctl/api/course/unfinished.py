@@ -45,10 +45,14 @@ def _unfinished_exercises(lab: LabHandle) -> list[str]:
 
 
 def to_continue(lab: LabHandle, exercise: Exercise, student: str) -> results.SavedWork | None:
-    """Return the student's latest saved work on an exercise, unless that exercise is active."""
+    """Return the saved work from which the student can continue an exercise: their latest snapshot of it.
+
+    Returns None if there is no such snapshot, or if the student has that exercise active.
+    """
     record = selection.load_record(lab, student)
     if record.active == exercise.id and record.belongs_to(student):
         return None
+    # A snapshot's label says whose work it holds, and on which exercise.
     for name, label in reversed(_unpassed_saves(lab).items()):
         # If no particular case of the exercise is asked for, the work on any case will do.
         is_wanted = label.exercise == exercise.id and exercise.case in ("", label.case)
@@ -60,7 +64,7 @@ def to_continue(lab: LabHandle, exercise: Exercise, student: str) -> results.Sav
 def saved_exercises(home: LabHandle, exercises: Iterable[Exercise], description: LabSpec | None) -> set[str]:
     """Return the ids of the exercises that the student can continue from saved work.
 
-    Work in another lab counts only for the exercises that the home lab cannot run.
+    home: the student's own lab. Work in another lab counts only for the exercises that `home` cannot run.
     description: the home lab's description; None if that lab does not exist.
     """
     student = selection.student_of(home)
@@ -83,12 +87,13 @@ def surplus_saves(lab: LabHandle, *, restored: str, upcoming: WorkLabel | None =
 
     The first to go are those of exercises that were passed since, and the one named `restored`.
     restored: the snapshot to which the lab returns, or "". The lab itself then holds that work.
-    upcoming: the label of work that is about to be saved, and so counts against the limit as well.
+    upcoming: describes work that is about to be saved, and so counts against the limit as well.
     """
     saved = saved_work.labels(lab.paths)
     obsolete = [name for name, label in saved.items() if _is_passed_since(label)]
     if upcoming:
-        saved[snapshot.next_numbered(lab.paths, saved_work.PREFIX)] = upcoming
+        upcoming_name = snapshot.next_numbered(lab.paths, saved_work.PREFIX)  # the name that it will get
+        saved[upcoming_name] = upcoming
     return saved_work.surplus(saved, [*obsolete, restored])
 
 

@@ -141,11 +141,14 @@ class LabExam:
         def unsaved_exam() -> OpenExam | None:
             """Return the open exam, unless its work has been handed in and saved already."""
             current = open_exam.load(self.lab.paths)
-            is_saved = current and current.snapshot in environment_of(self.lab).control.snapshots()
+            if current is None:
+                return None
+            # Handing in saves the work as a snapshot with this name.
+            is_saved = current.snapshot in environment_of(self.lab).control.snapshots()
             return None if is_saved else current
 
-        # The first test avoids waiting for the lock, which a student's own submission holds until it is
-        # graded. The second one notices a submission that came in between.
+        # Check without the lock first, because a student's own submission holds it until it is graded.
+        # Then check again under the lock, in case the student has submitted in between.
         if unsaved_exam():
             with self._exclusive(lock_timeout):
                 if current := unsaved_exam():
@@ -184,8 +187,9 @@ class LabExam:
     ) -> None:
         """Continue an interrupted sitting if it matches the file, seed and minutes; or else begin a new one.
 
-        A sitting is interrupted if its lab was removed while its clock still runs. Raises UsageError if such
-        a sitting does not match, and must not be given up.
+        A sitting is one attempt at an exam. It is interrupted if its lab was removed while its clock still
+        runs. A new sitting replaces it only if the student asks for other tasks (with a file or another
+        seed), and no teacher has assigned it. Any other mismatch raises UsageError.
         """
         exam = read_exam(file, self.directories)
         interrupted = self._interrupted()
@@ -193,9 +197,9 @@ class LabExam:
             if _is_asked_for(interrupted, exam.id, seed, minutes):
                 self._continue(exam, interrupted, save, lock_timeout)
                 return
-            # A student may give up their own sitting for another paper, but not one that a teacher assigned.
-            wants_other_paper = file is not None or seed not in (None, interrupted.seed)
-            if interrupted.assigned or not wants_other_paper:
+            wants_other_tasks = file is not None or seed not in (None, interrupted.seed)
+            may_replace = wants_other_tasks and not interrupted.assigned
+            if not may_replace:
                 if interrupted.exam == exam.id:
                     raise self._in_progress(interrupted)
                 raise self._file_needed(interrupted)  # the sitting belongs to another exam file
@@ -271,8 +275,9 @@ class LabExam:
         with saving.locked(lab, f"labctl exam start{lab.flag}", lock_timeout):
             record = selection.load_record(lab)
             replacement = saving.Replacement(lab, save)
-            # The previous exercise is cleaned up, unless its work is to be saved (and so has a label).
-            previous = None if replacement.label else selection.find_previous(lab, self.directories, record)
+            saves_work = replacement.label is not None
+            # The previous exercise is cleaned up, unless its work is to be saved.
+            previous = None if saves_work else selection.find_previous(lab, self.directories, record)
             with replacement.running(), connected(lab) as env:
                 try:
                     attempt.reset_for(
@@ -284,10 +289,12 @@ class LabExam:
                     error.fix = _start_in(proven) if proven else f"labctl exam start --reset{lab.flag}"
                     raise
                 refresh_advice(env)
-        # The exam's lab stands alone: it has neither second labs nor a home lab.
+        # Course commands can be passed on from a student's `home` lab to a second lab. Remove such links
+        # both from this lab and to it.
         other_labs.release(lab, keep=lab.name)
-        is_named_explicitly = record.assigned or bool(students.named_student_name())
-        progress.update(lab.paths, owner=student, assigned=is_named_explicitly, home="")
+        # An owner who was named, and is not just the login, stays the student of later commands.
+        is_owner_named = record.assigned or bool(students.named_student_name())
+        progress.update(lab.paths, owner=student, assigned=is_owner_named, home="")
 
     @contextlib.contextmanager
     def _exclusive(self, lock_timeout: float) -> Iterator[None]:

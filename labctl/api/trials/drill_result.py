@@ -75,7 +75,7 @@ class DrillFault(Result):
     def of(cls, measured: Round, warnings: Sequence[TwinWarning] = ()) -> Self:
         """Convert the measurements of one fault to their public form, with rounded times.
 
-        warnings: if the lab is a twin of a production cluster, the ways in which the two differ.
+        warnings: if the lab imitates a production cluster, the ways in which the two differ.
         """
         return cls(
             number=measured.step.number,
@@ -115,8 +115,9 @@ def _warnings_by_figure(measured: Round, warnings: Sequence[TwinWarning]) -> dic
     }
     codes_by_figure: dict[DrillFigure, list[str]] = {}
     for warning in warnings:
-        # A warning is mainly about the first figure that it affects.
-        is_about_unused_fencing = warning.affects[:1] == ["fencing"] and measured.fencing is None
+        # A warning first lists the figure that differs from production, and then the later ones.
+        first_figure = warning.affects[0] if warning.affects else None
+        is_about_unused_fencing = first_figure == "fencing" and measured.fencing is None
         is_about_unused_kdump = warning.code == KDUMP and measured.step.test != "crash"
         if is_about_unused_fencing or is_about_unused_kdump:
             continue

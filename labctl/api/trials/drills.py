@@ -26,6 +26,7 @@ from labctl.trials.drills import plan, preflight, service
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.drill import DrillRun
 from labctl.trials.drills.members import Members
+from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.verdict import verdict
 
 DrillName = Literal["failover", "split-brain", "cts", "random"]
@@ -70,7 +71,7 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
     if seed is None and "seed" in SEQUENCE_OPTIONS[name]:  # this drill makes random choices
         seed = secrets.randbelow(1_000_000)
     lab.require_cluster()
-    bubble = lab.require_running()
+    bubble = lab.require_running()  # the namespaces in which the lab's processes run
     context = lab.context
     command = f"labctl drill {name}{lab.flag}"
     lock_timeout = options.get("lock_timeout", 0)
@@ -81,18 +82,20 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
         if seed is not None:
             context.note(Text("random seed: {seed}", seed=seed))
         resolved = lab.resolved()
+        # Check that the lab is healthy, and reserve it for this drill.
         preflight.claim(Members(engine, resolved.lab), lab.paths, resolved, context.say)
         # The members are looked up again, because claim() may have cleaned up after an interrupted drill.
         members = Members(engine, resolved.lab)
         # A lab with its own CIB imitates a production cluster. The warnings say which figures may differ.
         twin_cib = read_configuration(service.configuration(members)) if resolved.lab.cib_text else None
         warnings = limits(twin_cib) if twin_cib else []
+
+        def report_fault(measured: Round, summary: str) -> None:
+            context.emit(FaultMeasured(summary, DrillFault.of(measured, warnings)))
+
         drill = DrillRun(
-            members, lab.paths, bubble, context.say, resource or "", probe,
-            on_round=lambda measured, summary: context.emit(
-                FaultMeasured(summary, DrillFault.of(measured, warnings))
-            ),
-        )  # fmt: skip
+            members, lab.paths, bubble, context.say, resource or "", probe, on_round=report_fault
+        )
         outcome = drill.run(lambda actions: _drill_steps(name, actions, seed or 0, options))
     if junit:
         write_junit(verdict(outcome), Path(junit), f"labctl drill {name}")

@@ -22,8 +22,12 @@ def names_with_values(text: str) -> Iterator[tuple[str, str]]:
     for first, second in pairwise(TOKEN.finditer(text)):
         is_value_itself = text[: first.start()].endswith("=")
         is_before_option = second[0].startswith("-")
-        if not is_value_itself and not is_before_option:
-            yield from zip(tokens(first[0]), tokens(second[0]), strict=False)
+        if is_value_itself or is_before_option:
+            continue
+        # For a single word, tokens() returns that word without its dashes and punctuation, or nothing.
+        names, values = tokens(first[0]), tokens(second[0])
+        if names and values:
+            yield names[0], values[0]
 
 
 def parts(token: str) -> list[str]:

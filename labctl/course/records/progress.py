@@ -84,11 +84,12 @@ class CourseProgress(Frozen):
     def cleared(self, exercises: Collection[str], *, started: str) -> CourseProgress:
         """Return a copy without the records of these exercises.
 
-        started: the exercise that has just been started. Its record keeps only its start time.
+        started: the id of the exercise that has just been started. Its record keeps only its start time.
         """
         others = {name: record for name, record in self.exercises.items() if name not in exercises}
-        only_start_time = {started: ExerciseRecord(started=self.of(started).started)}
-        return self.model_copy(update={"exercises": others | only_start_time})
+        start_time = self.of(started).started
+        fresh_record = ExerciseRecord(started=start_time)
+        return self.model_copy(update={"exercises": {**others, started: fresh_record}})
 
     def belongs_to(self, student: str) -> bool:
         """Whether the lab's exercises are this student's, or nobody has started one."""
@@ -209,6 +210,7 @@ def save(paths: LabPaths, state: CourseProgress) -> None:
 def with_attempt(view: CourseProgress) -> CourseProgress:
     """Return a copy whose `attempt` is taken from the student's record of the active exercise.
 
+    view: a lab's state, joined with the record of `view.student`, who also becomes the lab's owner.
     Nothing changes if no exercise is active, or if another student has started it.
     """
     if not view.active or not view.belongs_to(view.student):
@@ -232,6 +234,7 @@ def _joined(state: CourseProgress, record: StudentRecord, student: str) -> Cours
     if state.format < FORMAT:
         # The lab's file could not be migrated, e.g. on a full disk, so it still holds records of exercises.
         record = record.merged(state.exercises, state.cases)
+        # The old format has no `attempt`, so derive it from those records.
         state = with_attempt(state.model_copy(update={"student": student}))
     joined = state.model_copy(
         update={"student": student, "exercises": record.exercises, "cases": record.cases}
@@ -240,5 +243,7 @@ def _joined(state: CourseProgress, record: StudentRecord, student: str) -> Cours
         return joined
     attempt = state.attempt
     # The attempt is open in this lab, even if the student has finished the exercise in another one.
-    joined = joined.with_record(state.active, finished="", **attempt.model_dump(exclude={"case"}))
+    joined = joined.with_record(
+        state.active, finished="", started=attempt.started, shown=attempt.shown, helped=attempt.helped
+    )
     return joined.with_case(state.active, attempt.case)

@@ -91,9 +91,9 @@ class StudentRecord(Frozen):
             raise _not_a_record()
         for name in preferred.exercises.keys() & fallback.exercises.keys():
             exercises[name] = merged_copies(preferred.exercises[name], fallback.exercises[name])
-        cases = {
-            name: case for name, case in {**fallback.cases, **preferred.cases}.items() if name in exercises
-        }
+        # Some exercises have several cases (variants). Keep the last started case of those with a record.
+        all_cases = {**fallback.cases, **preferred.cases}
+        cases = {name: case for name, case in all_cases.items() if name in exercises}
         combined = self.model_copy(update={"exercises": exercises, "cases": cases})
         return combined.with_exams(other.exams, other.review)
 
@@ -165,9 +165,11 @@ def valid_name(given: str) -> str:
 
 def login() -> str:
     """Return the login name of the user who called labctl, also if they used sudo or su."""
-    # SUDO_USER describes this process, so it is ignored if labctl acts for another user (`owner`).
-    if current().owner is None and (name := os.environ.get("SUDO_USER", ROOT)) not in ("", ROOT):
-        return name
+    # SUDO_USER describes this process, so it is ignored if the operation runs on behalf of a given user.
+    has_explicit_user = current().owner is not None
+    sudo_user = os.environ.get("SUDO_USER", "")
+    if not has_explicit_user and sudo_user not in ("", ROOT):
+        return sudo_user
     account = caller_account()
     return account.pw_name if account else ROOT
 

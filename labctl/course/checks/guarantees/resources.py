@@ -7,7 +7,7 @@ import time
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import combinations, product
-from typing import Final
+from typing import Final, NamedTuple
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
@@ -125,39 +125,46 @@ def _short_timeout(
     return ""
 
 
+class _PlacementQuestion(NamedTuple):
+    """A guarantee that holds if the scheduler still places its resource in a scenario."""
+
+    guarantee: Guarantee
+    problem: str  # reported if the resource would run nowhere
+    standby_node: str | None  # None for the scenario "a year from now"
+
+
 def of_placement(runner: CommandRunner, view: ClusterView, live: ET.Element) -> Iterator[Assessment]:
     """Assess whether each resource would still run with its node in standby, and a year from now.
 
-    For each scenario, Pacemaker's scheduler is run on a changed copy of the live CIB. Yields each guarantee
-    with its problem, which is "" if the guarantee holds. Raises LabError.
+    Yields each such guarantee (a property that the student must not break) with its problem, which is "" if
+    the guarantee holds. Pacemaker's scheduler decides that, on changed copies of the CIB. Raises LabError.
     """
     cib = CibConfiguration(live)
-    next_year = "next year"  # the name of that scenario; each of the others is named after its standby node
-    scenarios: dict[str, ET.Element] = {}
-    to_simulate: list[tuple[Guarantee, str, str]] = []  # a guarantee, its scenario, and its possible problem
+    cib_by_scenario: dict[str | None, ET.Element] = {}  # by the node in standby; None is "a year from now"
+    questions: list[_PlacementQuestion] = []
     for name, resource, element in _running_instances(view, cib):
         if not resource.managed or resource.disabled or not resource.is_settled:
             continue
         if live.find(".//date_expression") is None:  # no rule depends on the date
             yield Guarantee("lasting", name), ""
         else:
-            scenarios[next_year] = _a_year_later(live)
+            cib_by_scenario[None] = _a_year_later(live)
             text = Text("a rule will stop {name} at a later date", name=name)
-            to_simulate.append((Guarantee("lasting", name), next_year, text))
+            questions.append(_PlacementQuestion(Guarantee("lasting", name), text, standby_node=None))
         outermost = cib.lineage(element)[-1]
         if outermost.tag not in CLONES:  # a clone's instance is not expected to move
             for node in cib.nodes().keys() & resource.nodes:
-                scenarios[node] = _with_standby(live, node)
+                cib_by_scenario[node] = _with_standby(live, node)
                 text = Text("{name} has no other node left to move to", name=name)
-                to_simulate.append((Guarantee("movable", name), node, text))
-    if not scenarios:
+                questions.append(_PlacementQuestion(Guarantee("movable", name), text, standby_node=node))
+    if not cib_by_scenario:
         return
-    placement_in = dict(zip(scenarios, placements(runner, list(scenarios.values())), strict=True))
-    for guarantee, scenario, problem in to_simulate:
-        if placement := placement_in[scenario]:  # None if the scheduler has failed
-            hosts = set(placement.nodes(guarantee.name))
-            hosts.discard(scenario)  # staying on the standby node does not count
-            yield guarantee, "" if hosts else problem
+    results = placements(runner, list(cib_by_scenario.values()))
+    placement_by_scenario = dict(zip(cib_by_scenario, results, strict=True))
+    for guarantee, problem, standby_node in questions:
+        if placement := placement_by_scenario[standby_node]:  # None if the scheduler has failed
+            still_runs = any(node != standby_node for node in placement.nodes(guarantee.name))
+            yield guarantee, "" if still_runs else problem
 
 
 def _a_year_later(live: ET.Element) -> ET.Element:
@@ -186,7 +193,7 @@ def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
     colocation is ignored. Yields each guarantee with its problem, which is "" if the guarantee holds. Only
     members of a group have a problem here: the group's option `ordered` or `collocated` is off.
     """
-    policy = configuration_of(cib, locations=())
+    policy = configuration_of(cib, locations=())  # only its orders and colocations are needed
     resources = cib.resources()
     members = {name: cib.members(element) for name, element in resources.items()}
 
@@ -201,7 +208,7 @@ def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
     def grouped(unless_off: str = "") -> set[tuple[str, str]]:
         """Return the pairs (later, earlier) of each group's members.
 
-        unless_off: skip the groups that have this meta option off.
+        unless_off: skip the groups that have this meta option off. By default, no group is skipped.
         """
         return {
             pair
@@ -210,15 +217,18 @@ def of_dependencies(cib: CibConfiguration) -> Iterator[Assessment]:
             for pair in combinations(reversed(members[name]), 2)
         }
 
+    # The members of every group are assessed, so that a group whose option is off yields a problem.
+    group_pairs = grouped()
+
     ordered = _transitive_closure(linked(policy.orders) | grouped(unless_off="ordered"))
-    for name, other in ordered | grouped():
+    for name, other in ordered | group_pairs:
         text = UNORDERED.with_values(name=name, other=other)
         yield Guarantee("ordered", name, other), "" if (name, other) in ordered else text
 
     mandatory_colocations = [link for link in policy.together if link.score >= INFINITY]
     colocated = linked(mandatory_colocations) | grouped(unless_off="collocated")
     together = _transitive_closure(colocated | {(other, name) for name, other in colocated})
-    for name, other in map(sorted, together | grouped()):
+    for name, other in map(sorted, together | group_pairs):
         text = SEPARABLE.with_values(name=name, other=other)
         yield Guarantee("together", name, other), "" if (name, other) in together else text
 

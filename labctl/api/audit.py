@@ -90,10 +90,12 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
     """
     check_options(options)
     refuse_during_exam(lab)
-    resolved = lab.require_cluster()
+    resolved = lab.require_cluster()  # the lab's settings, as the last `up` has stored them
     lab.require_running()
     source = _read_lab(lab, cluster)
-    image_id = "" if resolved.lab.is_plain else resolved.image  # "" selects the family's current node image
+    # Pacemaker's tools run in a sandbox made from the nodes' image. Plain nodes run a user's image instead
+    # of labctl's, so "" selects the current node image of their distribution family.
+    image_id = "" if resolved.lab.is_plain else resolved.image
     sandbox = lab_sandbox(lab.context, resolved.lab.family, image_id)
     return _audit(lab.context, source, sandbox, resolved.lab.family, options)
 
@@ -109,7 +111,8 @@ def _read_lab(lab: LabHandle, cluster: str | None) -> AuditInput:
 
     resolved = lab.resolved()
     with lab.engine() as engine:
-        facts = examine_resources(engine, resolved, since=0).facts
+        facts = examine_resources(engine, resolved, since=0).facts  # since=0 reads no journals
+        # A running cluster has a status (`view`), and a machine that has reported it (`reference`).
         running_clusters = {
             roster.name: roster for roster in rosters(resolved.lab, facts) if roster.view and roster.reference
         }
@@ -153,7 +156,11 @@ def _chosen_cluster(lab: LabHandle, running: Mapping[str, Roster], name: str | N
 def _read_cluster(
     context: Context, file: File, corosync_conf: File | None, default_conf: str = ""
 ) -> AuditInput:
-    """Read a saved cluster. default_conf: its corosync.conf if neither file provides one."""
+    """Read a saved cluster, which may be only a fragment of a configuration.
+
+    default_conf: the text of its corosync.conf, if `corosync_conf` is None and `file` contains none.
+    """
+    # A file without nodes is accepted, because FragmentAssumptions makes up the missing nodes and fencing.
     source = read_saved(context, Path(file), corosync_conf, needs_nodes=False)
     source = replace(source, corosync_conf=source.corosync_conf or default_conf)
     return AuditInput(
@@ -162,7 +169,7 @@ def _read_cluster(
         source.corosync_conf,
         fault_lab=None,
         notes=[note for note in source.notes if note not in source.left_out],
-        left_out=source.left_out,
+        left_out=source.left_out,  # the messages about parts of the file that were not applied
         is_crmsh=source.syntax == "crmsh",
         assumed=FragmentAssumptions.of(source),
         lacks_node_attributes=source.lacks_node_attributes,
@@ -177,8 +184,9 @@ def _with_twin(
     If the cluster cannot have a twin, it is returned without them.
     corosync_conf, agents, family: the arguments for `labctl import`, which creates the twin.
     """
+    # The audit completes a fragment with assumed nodes or fencing, which a twin of the file would lack.
     if source.assumed.nodes or source.assumed.adds_fencing:
-        return source  # a twin of the file would lack the nodes or the fencing that the audit has assumed
+        return source
     report = TwinReport()  # the functions below need one, but it is not shown
     configuration = CibConfiguration(copy.deepcopy(source.cib))
     conf = source.corosync_conf
@@ -188,6 +196,7 @@ def _with_twin(
         machines = nodes.machines(configuration, settings, report)
     except BadFile:  # `labctl import` would refuse this cluster
         return source
+    # `labctl import` has to read the input again, which is impossible with a pipe.
     if any(_is_stream(str(file)) for file in (source.name, corosync_conf, *agents) if file):
         note = Text("Save the input in a file to get the commands that reproduce a finding.")
         return replace(source, notes=[*source.notes, note])
@@ -195,6 +204,7 @@ def _with_twin(
         _import_command(source.name, corosync_conf, agents, family),
         f"labctl up --lab {TWIN} --file {TWIN}/compose.yaml",
     )
+    # The twin's machines are named after the services in its lab file.
     machine_by_name = {
         QUORUM_DEVICE if node.role == "qnetd" else node.name: node.service for node in machines
     }
@@ -235,7 +245,8 @@ def _audit(
 
         cib: the cluster's CIB, or a copy of it with a fix applied.
         """
-        saved = saved_cluster(cluster.assumed.applied(cib), cluster.name, sandbox, family, cluster.notes)
+        completed_cib = cluster.assumed.applied(cib)  # adds the nodes and the fencing that a fragment lacks
+        saved = saved_cluster(completed_cib, cluster.name, sandbox, family, cluster.notes)
         baseline = Baseline(
             saved,
             cluster.corosync_conf,
@@ -243,10 +254,10 @@ def _audit(
             catalog=catalog,
             lacks_node_attributes=cluster.lacks_node_attributes,
         )
-        scheduler.drive([baseline.prepare()])
+        scheduler.drive([baseline.prepare()])  # runs the simulations that the preparation asks for
         return baseline
 
-    with blaming_the_image(sandbox):
+    with blaming_the_image(sandbox):  # a tool that fails to run is reported as a defect of the sandbox
         version = scheduler_version(sandbox)
         runs = []
         for cluster in sources:
@@ -257,6 +268,7 @@ def _audit(
         interrupted = _run_until_ctrl_c(partial(_examine_scenarios, context, runs, plans))
         scenario_count = sum(len(plan) for plan in plans)
         seconds_per_scenario = (time.monotonic() - began) / max(1, scenario_count)
+
         summary = AuditSummary(sources, runs, plans, waivers, version)
         prover = FixProver(runs[-1], source.cib, partial(prepare, sources[-1]))
         if options.get("proofs", True) and not interrupted:

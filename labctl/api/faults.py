@@ -154,7 +154,7 @@ def inject(lab: LabHandle, kind: str, *nodes: str | Named, **options: Unpack[Fau
     """
     fault = _checked_fault(kind, nodes, options)
     lab.require_running()
-    refuse_after_submission(lab)
+    refuse_after_submission(lab)  # a submitted exam's lab must not change before it is graded
     with lab.engine() as engine, client.fault_lock(lab.paths, engine.timeout_factor):
         _require_no_drill(lab)
         connection = LabConnection(lab.paths, lab.description(), engine)

@@ -59,17 +59,19 @@ def up(
                 context.warn(_not_on_roster(before, student))
         record = with_changes(before)
         _require_valid_change(before, record)
-        exercise_fits = exercises.fits(record)
+        exercise_fits = exercises.fits(record)  # each exercise, with what the labs lack to run it
         if not dry_run:
-            packages.install_missing(["incus" if record.incus else "up"])
-        backend = place_of(store, record)
-        pending = backend.pending(record)
+            package_group = "incus" if record.incus else "up"
+            packages.install_missing([package_group])
+
+        backend = place_of(store, record)  # Incus or this host
+        pending = backend.pending(record)  # the labs to start, by their students' ids
         backend.check(record, pending, overcommit=overcommit)
         warn_of_new_links(context, before, record)
         outcomes_by_id: dict[str, StudentOutcome] = {}
         if not dry_run:
-            # The key is a random part of the labs' names. For a new class, store.change() would draw another
-            # key than the one with which the labs were looked up above.
+            # The labs' names include the class's random key. A new class has no stored key yet, so keep the
+            # one that was used above; store.change() would generate a different one.
             record = store.change(lambda now: with_changes(now).model_copy(update={"key": before.key}))
             process.start(store, record, context.say)
             outcomes_by_id = {started.id: started for started in backend.start(pending)}

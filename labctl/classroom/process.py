@@ -119,7 +119,7 @@ def serving_as_gateway(store: Store, record: ClassRecord) -> Iterator[socket.soc
             settings=record.gateway,
             incus=record.incus,
             version=version_line(),
-            runs_from_copy=True,
+            runs_from_copy=True,  # of the code; up to 0.5.0, a gateway ran from the git clone
         )
         os.ftruncate(lock_file, 0)
         os.write(lock_file, this_gateway.model_dump_json().encode())

@@ -59,18 +59,21 @@ def reopen(paths: LabPaths, attempt: SavedAttempt) -> None:
     is_same_exercise_active = progress.of_lab(paths).active == exercise_id
     later_hints = attempt_notes.load(paths).hints if is_same_exercise_active else ()
     changed_notes = {
-        "format": attempt_notes.FORMAT,
+        "format": attempt_notes.FORMAT,  # the oldest format has no `began`
+        # The record gets a new start time, so the notes keep the attempt's original one.
         "began": notes.began or saved.attempt.started,
         "hints": tuple(dict.fromkeys([*notes.hints, *later_hints])),
     }
 
     def activate(known: CourseProgress) -> CourseProgress:
+        """Return the progress with the saved exercise active, in the case (variant) that was saved."""
+        # `shown` is the number of hints that the attempt has had.
         changes = record.changes_at_reopening(
             known.of(exercise_id), shown=saved.attempt.shown, used_solution=saved.attempt.helped
         )
         resumed = known.with_record(exercise_id, **changes)
         fields = {name: getattr(saved, name) for name in ("active", "folders", "owner", "track", "home")}
-        # Empty `at` and `rest` say that the lab is no longer in an untouched start state.
+        # The lab is in no untouched start state now, so clear that state's name (`at`) and digest (`rest`).
         active = resumed.model_copy(update=fields | {"at": "", "rest": ""})
         return active.with_case(exercise_id, saved.attempt.case)
 

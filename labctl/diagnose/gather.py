@@ -65,13 +65,10 @@ def gather(
         internal_failures.noted(error)
         return {node.name: ProbeFailure(node.name, "", error.message) for node in wanted}
     running_nodes = [node for node in lab.nodes if states.get(node.name) is State.ON]
-    # This digest covers the state of the whole lab. A monitor reuses its connection tests only if it gets
-    # the same digest as before, and never if it gets None.
-    lab_version = None
+    # A monitor reuses its connection tests only if it gets the same digest as before, and never with None.
+    lab_digest = None
     if surroundings and not fresh and len(running_nodes) == len(lab.nodes):
-        node_versions = in_parallel(lambda node: access_version(engine.node(node.name)), running_nodes)
-        if all(node_versions):
-            lab_version = hashlib.sha256(repr([surroundings, node_versions]).encode()).hexdigest()
+        lab_digest = _lab_digest(engine, running_nodes, surroundings)
 
     def probe(node: NodeSpec) -> NodeFacts | ProbeFailure:
         if (state := states.get(node.name, State.MISSING)) is not State.ON:
@@ -79,13 +76,22 @@ def gather(
         # The probe also contacts the other nodes, so a container needs the timeouts of the lab's slowest VM.
         argument = {
             **probe_request(lab, node, running_nodes, **options),
-            "lab": lab_version,
-            "pace": engine.timeout_factor,
+            "lab": lab_digest,
+            "pace": engine.timeout_factor,  # multiplies the probe's timeouts
         }
         return probe_node(engine.node(node.name), argument, timeout=scaled(timeout, engine), fresh=fresh)
 
     at_once = PROBES_PER_CPU * len(os.sched_getaffinity(0)) if lab.is_large else len(wanted)
     return dict(zip((node.name for node in wanted), in_parallel(probe, wanted, at_once), strict=True))
+
+
+def _lab_digest(engine: Engine, nodes: list[NodeSpec], surroundings: str) -> str | None:
+    """Return a digest of the state that can affect connections; None if a node cannot report its part."""
+    # A node's version changes whenever something in it can affect quorum votes or connections.
+    node_versions = in_parallel(lambda node: access_version(engine.node(node.name)), nodes)
+    if not all(node_versions):
+        return None
+    return hashlib.sha256(repr([surroundings, node_versions]).encode()).hexdigest()
 
 
 def probe_request(
@@ -109,7 +115,7 @@ def probe_request(
     hardware: also query the BMCs and read a block of each shared disk; otherwise list the block devices.
     pcsd: also contact the other nodes' pcsd, and corosync-qnetd if the lab has one.
     question: a shell fragment that the members also run; its output is in NodeFacts.answers.
-    since: also collect the scheduler's scores, and this many seconds of the journals.
+    since: how many seconds of the journals to collect. Unless it is 0, the scheduler's scores are added.
     resources_only: collect only Pacemaker's status and configuration, and what `since` adds.
     """
     if resources_only:
@@ -124,23 +130,25 @@ def probe_request(
     units = [*units, *(["corosync-qnetd"] if node.role == "qnetd" else [])]
     if node.runtime.boots_slowly and "pcsd" in units:  # on such a node, a timer starts pcsd
         units.append(PCSD_TIMER)
+    names_to_resolve = [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)]
+    bmcs_to_query = [
+        {**bmc, "node": other.name, "port": other.bmc_port}
+        for other in fenceable_nodes
+        if _bmc_client(lab, other, on) == node.name
+    ]
     return {
         "member": node.is_member and lab.cluster.enabled,
         "since": since,
         "question": question if node.is_member else "",
         "units": units,
-        "names": [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)],
+        "names": names_to_resolve,
         "ping": [str(nic.address) for nic in peer_nics if nic.network in networks],
         "outside": outside,
         "pcsd": _pcsd_hosts(lab, node, on) if pcsd and lab.cluster.enabled else [],
         "qnetd": [str(other.address(lab.cluster.links[0])) for other in qnetds],
-        "blocks": not hardware,
+        "blocks": not hardware,  # whether to list the block devices
         "disks": [disk.name for disk in lab.storage.disks if hardware and node.is_member],
-        "bmcs": [
-            {**bmc, "node": other.name, "port": other.bmc_port}
-            for other in fenceable_nodes
-            if _bmc_client(lab, other, on) == node.name
-        ],
+        "bmcs": bmcs_to_query,
     }
 
 

@@ -14,7 +14,7 @@ DISK_FULL = "host.disk_full"
 NO_SPACE_FOR_COPY = frozenset({"snapshot.no_space", "snapshot.disk_full", "exercise.cannot_save"})
 NO_SPACE = NO_SPACE_FOR_COPY | {DISK_FULL}
 # Their details are the output of podman or another helper, which says little about a full disk.
-OF_HELPERS = ("podman.", "image.store_unreadable", "lab.start_failed", "lab.service_crashed")
+HELPER_ERROR_CODES = ("podman.", "image.store_unreadable", "lab.start_failed", "lab.service_crashed")
 PROBE_BYTES = 64 * 1024
 
 
@@ -47,6 +47,7 @@ def warn_if_full(paths: LabPaths, warn: ProgressCallback) -> None:
     """Warn if the lab's disk is full, for a command that still works but would show only the symptoms."""
     if not is_disk_full(paths.root):
         return
+    # as_full_disk_error() adds what to delete. It returns None only for errors with other causes.
     if error_with_advice := as_full_disk_error(disk_full_error(paths), paths):
         warn(error_with_advice.text)
 
@@ -54,10 +55,10 @@ def warn_if_full(paths: LabPaths, warn: ProgressCallback) -> None:
 def as_full_disk_error(error: LabError | OSError, paths: LabPaths) -> LabError | None:
     """If a full disk has caused the error, return an error that says so and what to delete; else None."""
     if isinstance(error, OSError):
-        disk_error = from_os(error) if is_full(error) else None
+        disk_error = from_os(error) if is_full(error) else None  # converts it to a LabError
     elif error.code in NO_SPACE:
         disk_error = error
-    elif error.code.startswith(OF_HELPERS) and (
+    elif error.code.startswith(HELPER_ERROR_CODES) and (
         reported_full_disk(error.details) or is_disk_full(paths.root)
     ):
         # podman or another helper has failed, and its own message would hide the cause.

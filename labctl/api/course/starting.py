@@ -49,10 +49,11 @@ class Choice:
     def second_lab_exercise(self) -> Exercise | None:
         """The exercise that comes next, if the chosen lab cannot run it; else None.
 
-        If no exercise was chosen, the next one is the first skipped one that some lab on this host can run.
+        If no exercise was chosen, the next one comes from the day's exercises that were skipped because
+        this lab cannot run them. It is the first that another lab on this host can run.
         """
-        possible = (exercise for exercise in self.skipped if not needs.beyond_host(exercise))
-        exercise = self.exercise or next(possible, None)
+        runnable_on_host = (exercise for exercise in self.skipped if not needs.beyond_host(exercise))
+        exercise = self.exercise or next(runnable_on_host, None)
         return exercise if exercise and needs.unmet_needs(exercise, self.lab.description()) else None
 
     @cached_property
@@ -81,8 +82,9 @@ def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, 
     student = selection.student_of(home if home.exists else working)
     record = selection.load_record(working, student)
     name = name or selection.active_id(working, record)
-    if name == record.active:
+    if name == record.active:  # by default, use the directories with which the exercise was started
         directories = tuple(selection.directories_for(directories, record))
+    # If the name is an exercise's id, the other built-in exercises are not read.
     course = selection.load_catalog(home.context, directories, only=[name])
     if not course.is_day(name):
         exercise = course.find(name)
@@ -96,16 +98,20 @@ def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, 
             if exercise.id == record.active:
                 return replace(choice, lab=working, exercise=exercise)
     empty_record = CourseProgress(lab=home.name)
-    record = empty_record if reset else selection.load_record(home, student)
-    return _with_next_of_day(choice, course, record)
+    home_record = empty_record if reset else selection.load_record(home, student)
+    return _with_next_of_day(choice, course, home_record)
 
 
 def _with_next_of_day(choice: Choice, course: catalog.Catalog, record: CourseProgress) -> Choice:
-    """Complete the choice of a day or the path with its first unpassed exercise that the lab can run."""
+    """Complete the choice of a day, or of the beginners' path, with the exercise to do next.
+
+    That is an unpassed one: the active exercise, or else the first that the lab can run.
+    """
     description = choice.home.description()
     candidates = next_exercise.path_ahead(course, record) if choice.track == catalog.PATH else choice.day
     next_up = next_exercise.of_day(candidates, record, description)
     # If that exercise needs a package mirror that the lab cannot reach, choose among those that need none.
+    # The active exercise has been started already, so it is not tested.
     mirror_error = None
     if next_up.exercise and next_up.exercise.id != record.active:
         mirror_error = mirror_refusal(choice.home, next_up.exercise)
@@ -115,8 +121,9 @@ def _with_next_of_day(choice: Choice, course: catalog.Catalog, record: CoursePro
     need_second_lab = tuple(
         candidate for candidate in choice.day if needs.unmet_needs(candidate, description)
     )
-    if next_up.skipped and need_second_lab == choice.day:
-        # The lab can run nothing of this day. Choose an exercise anyway, so that a second lab is offered.
+    lab_can_run_none = need_second_lab == choice.day
+    if lab_can_run_none and next_up.skipped:
+        # Choose the first unpassed exercise anyway, so that a second lab is offered for it.
         return replace(choice, exercise=next_up.skipped[0])
     skipped = tuple(candidate for candidate in need_second_lab if not record.of(candidate.id).passed)
     return replace(choice, exercise=next_up.exercise, skipped=skipped, no_mirror=mirror_error)
@@ -125,6 +132,7 @@ def _with_next_of_day(choice: Choice, course: catalog.Catalog, record: CoursePro
 def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabOffer | None:
     """Return the offer of a second lab, or None if the chosen exercise needs none.
 
+    A second lab runs an exercise for which the student's usual lab, the home lab, lacks something.
     The offer also names an exercise that the home lab could run instead, if there is one.
     reset: the exercise is to be restarted, even if it is active in the second lab.
     other_lab: the name that the user has given for the second lab, if any.
@@ -135,7 +143,8 @@ def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabO
     record = selection.load_record(home, choice.student)
     alternative = next_exercise.instead_of(choice.course, record, home.description(), exercise)
     if other_lab:
-        other_labs.require_usable(home, exercise, choice.student, other_lab, choice.plan(exercise))
+        default_plan = choice.plan(exercise)  # an error suggests it instead of the named lab
+        other_labs.require_usable(home, exercise, choice.student, other_lab, suggested=default_plan)
     offered = _offer(choice, exercise, choice.plan(exercise, other_lab), reset=reset)
     if alternative is None:
         return offered
@@ -155,15 +164,16 @@ def _offer(choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: b
 
     room = room_for(choice.home, choice.student, exercise, plan)
     lab = LabHandle(plan.name, choice.home.context)
+    creates_vms = plan.options.get("mode") == "vm"
     return results.LabOffer(
         exercise=exercise.id,
         needs=needs.unmet_needs(exercise, choice.lab.description()),
         lab=plan.name,
         exists=not plan.options,  # only a lab that must be created has options for `up`
         resumes=_is_already_open(lab, exercise, reset=reset),
-        machines=plan.options.get("mode") == "vm",
-        forecast=room.forecast,
-        up=plan.up,
+        machines=creates_vms,
+        forecast=room.forecast,  # a sentence on what new VMs will take
+        up=plan.up,  # the arguments of labctl that create or start the lab
         command=plan.command(exercise),
         power_off=list(room.power_off),
     )
@@ -186,7 +196,7 @@ def _provide_lab(
     A missing lab is created. A powered-off lab is booted only to resume its active exercise, because a reset
     boots it anyway. Raises HostLacks if VMs need other labs to be powered off, and the options forbid that.
     """
-    from labctl.api.course import free_memory as rooms
+    from labctl.api.course import free_memory
 
     home = choice.home
     lock_timeout = options.lock_timeout
@@ -194,31 +204,39 @@ def _provide_lab(
     if lab.running:
         return False
     must_create = bool(plan.options)  # only a lab that does not exist yet has options for `up`
-    room = rooms.room_for(home, choice.student, exercise, plan)
-    if room.power_off and not options.power_off:
+    may_power_off_labs = options.power_off
+    room = free_memory.room_for(home, choice.student, exercise, plan)
+    lacks_memory = bool(room.power_off)  # it lists the labs that must be powered off first
+    if lacks_memory and not may_power_off_labs:
         if must_create or lab.description().has_vms:
-            raise rooms.refusal(home, exercise, plan, room)
-        room = rooms.Room()  # the memory need of containers is only an estimate, so try without making room
+            raise free_memory.refusal(home, exercise, plan, room)
+        # The memory need of containers is only an estimate, so try without powering off any lab.
+        room = free_memory.Room()
     try:
-        with rooms.room_made(home, room, lock_timeout):
+        with free_memory.room_made(home, room, lock_timeout):
             if must_create:
                 _announce_creation(choice, report, exercise, plan)
                 return other_labs.create(home, exercise, plan, lock_timeout)
             if _is_already_open(lab, exercise, reset=options.reset):
-                fitted = sizes.fitted(exercise, lab.description())
-                active = cases.last_started(fitted, selection.load_record(lab))
-                report.announce(environment_of(lab), active, ["boot"])
-                rooms.power_on(lab, lock_timeout)
+                _announce_boot(lab, report, exercise)
+                free_memory.power_on(lab, lock_timeout)
     except HostLacks as error:
-        if error.code != rooms.NO_MEMORY:
+        if error.code != free_memory.NO_MEMORY:
             raise
         # KVM may just have turned out to be unusable, and emulated machines need more memory than was
         # planned. If other labs must be powered off for that, name them in the error.
-        revised_room = rooms.room_for(home, choice.student, exercise, plan)
+        revised_room = free_memory.room_for(home, choice.student, exercise, plan)
         if revised_room.power_off == room.power_off:
             raise
-        raise rooms.refusal(home, exercise, plan, revised_room) from None
+        raise free_memory.refusal(home, exercise, plan, revised_room) from None
     return False
+
+
+def _announce_boot(lab: LabHandle, report: StartReport, exercise: Exercise) -> None:
+    """Show the texts of a lab's active exercise before the lab boots."""
+    sized_for_lab = sizes.fitted(exercise, lab.description())
+    active_variant = cases.last_started(sized_for_lab, selection.load_record(lab))
+    report.announce(environment_of(lab), active_variant, steps=["boot"])
 
 
 def _announce_creation(choice: Choice, report: StartReport, exercise: Exercise, plan: needs.OtherLab) -> None:
@@ -227,8 +245,9 @@ def _announce_creation(choice: Choice, report: StartReport, exercise: Exercise, 
 
     lab = LabHandle(plan.name, choice.home.context)
     env = expected_environment(lab, plan.options)
-    upcoming = cases.to_start(sizes.fitted(exercise, env.lab), selection.load_record(lab, choice.student))
-    report.announce(env, upcoming, ["create", *preparation_steps(upcoming)])
+    sized_for_lab = sizes.fitted(exercise, env.lab)
+    next_variant = cases.to_start(sized_for_lab, selection.load_record(lab, choice.student))
+    report.announce(env, next_variant, steps=["create", *preparation_steps(next_variant)])
 
 
 def _refuse_unfit_lab(choice: Choice, exercise: Exercise) -> None:
@@ -236,13 +255,14 @@ def _refuse_unfit_lab(choice: Choice, exercise: Exercise) -> None:
 
     That is a UsageError that offers a second lab, or HostLacks if there is no room for that lab.
     """
-    from labctl.api.course import free_memory as rooms
+    from labctl.api.course import free_memory
 
     plan = choice.plan(exercise)
-    room = rooms.room_for(choice.home, choice.student, exercise, plan)
-    if room.power_off and needs.needs_vms(exercise):
-        raise rooms.refusal(choice.home, exercise, plan, room)
-    needs.require(exercise, choice.lab.description(), plan, room.forecast)
+    room = free_memory.room_for(choice.home, choice.student, exercise, plan)
+    lacks_memory = bool(room.power_off)  # it lists the labs that must be powered off first
+    if lacks_memory and needs.needs_vms(exercise):
+        raise free_memory.refusal(choice.home, exercise, plan, room)
+    needs.require(exercise, choice.lab.description(), plan, room.forecast)  # raises the UsageError
 
 
 def saved_work(choice: Choice, other_lab: str | None) -> results.SavedWork | None:
@@ -314,15 +334,19 @@ def _start(choice: Choice, options: StartOptions, report: StartReport) -> result
         home.context.warn(warning)
     # By naming `other_lab`, the caller accepts a second lab for an exercise that needs one.
     if other_lab and (elsewhere := choice.second_lab_exercise):
-        other_labs.require_usable(home, elsewhere, choice.student, other_lab, choice.plan(elsewhere))
+        default_plan = choice.plan(elsewhere)  # an error suggests it instead of the named lab
+        other_labs.require_usable(home, elsewhere, choice.student, other_lab, suggested=default_plan)
         created = _provide_lab(choice, report, elsewhere, choice.plan(elsewhere, other_lab), options)
         lab = LabHandle(other_lab, home.context)
         exercise = elsewhere
         skipped = ()
-    elif exercise and choice.second_lab_exercise:
+    elif exercise and choice.second_lab_exercise:  # it needs a second lab, but the caller has named none
         _refuse_unfit_lab(choice, exercise)
-    elif exercise and (options.power_off or other_lab == lab.name):  # the lab fits, but may be off
-        _provide_lab(choice, report, exercise, needs.OtherLab(lab.name, {}), options)
+    elif exercise and (options.power_off or other_lab == lab.name):
+        # The lab can run the exercise, but may be off. The caller has agreed to start it, by naming it or by
+        # allowing other labs to be powered off for it.
+        existing_lab = needs.OtherLab(lab.name, options={})
+        _provide_lab(choice, report, exercise, existing_lab, options)
     result = results.Started(lab=lab.name, exercise=None, student=choice.student)
     if skipped:
         existing_labs = other_labs.candidates(home, choice.student)
@@ -359,7 +383,8 @@ def _enter_exercise(
         if _is_already_open(lab, exercise, reset=options.reset):
             fields = _resume_attempt(choice, lab, exercise)
         elif options.resume and (work := to_continue(lab, exercise, choice.student)):
-            report.announce(environment_of(lab), _in_saved_case(lab, exercise, work), ["reset", "boot"])
+            saved_variant = _in_saved_case(lab, exercise, work)
+            report.announce(environment_of(lab), saved_variant, steps=["reset", "boot"])
             fields = _continue_saved_work(choice, lab, exercise, work.snapshot, options.save)
         else:
             fields = _begin_attempt(choice, lab, exercise, options, report, is_new=is_new)
@@ -370,27 +395,31 @@ def _resume_attempt(choice: Choice, lab: LabHandle, exercise: Exercise) -> dict[
     """Take up the active exercise without a reset, and return fields for the result Started."""
     lab.require_running()
     record = selection.load_record(lab)
-    lab_state = _track_and_home_fields(choice, exercise, lab, record)
-    exercise = cases.last_started(exercise, record)
-    resuming.after_boot(lab, exercise)
-    if any(getattr(record, field) != value for field, value in lab_state.items()):
-        progress.update(lab.paths, **lab_state)
-    other_labs.release(choice.home, keep=lab.name)  # no other second lab gets the course's commands now
+    progress_fields = _track_and_home_fields(choice, exercise, lab, record)
+    active_variant = cases.last_started(exercise, record)
+    resuming.after_boot(lab, active_variant)  # does nothing unless the lab has booted meanwhile
+    if any(getattr(record, field) != value for field, value in progress_fields.items()):
+        progress.update(lab.paths, **progress_fields)
+    # The home lab passes course commands on to a linked second lab, so unlink all but this one.
+    other_labs.release(choice.home, keep=lab.name)
     if not record.belongs_to(choice.student):
         lab.context.warn(
             Text(
                 "{owner} started this exercise, and gets its grade. `{reset}` saves that work, and"
                 " restarts it as yours.",
                 owner=record.owner,
-                reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
+                reset=f"labctl exercise {active_variant.id} --reset{lab.flag}",
             )
         )
-    assignment = convert.assignment(environment_of(lab), exercise)
+    assignment = convert.assignment(environment_of(lab), active_variant)
     return {"exercise": assignment, "resumed": True, "student": record.student}
 
 
 def _in_saved_case(lab: LabHandle, exercise: Exercise, work: results.SavedWork) -> Exercise:
-    """Return the exercise in the case that the saved work belongs to."""
+    """Return the variant ("case") of the exercise that the saved work belongs to.
+
+    If the exercise has no such case, it is returned unchanged.
+    """
     from labctl.lab.snapshots.saved_work import labels
 
     case = labels(lab.paths)[work.snapshot].case
@@ -408,7 +437,8 @@ def _continue_saved_work(
     from labctl.lab.progress import UpProgress
 
     stages = UpProgress(say=lab.context.say)
-    _, saved = saving.restore_in_course(lab, snapshot, stages, save=save, discard_first=True)
+    # discard_first deletes the lab's files before the restore, if the disk cannot hold the snapshot's too.
+    _restored, saved = saving.restore_in_course(lab, snapshot, stages, save=save, discard_first=True)
     return _resume_attempt(choice, lab, exercise) | {"resumed": False, "continued": snapshot, "saved": saved}
 
 
@@ -429,29 +459,34 @@ def _begin_attempt(
 
     if refusal := mirror_refusal(lab, exercise):
         raise refusal
-    record = selection.load_record(lab)
-    lab_state = {"assigned": record.assigned, **_track_and_home_fields(choice, exercise, lab, record)}
-    exercise = cases.to_start(exercise, selection.load_record(lab, choice.student))
+    record = selection.load_record(lab)  # of the previous exercise's owner, who may be another student
+    progress_fields = {"assigned": record.assigned, **_track_and_home_fields(choice, exercise, lab, record)}
+    student_record = selection.load_record(lab, choice.student)
+    exercise = cases.to_start(exercise, student_record)  # selects the variant, if it has several
     steps = [] if is_new else reset_steps(exercise)
     report.announce(environment_of(lab), exercise, [*steps, *preparation_steps(exercise)])
+    # It saves the work that the new attempt replaces, and brings that work back if the block fails.
     replacement = saving.Replacement(lab, options.save)
     with replacement.running(), connected(lab) as env:
+        # The previous exercise is cleaned up, unless its work is to be saved.
+        saves_work = bool(replacement.label)
+        to_clean_up = None if saves_work else selection.find_previous(lab, choice.directories, record)
+        if students.named_student_name():  # the student is not just the logged-in user
+            progress_fields["assigned"] = True
         backup = attempt.start(
             env,
             lab.paths,
             exercise,
-            # The previous exercise is cleaned up, unless its work is to be saved (and so has a label).
-            previous=None if replacement.label else selection.find_previous(lab, choice.directories, record),
+            previous=to_clean_up,
             reset=options.reset,
             folders=choice.directories,
             is_new=is_new,
             student=choice.student,
-            # `assigned` records that the student was named explicitly, and is not just the logged-in user.
-            lab_state=lab_state | ({"assigned": True} if students.named_student_name() else {}),
+            lab_state=progress_fields,
             say=lab.context.say,
         )
         refresh_advice(env)
-    other_labs.release(choice.home, keep=lab.name)
+    other_labs.release(choice.home, keep=lab.name)  # unlinks any other second lab from the home lab
     cleared = _to_clear(choice) if options.reset else set()
     if cleared:  # this comes last, so that a start that fails deletes no progress
         progress.change(lab.paths, lambda now: now.cleared(cleared, started=now.active))
@@ -465,20 +500,29 @@ def _begin_attempt(
 
 def _to_clear(choice: Choice) -> set[str]:
     """Return the exercises whose records a reset of a day deletes. In a class, none are deleted."""
-    # In a class, a student has the name of their lab, and only the labs of a class have default options.
-    if choice.day and defaults.exist(choice.student):
+    if choice.day and _is_in_class(choice.student):  # `day` is empty if a single exercise was named
         note = Text("In a class, your results are kept. To repeat another exercise, start it by its name.")
         choice.home.context.note(note)
         return set()
     return {exercise.id for exercise in choice.day}
 
 
+def _is_in_class(student: str) -> bool:
+    """Whether the student belongs to a teacher's class.
+
+    Such a student has the same name as their lab, and only the labs of a class have stored defaults for `up`.
+    """
+    return defaults.exist(lab=student)
+
+
 def _track_and_home_fields(
     choice: Choice, exercise: Exercise, lab: LabHandle, record: CourseProgress
 ) -> dict[str, object]:
-    """Return the fields of CourseProgress that say which track (a day or the path) the student follows.
+    """Return the fields of CourseProgress that a start of the exercise sets in this lab.
 
-    For a second lab, they also name its home lab, from which it inherits `lang` and `assigned`.
+    `track` is what the student follows: a day of the course, or the beginners' path.
+    A second lab also gets the name of the student's usual lab (`home`). From that lab it inherits the
+    language, and whether the student was named explicitly (`assigned`).
     """
     previous_track = record.track if exercise.id == record.active else ""
     fields: dict[str, object] = {"track": choice.track or previous_track}

@@ -66,7 +66,7 @@ def of_record(lab: LabHandle, record: StudentRecord) -> ExamStatus:
 
 
 def _graded(lab: LabHandle, record: StudentRecord, sitting: Sitting) -> ExamStatus:
-    """Return the status of a graded sitting.
+    """Return the status of a graded sitting, which is one attempt at an exam.
 
     The record keeps a review, with the texts of the tasks, only for the latest result. So the status of an
     older sitting lists no tasks.
@@ -85,8 +85,9 @@ def _graded(lab: LabHandle, record: StudentRecord, sitting: Sitting) -> ExamStat
                 id=task.id,
                 objective=task.objective,
                 text=task.text.text,
-                **dict(score),
-                lost=[*map(lost_points, task.losses)],
+                **dict(score),  # `points` and `total`
+                lost=[lost_points(loss) for loss in task.losses],
+                # If the task has lost points, these are the exercises that the student should repeat.
                 repeat=list(task.repeat) if score.points < score.total else [],
             )
             for number, task in enumerate(review.tasks if review else (), start=1)

@@ -80,23 +80,16 @@ def _text(text: str) -> str:
 
 
 def _body(overview: Overview) -> Iterator[str]:
-    """Yield the page's HTML: the answer, the lists of incidents, a section for each, and other faults."""
+    """Yield the page's HTML: the answer, an index of the incidents, a section for each, and closing notes."""
     formatter = OverviewText.of(overview)
     yield f"<h1>{_text(TITLE)}</h1>"
-    for reason in overview.reasons:
+    for reason in overview.reasons:  # the scheduler's decisions in a saved CIB, or what runs twice in a lab
         yield f"<p>{_text(reason.message)} <code>{_text(reason.hint)}</code></p>"
     yield from (f"<p>{_text(line)}</p>" for line in formatter.answer(overview))
     if stopped_resources := stopped_line(overview):
         yield f"<p>{_text(stopped_resources)}</p>"
     if len(overview.incidents) > 1:
-        if fault_incidents := faults_of(overview):
-            heading = Text("{count} incidents, the worst first", count=len(fault_incidents))
-            yield from _incident_list(
-                formatter, heading if len(fault_incidents) > 1 else Text("Incident"), fault_incidents
-            )
-        for label, changes in change_lists(overview).items():
-            yield from _incident_list(formatter, label, changes)
-        yield from _timeline_of_all(formatter, overview.incidents)
+        yield from _incident_index(formatter, overview)
     for number, incident in enumerate(overview.incidents, 1):
         yield f'<section id="incident-{number}">'
         yield f"<h2>{number}. <time>{formatter.time(incident.time)}</time> {_text(incident.summary)}</h2>"
@@ -105,6 +98,21 @@ def _body(overview: Overview) -> Iterator[str]:
         yield from (_section(section, "h3") for section in formatter.sections(incident))
         yield "</section>"
     yield from (_section(section, "h2") for section in formatter.closing_sections(overview))
+
+
+def _incident_index(formatter: OverviewText, overview: Overview) -> Iterator[str]:
+    """Yield the HTML of the lists that link to the incidents, and of their common timeline.
+
+    The incidents with a fault come first, and then those that are only stops, moves or shutdowns.
+    """
+    if fault_incidents := faults_of(overview):
+        heading = Text("{count} incidents, the worst first", count=len(fault_incidents))
+        yield from _incident_list(
+            formatter, heading if len(fault_incidents) > 1 else Text("Incident"), fault_incidents
+        )
+    for label, changes in change_lists(overview).items():
+        yield from _incident_list(formatter, label, changes)
+    yield from _timeline_of_all(formatter, overview.incidents)
 
 
 def _incident_list(

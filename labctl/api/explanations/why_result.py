@@ -90,9 +90,10 @@ def account_fields(account: ResourceAccount, hint: Hint = shlex.join) -> dict[st
             Reason(message=line.text, hint=hint(line.argv) if line.argv else line.command)
             for line in account.lines
         ],
-        "nodes": list(account.places),
+        "nodes": list(account.places),  # each with the resource's score there
         "causes": [
             *(cause for finding in account.findings for cause in _causes(finding, hint)),
+            # The resource may also wait for its unfinished start, or for a fencing or unfencing.
             *(_cause("stopped", wait, hint) for wait in account.waits),
         ],
     }

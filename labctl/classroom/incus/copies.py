@@ -32,7 +32,7 @@ def refresh(
     found: Mapping[int, ListedInstance],
     members: Mapping[str, str],
 ) -> InstanceCopy:
-    """Copy a student's instance to another member, or update the copy that is there.
+    """Copy a student's instance to another member (host) of the Incus cluster, or update the copy there.
 
     found: the student's instances by their numbers.
     members: the status of each member of the cluster.
@@ -40,7 +40,7 @@ def refresh(
     """
     incus = instances.incus
     source = found[instance.number]
-    previous_copy = usable(instance, found)
+    previous_copy = usable(instance, found)  # the latest copy, if it still exists and its member answers
     other_members = sorted(
         name for name, status in members.items() if status == "Online" and name != source.member
     )

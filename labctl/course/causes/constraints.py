@@ -26,7 +26,10 @@ from labctl.pacemaker.scheduler.what_if import remove_constraints
 def failures_due_to_other_tasks(
     env: ExerciseEnv, observed: ExerciseFacts, evidence: CheckEvidence
 ) -> dict[str, str]:
-    """Return, by the id of each such check, the id of the failed check whose constraint is at fault."""
+    """Find the checks that fail only because of a constraint that another task's failed check tests.
+
+    The result maps the id of each to the id of that other check.
+    """
     causes: dict[str, str] = {}
     for failure, other in permutations(evidence.failures, 2):
         constraints = _constraints_of_other_task(evidence, failure, other)
@@ -38,15 +41,20 @@ def failures_due_to_other_tasks(
 
 
 def _constraints_of_other_task(evidence: CheckEvidence, failure: FailedCheck, other: FailedCheck) -> set[str]:
-    """Return the ids of the student's constraints that the other check tests and this one depends on."""
+    """Return the ids of the student's constraints that `other` tests, and that may also cause `failure`.
+
+    The two checks must belong to different tasks, and test different kinds of constraint. Only constraints
+    on a resource that both checks mention count.
+    """
+    # A kind of constraint is given as its XML tag, such as rsc_order; "" if the check tests none.
     tag = failure.check.tested_constraint(evidence.hostnames)
     other_tag = other.check.tested_constraint(evidence.hostnames)
     if not tag or not other_tag or tag == other_tag or failure.check.task == other.check.task:
         return set()
-    words = evidence.vocabulary.check_words
-    shared_resources = words[failure.id] & words[other.id] & evidence.work.resource_ids
+    words_by_check = evidence.vocabulary.check_words
+    shared_resources = words_by_check[failure.id] & words_by_check[other.id] & evidence.work.resource_ids
     return {
-        setting.owner
+        setting.owner  # the id of the constraint that has this attribute
         for setting in evidence.work.new_settings
         if setting.tag == other_tag and setting.value in shared_resources
     }
@@ -61,6 +69,7 @@ def _passes_without(
         return False
     cib = copy.deepcopy(observed.cib(env.node(members[0])))
     remove_constraints(cib, constraints)
-    imagined = replace(observed, cibs=SharedResults())
-    imagined.cibs.get(members[0], lambda: cib)  # stores it, so that the check does not ask the node
-    return not any(result.failed for result in evaluate(env, imagined, check))
+    # Put the changed CIB into an empty cache, so that the check reads it instead of asking the node.
+    with_changed_cib = replace(observed, cibs=SharedResults())
+    with_changed_cib.cibs.get(members[0], compute=lambda: cib)  # get() stores a missing value
+    return not any(result.failed for result in evaluate(env, with_changed_cib, check))

@@ -24,67 +24,78 @@ COMMON_DIRECTORIES = frozenset({"etc", "var", "lib", "usr", "root"})
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
     """Yield, for each failed check, the most relevant difference of the first node that has one."""
     for failure in evidence.failures:
-        if failure.is_specific:
+        if failure.is_specific:  # its findings already say what is wrong
             continue
         for node in _suspect_nodes(evidence, failure):
             if differences := list(_differences(evidence, failure, node)):
-                yield max(differences, key=lambda lead: _relevance(evidence, failure, lead.quoted))
+                # Each of these leads quotes the path of its file.
+                yield max(differences, key=lambda lead: _relevance(evidence, failure, path=lead.quoted))
                 break
 
 
 def _suspect_nodes(evidence: CheckEvidence, failure: FailedCheck) -> list[str]:
-    """Return the nodes whose files may have failed the check."""
+    """Return the nodes on which a missing change to a file may have caused a check's failure."""
     nodes = evidence.work.nodes
-    if failure.passed_on:
-        return [name for name in failure.nodes if name in nodes]
-    if len(failure.nodes) > 1:
+    failing_nodes, passing_nodes = failure.nodes, failure.passed_on
+    if passing_nodes:
+        return [name for name in failing_nodes if name in nodes]
+    if len(failing_nodes) > 1:
         return []  # a difference between the nodes does not explain a failure on all of them
-    named = [name for name in nodes if not failure.found_words.isdisjoint({name, evidence.hostnames[name]})]
-    # A client's check does not tell which server has answered, so any may be the forgotten one.
+    named_in_findings = [name for name in nodes if failure.found_words & {name, evidence.hostnames[name]}]
+    # A symptom, such as a client's failed request, does not tell which server is at fault, so any may be.
     servers = list(nodes) if failure.is_symptom else []
-    return [name for name in dict.fromkeys([*failure.nodes, *named, *servers]) if name in nodes]
+    return [name for name in dict.fromkeys([*failing_nodes, *named_in_findings, *servers]) if name in nodes]
 
 
 def _differences(evidence: CheckEvidence, failure: FailedCheck, node: str) -> Iterator[Lead]:
-    """Yield a lead for each relevant configuration file in which a node differs from the other nodes."""
+    """Yield a lead for each relevant configuration file in which a node differs from its peers.
+
+    The peers are the nodes on which the check has passed, or all other nodes if it has passed on none.
+    """
     nodes = evidence.work.nodes
-    peers = [name for name in failure.passed_on or nodes if name in nodes and name != node]
-    # A client, for example, gets none of the solution's steps for the servers.
-    is_like_peers = bool(_names_of_shared_steps(evidence, node, peers))
+    passing_nodes = failure.passed_on
+    peers = [name for name in passing_nodes or nodes if name in nodes and name != node]
+    # A node has the role of its peers if a step of the solution runs on both. A client, for example, has not.
+    has_role_of_peers = bool(_words_of_shared_steps(evidence, node, peers))
     for path in _comparable_paths(nodes[node], [nodes[peer] for peer in peers]):
         is_configuration = CONFIGURATION.match(path) or path in evidence.vocabulary.paths
         is_runtime_state = path.startswith("/run/")  # only the node that runs a service has it
         if not is_configuration or is_runtime_state or not _relevance(evidence, failure, path):
             continue
         peers_with_file = [peer for peer in peers if path in nodes[peer].files]
-        # The solution tells which nodes need a file. For another file, all passing nodes must agree.
-        is_on_all_passing = len(failure.passed_on) > 1 and peers_with_file == peers
-        is_agreed = is_on_all_passing and is_like_peers and path not in evidence.vocabulary.solution_names
-        if not is_agreed and not _is_needed_on_both(evidence, path, node, peers_with_file):
+        # The solution tells which nodes need the files that it names. Any other file seems to be needed if
+        # several nodes pass, and all of them have changed it.
+        is_in_solution = path in evidence.vocabulary.solution_names
+        is_on_all_passing = len(passing_nodes) > 1 and peers_with_file == peers
+        seems_needed = not is_in_solution and is_on_all_passing and has_role_of_peers
+        if not seems_needed and not _is_needed_on_both(evidence, path, node, peers_with_file):
             continue
-        others = [nodes[peer].files[path] for peer in peers_with_file]
-        if text := _describe_difference(
-            node, nodes[node].files.get(path), others, ", ".join(peers_with_file)
-        ):
+        node_file = nodes[node].files.get(path)
+        peer_files = [nodes[peer].files[path] for peer in peers_with_file]
+        if text := _describe_difference(node, node_file, peer_files, ", ".join(peers_with_file)):
             yield Lead(failure.id, text, path)
 
 
 def _is_needed_on_both(evidence: CheckEvidence, path: str, node: str, peers: Sequence[str]) -> bool:
-    """Whether the solution writes this file, or one beside it, on the node and on one of the peers."""
+    """Whether a step of the solution that runs on the node and on one of the peers names this file.
+
+    Another file in the same directory counts as well, unless that is a general one such as /etc.
+    """
     directory = PurePosixPath(path).parent
-    for names in _names_of_shared_steps(evidence, node, peers):
-        beside = (PurePosixPath(name).parent == directory for name in names if name.startswith("/"))
-        if path in names or (directory.name not in COMMON_DIRECTORIES and any(beside)):
+    is_specific_directory = directory.name not in COMMON_DIRECTORIES
+    for step_words in _words_of_shared_steps(evidence, node, peers):
+        step_directories = {PurePosixPath(word).parent for word in step_words if word.startswith("/")}
+        if path in step_words or (is_specific_directory and directory in step_directories):
             return True
     return False
 
 
-def _names_of_shared_steps(evidence: CheckEvidence, node: str, peers: Sequence[str]) -> list[Collection[str]]:
-    """Return the names in each step of the solution that runs on the node and on one of the peers."""
+def _words_of_shared_steps(evidence: CheckEvidence, node: str, peers: Sequence[str]) -> list[Collection[str]]:
+    """Return the words of each script of the solution that runs on the node and on one of the peers."""
     return [
-        names
-        for targets, names in evidence.vocabulary.solution_steps
-        if node in targets and not set(peers).isdisjoint(targets)
+        step_words
+        for step_nodes, step_words in evidence.vocabulary.solution_steps
+        if node in step_nodes and any(peer in step_nodes for peer in peers)
     ]
 
 
@@ -113,11 +124,13 @@ def _describe_difference(node: str, file: FileChange | None, others: Sequence[Fi
     if file is None and first.is_new:
         is_directory = first.access.startswith("d")  # services create them, and their files tell more
         return "" if is_directory else Text("{path} exists on {peers}, but not on {node}", **values)
-    common_lines = [line for line in first.lines if all(line in other.lines for other in others)]
-    # A line of a single peer may be meant for that node alone, e.g. if it has the node's name.
-    is_comparable = len(others) > 1 or file is None or not file.lines
-    missing = [line for line in common_lines if file is None or line not in file.lines]
-    if missing and is_comparable:
+    # The `lines` of a changed file are only the new ones.
+    added_on_all_peers = [line for line in first.lines if all(line in other.lines for other in others)]
+    added_on_node = () if file is None else file.lines
+    missing = [line for line in added_on_all_peers if line not in added_on_node]
+    # If the node and a single peer have each added lines, those may rightly differ, e.g. in the node's name.
+    may_rightly_differ = len(others) == 1 and bool(added_on_node)
+    if missing and not may_rightly_differ:
         line = textwrap.shorten(missing[0].replace("`", "'"), MAX_QUOTED, placeholder=" …")
         return Text("{path} on {node} lacks a line that it has on {peers}: `{line}`", line=line, **values)
     others_agree_on_access = all(other.access == first.access for other in others)

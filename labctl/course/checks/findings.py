@@ -18,9 +18,10 @@ def reports(failures: Sequence[PointResult]) -> list[str]:
 
 
 def merged(failures: Sequence[PointResult]) -> list[str]:
-    """Merge one check's failures on several nodes: each finding once, prefixed with the nodes that have it.
+    """Return the distinct findings of one check's failures, prefixed with their nodes where necessary.
 
-    Findings that quote the cluster or a log (`reports`) are left out, because they name their nodes already.
+    A failure's `reports` are those of its findings that quote the cluster or a log. They are left out,
+    because they name their nodes already.
     """
     nodes_by_finding: dict[str, list[str]] = {}
     for failure in failures:

@@ -148,10 +148,11 @@ def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandChe
         answer = env.node(node).run(["bash", "-c", script], timeout=check.timeout, check=False)
     except LabError as error:
         # A slow command is ended inside the node (answer.timed_out). TimedOut means that even this
-        # answer came too late, so the host is overloaded.
+        # answer came too late, so the host is overloaded. quiescence.too_slow() reports such nodes.
         if isinstance(error, TimedOut):
             observed.late.add(node)
         return failed(command_error_finding(node, error))
+
     if answer.timed_out:
         seconds = f"{scaled(check.timeout, observed):.0f}"
         # A timeout never passes, whatever exit code the check expects.
@@ -208,10 +209,11 @@ def _describe_failure(
             "pcs cannot authenticate to {names}; run `pcs host auth -u hacluster {names}` on a cluster node",
             names=" ".join(dict.fromkeys(untrusted_nodes)),
         )
-    excerpt = _shortened(output if wrong_rc is None else _error_line(output))
-    if wrong_rc is not None and excerpt and check.rc == 0:
-        return Text("{what} failed: {found}", what=command_name, found=excerpt)
     if wrong_rc is not None:
+        excerpt = _shortened(_error_line(output))
+        is_expected_to_succeed = check.rc == 0
+        if is_expected_to_succeed and excerpt:
+            return Text("{what} failed: {found}", what=command_name, found=excerpt)
         rc_with_excerpt = Joined("", [f"{wrong_rc} (", excerpt, ")"]) if excerpt else wrong_rc
         return Text(
             "{what} exited with {found} instead of {right}",
@@ -219,10 +221,11 @@ def _describe_failure(
             right=check.rc,
             found=rc_with_excerpt,
         )
+    printed = _shortened(output) or Text("nothing")
     if expected_output:
-        words = {"right": expected_output, "found": excerpt or Text("nothing")}
+        words = {"right": expected_output, "found": printed}
         return Text("instead of {right}, {what} printed: {found}", what=command_name, **words)
-    return Text("{what} printed: {found}", what=command_name, found=excerpt or Text("nothing"))
+    return Text("{what} printed: {found}", what=command_name, found=printed)
 
 
 def _error_line(output: str) -> str:
@@ -309,10 +312,9 @@ def _missing_key_problem(env: ExerciseEnv, check: LoginCheck, host: str) -> str:
 def _port_problems(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str) -> list[str]:
     """Connect to the check's port on the node `name`, and report unless it is open or closed as expected."""
     address = str(observed.lab.node(name).address(observed.lab.cluster.links[0]))
-    # A node's firewall does not block the node itself, so the source's ports are tested from another one.
-    source = (
-        check.source if name != check.source else next(other for other in observed.nodes if other != name)
-    )
+    source = check.source  # the node that connects
+    if source == name:  # a firewall does not block its own node, so connect from another one
+        source = next(other for other in observed.nodes if other != name)
     state, reason = try_port(
         env.node(source),
         env.node(name),
@@ -352,18 +354,17 @@ def _cib_problems(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) ->
     is_count_right = len(matches) >= 1 if check.count is None else len(matches) == check.count
     if is_count_right:
         return []
-    wrong_values = [] if matches else _actual_values(search, xpath)
-    similar_entries = (
-        []
-        if matches or wrong_values
-        else _nearest_entries(observed.facts_by_responding_node[node.name], xpath)
-    )
-    if (custom_message := check.found) is not None:
-        return [custom_message.text, *wrong_values, *similar_entries]
-    if not matches:
-        return wrong_values or [Text("the cluster configuration has no matching entry"), *similar_entries]
-    ids = ", ".join(element.get("id", element.tag) for element in matches)
-    return [Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)]
+    custom_findings: list[str] = [] if check.found is None else [check.found.text]  # by the exercise's author
+    if matches:
+        ids = ", ".join(element.get("id", element.tag) for element in matches)
+        return custom_findings or [
+            Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)
+        ]
+    if wrong_values := _actual_values(search, xpath):
+        return [*custom_findings, *wrong_values]
+    similar_entries = _nearest_entries(observed.facts_by_responding_node[node.name], xpath)
+    no_match = custom_findings or [Text("the cluster configuration has no matching entry")]
+    return [*no_match, *similar_entries]
 
 
 def _nearest_entries(facts: NodeFacts, xpath: str) -> list[str]:

@@ -37,7 +37,8 @@ def scheduler(env: ExerciseEnv, observed: ExerciseFacts, check: SchedulerCheck) 
         findings = problems(observed, check, env.node(members[0]))
     else:
         findings = [no_cluster(observed.targets(check))]
-    return [check_result(observed, check, None, findings, is_symptom=True)]
+    # A failure counts as a symptom, because a resource that is down may be its real cause.
+    return [check_result(observed, check, node=None, problems=findings, is_symptom=True)]
 
 
 def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -> list[str]:
@@ -101,17 +102,20 @@ class _Evaluation:
         """Simulate each situation that the check describes, and yield the problems."""
         check, cib = self._check, self._cib
         missing = [name for name in _placed_names(check) if not resource_of(cib, name)]
+        # These keys are about monitors and restarts, so they must name primitives.
         primitives = [*check.watched, *check.every, *check.restarts]
         missing += [name for name in primitives if not resource_of(cib, name, PRIMITIVES)]
         if missing:
             yield Text("the cluster has no resource {name}", name=", ".join(dict.fromkeys(missing)))
             return
-        if check.forget:  # these options are removed from the copy of the CIB
-            forget(cib, re.compile("|".join(f"{re.escape(name)}$" for name in check.forget)))
+        if options_to_unset := check.forget:
+            name_pattern = re.compile("|".join(f"{re.escape(name)}$" for name in options_to_unset))
+            forget(cib, name_pattern)  # removes them from the copy of the CIB
         yield from self._eligibility_problems()
         yield from self._monitor_problems()
         yield from self._restart_problems()
-        if any((check.where, check.prefers, check.scores, check.steps, check.moved)):
+        expects_placement_or_order = any((check.where, check.prefers, check.scores, check.steps))
+        if expects_placement_or_order or check.moved:  # `moved` names a resource to try on each node
             yield from self._problems_under_conditions()
 
     def _problems_under_conditions(self) -> Iterator[str]:
@@ -181,14 +185,16 @@ class _Evaluation:
             return filter(None, list(pool.map(problem, cases)))
 
     def _monitor_problems(self) -> Iterator[str]:
-        """Report resources without a recurring monitor, or without one of the interval that `every` requires.
+        """Report resources that lack the recurring monitor that the check requires.
+
+        The check's `watched` accepts any interval, and its `every` gives the interval in seconds.
 
         Each resource's first start is simulated, because the scheduler then lists all its monitors.
         """
         for name in dict.fromkeys([*self._check.watched, *self._check.every]):
             resource = resource_of(self._cib, name, PRIMITIVES)
             cib = copy.deepcopy(self._cib)
-            never_ran(cib, resource)
+            never_ran(cib, resource)  # removes the resource's operation history
             simulation = simulate(self._node, cib)
             if not simulation.where.get(resource):  # disabled or unmanaged, whatever its operations are
                 yield Text("{resource} would run nowhere", resource=name)
@@ -206,10 +212,11 @@ class _Evaluation:
                 )
 
     def _restart_problems(self) -> Iterator[str]:
-        """Report resources that a failed monitor does not make the cluster stop and start again."""
+        """Simulate a failed monitor of each resource in `restarts`, and report those not restarted."""
         for name in self._check.restarts:
             resource = resource_of(self._cib, name, PRIMITIVES)
-            failure_options = failure(self._cib, resource)  # they make crm_simulate fail the active monitor
+            # These options make crm_simulate fail the active monitor. There are none without such a monitor.
+            failure_options = failure(self._cib, resource)
             if not failure_options:
                 yield Text("{resource} is not running with a monitor operation", resource=resource)
                 continue

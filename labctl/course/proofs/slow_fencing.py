@@ -59,7 +59,7 @@ class LabFenceDevices:
         lab = observed.lab
         node_by_device = {fence_device(node): node for node in lab.nodes}
         lab_timeout = seconds(lab.cluster.properties.get("stonith-timeout"), STONITH_SECONDS)
-        targets = {}
+        target_by_device = {}
         has_other_device_with_agent = False
         for roster in rosters(lab, observed.facts):  # one for each cluster
             reported_setup = reported_fence_setup(roster, observed.facts)
@@ -70,16 +70,13 @@ class LabFenceDevices:
             for name, device in fencer.devices.items():
                 if fencer.agents[name] != AGENT:
                     continue
-                node = node_by_device.get(name)
-                if (
-                    node
-                    and device.options == fence_options(lab, node)
-                    and fencer.timeout(name) >= lab_timeout
-                ):
-                    targets[name] = node
+                node = node_by_device.get(name)  # None unless labctl gives a device this id
+                has_labctl_options = node is not None and device.options == fence_options(lab, node)
+                if node and has_labctl_options and fencer.timeout(name) >= lab_timeout:
+                    target_by_device[name] = node
                 else:
                     has_other_device_with_agent = True
-        return cls(targets, share_agent=has_other_device_with_agent)
+        return cls(target_by_device, share_agent=has_other_device_with_agent)
 
     def delayed(self, journal: Iterable[str]) -> Iterator[str]:
         """Yield the lab's fence devices that failed an attempt, even if a retry worked.

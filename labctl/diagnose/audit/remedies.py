@@ -43,7 +43,7 @@ def _change_resource(baseline: Baseline, cause: Suspect, name: str) -> list[CibC
         return [ClearMoves(name)]
     if cause.code == "failed":
         return [CleanUp(name, is_device=name in baseline.fencer.devices)]
-    if cause.code == "requires":
+    if cause.code == "requires":  # this meta-attribute lets the resource start without waiting for fencing
         return [SetMeta(name, "requires", "fencing")]
     if cause.code == "retries":  # a failing start is repeated forever
         return [SetMeta(name, "migration-threshold", "3")]
@@ -78,7 +78,8 @@ def has_fence_race(baseline: Baseline) -> bool:
     greatest_lead = max(
         against_first.latest - against_second.earliest, against_second.latest - against_first.earliest
     )
-    has_priorities = any(cluster.numeric_meta(name, "priority", default=0) for name in cluster.parents)
+    primitives = cluster.parents.keys()
+    has_priorities = any(cluster.numeric_meta(name, "priority", default=0) for name in primitives)
     if has_priorities:  # priority-fencing-delay has no effect without them
         greatest_lead = max(greatest_lead, seconds(cluster.properties.get("priority-fencing-delay")))
     return greatest_lead < LEAD_SECONDS
@@ -87,6 +88,7 @@ def has_fence_race(baseline: Baseline) -> bool:
 def fence_delay(baseline: Baseline) -> list[CibChange]:
     """Return the changes that delay the fencing of the busiest node, so that it wins a fence race."""
     fencer = baseline.fencer
+    # A node is listed once for each service that runs, or is promoted, on it.
     service_nodes = [node for service in baseline.services for node in baseline.home(service)]
     busiest_node = max(baseline.quorum.nodes, key=service_nodes.count)
     changes: list[CibChange] = []

@@ -174,22 +174,21 @@ def check_same_disks(lab: LabSpec, facts: Facts) -> CheckResult:
     problems: list[str] = []
     renamed_devices: list[str] = []
     for name, wwn_by_node in wwns_by_device.items():
-        nodes_by_wwn = {
-            wwn: ", ".join(node for node, node_wwn in wwn_by_node.items() if node_wwn == wwn)
-            for wwn in sorted(set(wwn_by_node.values()))
-        }
+        nodes_by_wwn = _nodes_by_wwn(wwn_by_node)
         where = Joined(
             "; ",
             [Text("disk WWN {wwn} on {nodes}", wwn=wwn, nodes=nodes) for wwn, nodes in nodes_by_wwn.items()],
         )
-        containers_agree = len({wwn for node, wwn in wwn_by_node.items() if node in containers}) < 2
-        if nodes_without_wwn := nodes_by_wwn.get(""):
+        nodes_disagree = len(nodes_by_wwn) > 1
+        wwns_in_containers = {wwn for node, wwn in wwn_by_node.items() if node in containers}
+        containers_agree = len(wwns_in_containers) <= 1
+        if nodes_without_wwn := nodes_by_wwn.get(""):  # the WWN is empty if its link is missing
             values = {"disk": name, "nodes": nodes_without_wwn}
             problems.append(Text("{disk} has no /dev/disk/by-id/wwn- link on {nodes}", **values))
-        elif len(nodes_by_wwn) > 1 and all_have_same_disks and containers_agree:
+        elif nodes_disagree and all_have_same_disks and containers_agree:
             # Only virtual machines have named the disks differently, which is acceptable.
             renamed_devices.append(Joined(": ", [name, where]))
-        elif len(nodes_by_wwn) > 1:
+        elif nodes_disagree:
             problems.append(
                 Text("{disk} refers to different disks on different nodes: {where}", disk=name, where=where)
             )
@@ -202,6 +201,14 @@ def check_same_disks(lab: LabSpec, facts: Facts) -> CheckResult:
             whereabouts=Joined("; ", renamed_devices),
         )
     return judged("storage.same", None, problems, good=good, hint=hint)
+
+
+def _nodes_by_wwn(wwn_by_node: Mapping[str, str]) -> dict[str, str]:
+    """Return for each world-wide name, in sorted order, the comma-separated nodes that have it."""
+    return {
+        wwn: ", ".join(node for node, node_wwn in wwn_by_node.items() if node_wwn == wwn)
+        for wwn in sorted(set(wwn_by_node.values()))
+    }
 
 
 def _all_have_same_disks(wwns_by_device: Mapping[str, Mapping[str, str]]) -> bool:
@@ -229,8 +236,7 @@ def check_shared_data(storage: StorageFacts) -> CheckResult:
     trial = storage.trial
     if trial.untried:
         return skipped("storage.data", None, Text("Not tested: {reason}.", reason=trial.untried))
-    write_error = trial.written
-    read_error = trial.read
+    write_error, read_error = trial.written, trial.read  # each is empty if its step has succeeded
     values = {"writer": trial.writer, "reader": trial.reader, "reason": write_error or read_error}
     if write_error:
         text = Text("{writer} cannot write to the shared test disk: {reason}", **values)
@@ -240,8 +246,9 @@ def check_shared_data(storage: StorageFacts) -> CheckResult:
             **values,
         )
     good = Text("{reader} read back the data that {writer} wrote to the shared test disk.", **values)
-    after = TARGET | of_machines([trial.writer, trial.reader], "disks")
-    problems = [CheckProblem(text, after=after)] if write_error or read_error else []
+    # A broken iSCSI target, or broken disks on either node, would explain the problem.
+    possible_causes = TARGET | of_machines([trial.writer, trial.reader], "disks")
+    problems = [CheckProblem(text, after=possible_causes)] if write_error or read_error else []
     return judged("storage.data", None, problems, good=good, hint=TARGET_LOG)
 
 

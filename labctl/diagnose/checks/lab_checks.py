@@ -72,8 +72,8 @@ def validate(
     storage: the state of the shared disks. None counts as a lab without shared disks.
     faults: the injected faults. The hint of a failure that they explain is the command that heals them.
     tolerated_units: systemd units that fail in every node on this host, and so are no problem.
-    diagnoses: why resources are stopped, by each cluster's reference node.
-    failure_causes: why actions have failed, by each cluster's reference node.
+    diagnoses: why resources are stopped, keyed by the node whose view of each cluster is most reliable.
+    failure_causes: why actions have failed, with the same keys.
     intended: the standby and maintenance that an exercise has prepared, and that are no problem.
     """
     set_up = lab.cluster.enabled and stage != "nodes"  # whether labctl has set up a cluster
@@ -95,7 +95,7 @@ def validate(
         ]
     if lab.cluster.enabled:
         results += _skipped_outside_clusters(lab, clusters)
-    else:
+    else:  # in a lab with a cluster, the BMCs are among the fencing checks
         results += [bmc(lab, facts, node) for node in lab.nodes]
     results += [
         arbitration.check_qnetd(lab, facts, node) for node in lab.others if set_up and node.role == "qnetd"
@@ -109,9 +109,10 @@ def validate(
 
 
 def _for_users_cluster(result: CheckResult, lab: LabSpec) -> CheckResult:
-    """Replace the hint `labctl up` if it would not help: on plain nodes, `up` does not repair the cluster.
+    """Replace the hint `labctl up` if it would not help.
 
-    The new hint is that of the root cause if it is usable, or else the command that shows more.
+    Plain nodes run a user's own image, and `up` does not repair their cluster. The new hint is that of the
+    root cause if it is usable, or else `result.look`, a command that shows more about the failure.
     """
     up = for_lab(lab.name, "labctl up")
     if result.hint != up or result.id in REPAIRED_ON_PLAIN_NODES:
@@ -123,7 +124,10 @@ def _for_users_cluster(result: CheckResult, lab: LabSpec) -> CheckResult:
 
 
 def _with_lab_option(result: CheckResult, lab: LabSpec) -> CheckResult:
-    """The result with --lab added to its commands, which would otherwise address the default lab."""
+    """Add --lab to a failed result's commands, which would otherwise address the default lab.
+
+    They are `hint` and `look`. The latter shows more about the failure, by default a node's logs.
+    """
     if not result.failed:
         return result
     look = result.look or f"labctl logs {result.node or lab.nodes[0].name}"
@@ -146,16 +150,16 @@ def _of_nodes(
     set_up: labctl has set up a cluster.
     """
     results = [nodes.check_running(node, facts.get(node.name)) for node in lab.nodes]
-    checks_by_node: dict[str, dict[str, OfNode]] = {}
+    checks_by_node: dict[str, dict[str, OfNode]] = {}  # each node's check functions, by their ids
     for node in lab.nodes:
         roster = roster_of(clusters, node.name)
         machine_checks = _of_machine(
             lab, facts, node, roster, no_outside, tolerated_units=tolerated_units, set_up=set_up
         )
-        checks_by_node[node.name] = machine_checks | _of_cluster_node(
-            lab, facts, node, clusters, set_up=set_up
-        )
-    for check_id in (*OF_MACHINE, *CLUSTER_OF_NODE):
+        cluster_checks = _of_cluster_node(lab, facts, node, clusters, set_up=set_up)
+        checks_by_node[node.name] = machine_checks | cluster_checks
+    ordered_check_ids = (*OF_MACHINE, *CLUSTER_OF_NODE)
+    for check_id in ordered_check_ids:
         for node in lab.nodes:
             check = checks_by_node[node.name].get(check_id)
             node_facts = facts.get(node.name)
@@ -197,7 +201,7 @@ def _why_no_member(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> 
     """Why the checks of a member do not apply to a machine that the lab file describes as one."""
     if not clusters:
         return _why_no_cluster(lab)
-    if roster_of(clusters, node.name):
+    if roster_of(clusters, node.name):  # it is in a cluster, although not as a member
         return Text("{node} is a Pacemaker Remote node.", node=node.name)
     # Suggest the cluster that the lab file puts the node in, or else the first one.
     suggested = next(
@@ -212,13 +216,15 @@ def _why_no_member(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> 
 
 
 def _fencing_results(lab: LabSpec, roster: Roster, facts: Facts) -> list[CheckResult]:
-    fenced = [entry for entry in roster.entries if entry.machine and entry.kind != "guest"]
+    """Check a cluster's fencing, including the devices and the BMC of each node that is a lab machine."""
+    # A guest node needs no device, because Pacemaker fences it by stopping its resource.
+    fence_targets = [entry for entry in roster.entries if entry.machine and entry.kind != "guest"]
     return [
         fencing.check_enabled(roster, facts),
-        *(fencing.check_devices(roster, facts, entry) for entry in fenced),
+        *(fencing.check_devices(roster, facts, entry) for entry in fence_targets),
         fencing.check_devices_running(roster, facts),
         *fence_levels.check_all(roster, facts),
-        *(bmc(lab, facts, lab.node(entry.machine)) for entry in fenced),
+        *(bmc(lab, facts, lab.node(entry.machine)) for entry in fence_targets),
     ]
 
 
@@ -288,7 +294,8 @@ def _of_cluster_node(
         (cluster for cluster in clusters if any(member.machine == node.name for member in cluster.members)),
         None,
     )
-    # A cluster is the lab's own if it is as `up` made it. For a machine that is no member, all must be.
+    # `labs_own` says that labctl, and not a user, has built the machine's cluster: it still has the names
+    # that `up` gave it. For a machine that is no member, this must hold for all clusters.
     relevant_clusters = [roster] if roster else clusters
     labs_own = set_up and all(cluster.is_as_described for cluster in relevant_clusters)
     checks: dict[str, OfNode] = {}
@@ -299,9 +306,12 @@ def _of_cluster_node(
             "corosync.internal-only": partial(corosync.internal_only, roster, node, labs_own=labs_own),
             "corosync.conf": lambda _: settings.corosync_conf(roster.lab, facts, node),
         }
-    if isinstance(node_facts := facts.get(node.name), NodeFacts) and node_facts.empty_files:
+    node_facts = facts.get(node.name)
+    # If corosync.conf or an authkey is empty, the check corosync.conf reports only that.
+    if isinstance(node_facts, NodeFacts) and node_facts.empty_files:
         peers = roster.lab.nodes if roster else ()  # there is no roster if every corosync.conf is empty
         checks["corosync.conf"] = partial(settings.check_empty_files, facts, node, peers, labs_own=labs_own)
+    # These are the machines for which this machine's pcs must have tokens.
     if wanted_hosts := pcs.wanted_hosts(lab, roster, labs_own=labs_own):
         checks |= {
             "pcs.hosts": lambda answer: pcs.check_tokens(lab, node, answer, wanted_hosts),

@@ -72,7 +72,10 @@ def check_addresses(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResu
 
 
 def _parts_on_network(lab: LabSpec, network: str, *machines: str) -> frozenset[Part]:
-    """Return the parts that are broken if these machines lose a network.
+    """Return the parts of the lab that are broken if these machines lose a network.
+
+    The parts are used to trace one check's failure to another's. Here they are each machine's link to the
+    network and, depending on its use, the machine's shared disks, reachability and corosync ring.
 
     A user's own cluster may run over any network, except one that is only for the shared disks.
     """
@@ -97,7 +100,7 @@ def check_reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFact
     targets = [(peer, nic) for peer in running for nic in peer.interfaces if nic.network in node_networks]
     if not targets:
         return skipped("network.reachable", node.name, Text("No other node is running."))
-    if not answer.reach:
+    if not answer.reach:  # the probe has no results at all if it could not open a raw socket
         return skipped(
             "network.reachable",
             node.name,
@@ -112,6 +115,7 @@ def check_reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFact
                 network=nic.network,
                 address=nic.address,
             ),
+            # The problem explains failures of what uses this network, and a broken link explains it in turn.
             breaks=_parts_on_network(lab, nic.network, node.name, peer.name),
             after=of_link(nic.network, node.name, peer.name),
         )

@@ -121,9 +121,10 @@ class _HostCauses:
     def __init__(
         self, events: Sequence[LogEvent], recoveries: Sequence[Recovery], timeout_factor: float
     ) -> None:
-        """Collect the host's faults with their ends, and the times of all reactions of the cluster."""
+        """Collect the faults of nodes that the host has seen, their ends, and the cluster's reactions."""
         self._events = [event for event in events if event.kind in (*CAUSES, "healed", "thawed")]
         self._max_age = scaled(UNDETECTED_SECONDS, timeout_factor)
+        # A reaction is a detected failure, or a completed action such as a fencing or a start.
         reaction_kinds = DETECTIONS | RESULTS.keys()
         self._reaction_times: list[float] = []
         for recovery in recoveries:
@@ -178,7 +179,8 @@ def _resources_started_twice(
     recoveries: Sequence[Recovery], events: Sequence[LogEvent], resources: KnownResources
 ) -> list[list[str]]:
     """List for each recovery the resources that it has started while they ran elsewhere."""
-    # A sighting is an observer's report of two instances. One during a recovery belongs to that recovery.
+    # A sighting is an event in which the host has seen a resource run twice. A sighting during a recovery
+    # belongs to that recovery.
     sightings = [event for event in events if event.kind == "twice"]
     sightings_by_recovery = []
     for recovery in recoveries:
@@ -186,7 +188,8 @@ def _resources_started_twice(
         sightings_by_recovery.append([event for event in sightings if recovery.start <= event.at <= end])
     assigned_sightings = set().union(*sightings_by_recovery)
 
-    # The remaining events, including later sightings, can prove that a start has made a second instance.
+    # The remaining events can also prove that a start has made a second instance. A sighting outside the
+    # recoveries, for example, counts against the resource's latest start.
     remaining_events = [
         event for event in events if event not in assigned_sightings and event.about not in resources.devices
     ]
@@ -222,7 +225,9 @@ def _failover(
 
     Any other incident gives None.
 
-    twice: the resources that the recovery has started while they ran elsewhere.  done: the recovery is over.
+    twice: the resources that the recovery has started while they ran elsewhere. If there are any, the
+    outcome is "twice", and no outage is reported.
+    done: the recovery is over.
     """
     start, detection = recovery.start, recovery.detection
     if recovery.is_intended and (move := _last_move(recovery)):
@@ -230,6 +235,7 @@ def _failover(
         outcome: RecoveryOutcome = "move"
         detection = None  # a planned move has no detection phase
     elif detection:
+        # If the host has seen the fault, the failover starts then, and not when the cluster noticed it.
         host_cause = host_causes.of(recovery, detection)
         start = host_cause.at if host_cause else start
         cause = describe(host_cause or detection)

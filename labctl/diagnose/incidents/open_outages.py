@@ -22,15 +22,16 @@ def add_doubts(drafts: Sequence[IncidentDraft], index: RecordIndex) -> None:
 
 
 def _shown_by_status(outage: Outage, index: RecordIndex) -> str:
-    """Say that an outage may have ended, if a status that can be later shows the resource in the lost role.
+    """Say that an outage may have ended, if an output of crm_mon shows the resource working; else "".
 
-    The result is empty if there is no such status.
+    If the outage is that of a promoted instance, the resource must be promoted. An output that is dated
+    before the outage is ignored, but one without a date may be from after it.
     """
     for record in reversed(index.all(events.StatusRunning)):
         running = record.event
-        shows_lost_role = running.resource == outage.resource and (running.is_promoted or not outage.promoted)
+        has_needed_role = running.is_promoted or not outage.promoted
         is_before_outage = running.is_dated and record.at < outage.start
-        if shows_lost_role and not is_before_outage:
+        if running.resource == outage.resource and has_needed_role and not is_before_outage:
             return Text(
                 "{resource} was down for an unknown time, and a status that may be later shows it on {node}",
                 resource=outage.resource,

@@ -127,8 +127,9 @@ def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
             clauses.append(describe_link(first.link, last.dependent, first.primary))
     if len(clauses) <= MAX_STEPS:
         return clauses
-    head = clauses[: MAX_STEPS - 3]
-    middle = clauses[MAX_STEPS - 3 : -1]
+    head_length = MAX_STEPS - 3  # with the count and the last clause, there are MAX_STEPS - 1 in all
+    head = clauses[:head_length]
+    middle = clauses[head_length:-1]
     left_out = Text("{count} more dependencies lead on from there", count=len(middle))
     return [*head, left_out, clauses[-1]]
 

@@ -128,7 +128,9 @@ def _is_address_of_primary(baseline: Baseline, pair: LinkedPair) -> bool:
     has_one_promoted_instance = baseline.cluster.promoted_max(pair.primary) == 1
     if not has_address or not has_one_promoted_instance or link.element is None:
         return False
-    if link.kind == "with":  # a colocation; if it names a role, its author has chosen that on purpose
+    if link.kind == "with":
+        # A colocation with any started instance suggests that the promoted role was forgotten. If it names
+        # another role, its author has chosen that on purpose.
         return link.element.get("with-rsc-role", "Started") == "Started"
     # An ordering after the promotion only counts for a bare address. A group of an address and an
     # application may use the promoted instance over the network.

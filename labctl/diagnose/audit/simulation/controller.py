@@ -91,7 +91,8 @@ class SimulatedController:
     def _fail_start(self, primitive: ET.Element, resource: str, node: str, options: dict[str, str]) -> None:
         """Simulate a failing start. The CIB only changes if the cluster gives up on this node in the end."""
         side = self._side
-        gives_up = side.start_tries(resource) < INFINITY
+        tries_before_ban = side.start_tries(resource)  # INFINITY if the cluster retries forever
+        gives_up = tries_before_ban < INFINITY
         if gives_up:
             # The record of the failure copies its parameter digest from an earlier record. A successful
             # stop provides one, and leaves the resource stopped.
@@ -123,7 +124,7 @@ class SimulatedController:
         """
         side = self._side
         if operation in ("start", "demote"):  # on-fail=demote repairs an instance without a restart
-            side.dead.discard((resource, node))
+            side.dead.discard((resource, node))  # the set of failed instances
         node_of_same_name = side.cluster.nodes.get(resource)
         is_remote_connection = node_of_same_name is not None and node_of_same_name.remote
         if operation == "start" and is_remote_connection:
@@ -133,7 +134,8 @@ class SimulatedController:
         operations_with_attributes = ("start", "promote") if side.is_baseline else ROLE_CHANGES
         if operation not in operations_with_attributes:
             return False
-        is_failed_primary = (resource, node) in side.failed_primaries
+        is_failed_primary = (resource, node) in side.failed_primaries  # it was promoted when it failed
+        # Set the node attributes and the promotion score as the resource's agent would.
         return side.agents.follow(side.cib, operation, resource, node, is_failed_primary=is_failed_primary)
 
     # -- fencing ------------------------------------------------------------------------------------
@@ -159,15 +161,16 @@ class SimulatedController:
     def _use_fence_devices(self, action_id: str, node: str, options: dict[str, str]) -> bool:
         """Simulate the fencing of a node with its devices, and add the time that this takes.
 
-        Return whether the node is fenced. In the first pass over a network split, the nodes of the other
-        partition are spared: the attempt is only stored, to decide later which partition fences first.
+        Return whether the node is fenced. In a network split, it may still be open which partition fences
+        first. The other partition's nodes are then spared, and the attempt is only stored for that decision.
         """
-        side = self._side
+        side = self._side  # the state of the simulated partition
         delay = seconds(options.get("CRM_meta_priority_fencing_delay"))
         # The delay is modeled as a step that always succeeds, and after which the devices act.
         priority_delay = FenceAttempt(succeeds=True, earliest=delay, latest=delay, deadline=delay)
+        # side.fence() only predicts the result: True, False, or None if it is uncertain.
         attempt = side.fence(node, side.members).after(priority_delay)
-        if attempt.succeeds is False:
+        if attempt.succeeds is False:  # no edit of the CIB is known that would remove this obstacle
             side.blockers.append(cause_without_edit("unfenceable", attempt.obstacle, node))
             return False
         if node in side.spared:

@@ -314,7 +314,8 @@ def _port_problems(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, 
     address = str(observed.lab.node(name).address(observed.lab.cluster.links[0]))
     source = check.source  # the node that connects
     if source == name:  # a firewall does not block its own node, so connect from another one
-        source = next(other for other in observed.nodes if other != name)
+        candidates = [*observed.nodes, *(node.name for node in observed.lab.nodes)]
+        source = next((other for other in candidates if other != name), name)
     state, reason = try_port(
         env.node(source),
         env.node(name),

@@ -130,7 +130,11 @@ class _Evaluation:
             conditions.append(Text("with {resource} stopped", resource=resource))
         failure_options: list[str] = []  # for crm_simulate
         if check.failed is not None:
-            failure_options += failure(cib, resource_of(cib, check.failed, PRIMITIVES))
+            failed = resource_of(cib, check.failed, PRIMITIVES)
+            failure_options = failure(cib, failed)
+            if not failure_options:  # no failure can be simulated, so the expectations would prove nothing
+                yield Text("{resource} is not running with a monitor operation", resource=failed)
+                return
             conditions.append(Text("after a failure of {resource}", resource=check.failed))
         # All nodes of `down` are lost at once, or else each choice of `down_count` of them. If `down` is
         # empty, the loop runs once, with no node lost.

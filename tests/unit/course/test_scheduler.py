@@ -150,6 +150,12 @@ def test_steps_are_judged_in_their_order(engine: FakeEngine) -> None:
     assert f"vip_monitor_10000@{NODES[0]}=7" in str(simulated[0])
 
 
+def test_a_failure_that_cannot_be_simulated_does_not_pass(engine: FakeEngine) -> None:
+    engine.script(["crm_simulate"], RunResult((), 0, answer({"vip": "node1", "web": "node1"}), ""))
+    assert asked(engine, failed="vip", where={"vip": "somewhere"}) == []
+    assert asked(engine, failed="web", where={"vip": "somewhere"}), "web has no active monitor"
+
+
 def test_a_resource_without_a_recurring_monitor_is_not_watched(engine: FakeEngine) -> None:
     started = answer({"web": "node1"}, steps=("web monitor", "web start", "web monitor"))
     engine.script(["crm_simulate"], RunResult((), 0, started, ""))

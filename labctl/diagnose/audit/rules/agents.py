@@ -111,7 +111,7 @@ def _short_timeouts(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
     for operation, advised in baseline.agents.behaviors[name].timeouts.items():
         if advised > DEFAULT_TIMEOUT and baseline.simulation.timeout(name, operation) <= DEFAULT_TIMEOUT:
             text = Text(
-                "The start or stop of {subjects} times out after {seconds:.0f} s, sooner than the agent"
+                "The start or stop of {subjects} times out within {seconds:.0f} s, sooner than the agent"
                 " advises. A stop that times out gets its node fenced.",
                 subjects=name,
                 seconds=DEFAULT_TIMEOUT,

@@ -83,7 +83,8 @@ def follow(lab: LabHandle, node: str | None, *, unit: str | None = None, lines: 
     if is_target(description, node):
         raise _not_for_target(lab, "--follow")
     transport = Transport(lab.paths, lab.require_running(), description)
-    # The wrapper ends journalctl when its input closes. With silent=True, that is when this process ends.
+    # journalctl must not outlive this process. The script UNTIL_END_OF_INPUT ends it when standard input
+    # closes, and silent=True gives it an input that closes when this process ends.
     argv = ["sh", "-c", UNTIL_END_OF_INPUT, "sh", *_journalctl(unit, lines), "-f"]
     return run.attach(transport.command(description.node(node), argv), silent=True)
 
@@ -125,7 +126,8 @@ def _stored_journal(lab: LabHandle, engine: Engine, name: str, journalctl: list[
     engine.writable_layer(name)  # called only because it mounts the node's disk, which may hold the journal
     options = ["--rm", "--network=none", "--pull=never", f"--volumes-from={name}:ro", "--entrypoint="]
     options += ["--env=SYSTEMD_COLORS=0"]  # as PID 1, journalctl assumes a console
-    # A host may refuse podman's default limits, and the eBPF program of a cgroup's device rules.
+    # A host may refuse podman's default limits. It may also refuse the eBPF program that enforces the device
+    # rules of a cgroup, so the container gets no cgroup.
     options += [*ulimit_options(container_limits()), "--cgroups=disabled"]
     argv = podman_client(
         lab.paths, "run", *options, machine.image, *journalctl, "--directory=/var/log/journal"

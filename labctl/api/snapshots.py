@@ -136,8 +136,10 @@ def restore(lab: LabHandle, name: str, *, save: bool = True, lock_timeout: float
     save: False saves nothing, and deletes the current state first if the disk cannot hold both.
     """
     if in_exam(lab):
-        created = snapshot.load(lab.paths, name).created if name in snapshot.names(lab.paths) else None
-        require_own_work(lab, created)
+        # During an exam, only a snapshot that was created since the exam's start may be restored.
+        exists = name in snapshot.names(lab.paths)
+        created_at = snapshot.load(lab.paths, name).created if exists else None
+        require_own_work(lab, created_at)
     progress = UpProgress(lab.context.say, lab.context.stage)
     paths = lab.require_exists()
     saved: str | None = None  # the name of the snapshot in which unfinished work is saved
@@ -145,10 +147,11 @@ def restore(lab: LabHandle, name: str, *, save: bool = True, lock_timeout: float
         from labctl.api.course import saving  # loads the course
 
         with saving.locked(lab, f"labctl snapshot restore {name} --lab {lab.name}", lock_timeout):
-            # save=None saves the work if possible. That is enough, because the restore itself is refused
-            # if there is no space for saving.
+            # None saves the work if there is space, and False discards it. True, which fails without space,
+            # is not needed, because the restore itself is then refused.
+            save_mode = None if save else False
             restored, saved = saving.restore_in_course(
-                lab, name, progress, save=None if save else False, discard_first=not save
+                lab, name, progress, save=save_mode, discard_first=not save
             )
     else:
         restored = restore_lab(paths, name, progress, discard_first=not save, lock_timeout=lock_timeout)

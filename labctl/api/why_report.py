@@ -40,9 +40,11 @@ COLLECT_REPORT = Text(
 def why_report(
     context: Context, files: Sequence[Path | str], name: str = "", *, family: str = AUTO
 ) -> Overview:
-    """The incidents in report archives, directories and logs. name: only those of a resource or node.
+    """Find the incidents in report archives, directories and logs.
 
-    Raises BadFile for the files, and UsageError if they have no such name.
+    name: report only the incidents of this resource or node.
+    family: the distribution family whose Pacemaker runs the scheduler; by default one that fits each CIB.
+    Raises BadFile if the files cannot be read, and UsageError if they mention no such resource or node.
     """
     if family != AUTO:
         load_family(family)  # raises for an unknown family before any file is read

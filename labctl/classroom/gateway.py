@@ -58,15 +58,17 @@ class Gateway:
     """Authorizes each request to /PAGE/api/, and passes it on to that page's application."""
 
     def __init__(self, store: Store, context: Context) -> None:
-        self._store, self._context = store, replace(context, cancel=Cancellation(), on_event=None)
-        self._page_by_student: dict[str, Page] = {}
-        self._closing: set[asyncio.Task[None]] = set()
-        self._connections_by_page: dict[str, set[StudentSocket]] = {}
-        self._student_by_page: dict[str, Student] = {}
+        self._store = store
+        # The gateway has its own cancellation, which it triggers at shutdown, and reports no progress.
+        self._context = replace(context, cancel=Cancellation(), on_event=None)
+        self._page_by_student_id: dict[str, Page] = {}
+        self._closing: set[asyncio.Task[None]] = set()  # the tasks that close outdated pages
+        self._connections_by_page: dict[str, set[StudentSocket]] = {}  # a page's name is its student's id
+        self._student_by_id: dict[str, Student] = {}
         self._read_error = ""
         self._load()
-        self._place = labs.place_of(store, self._record)
-        self._teacher = teacher.Teacher(store, self._place, self._context)
+        self._backend = labs.place_of(store, self._record)
+        self._teacher = teacher.Teacher(store, self._backend, self._context)
 
     @property
     def hosts(self) -> tuple[str, ...]:
@@ -83,7 +85,7 @@ class Gateway:
         self._context.cancel.cancel()
         for task in background:
             task.cancel()
-        pages = [page.close() for page in self._page_by_student.values()]
+        pages = [page.close() for page in self._page_by_student_id.values()]
         await asyncio.gather(self._teacher.close(), *pages, *self._closing)
 
     async def _maintain_periodically(self) -> None:
@@ -91,7 +93,7 @@ class Gateway:
 
         def maintain() -> None:
             with self._context.active():
-                self._place.maintain()
+                self._backend.maintain()
 
         while True:
             await asyncio.sleep(MAINTAIN_SECONDS)
@@ -129,21 +131,21 @@ class Gateway:
         self._record = self._store.load()
         self._revision = revision
         self._read_error = ""
-        previous_students = self._student_by_page
-        self._student_by_page = {student.id: student for student in self._record.enrolled}
+        previous_students = self._student_by_id
+        self._student_by_id = {student.id: student for student in self._record.enrolled}
         self._close_outdated_pages(previous_students)
         self._revoke_invalid_connections()
 
     def _close_outdated_pages(self, previous_students: dict[str, Student]) -> None:
-        """Close the pages of students who have left the class, or whose lab is now in another instance.
+        """Close the pages of students who have left the class, or who now have another Incus instance.
 
         previous_students: the students by id, as they were before the class's file was read again.
         """
-        for student_id, page in list(self._page_by_student.items()):
-            student = self._student_by_page.get(student_id)
+        for student_id, page in list(self._page_by_student_id.items()):
+            student = self._student_by_id.get(student_id)
             previous = previous_students[student_id]
             if student is None or _instance_number(student) != _instance_number(previous):
-                del self._page_by_student[student_id]
+                del self._page_by_student_id[student_id]
                 task = asyncio.create_task(page.close())
                 self._closing.add(task)  # the gateway waits for these tasks when it shuts down
                 task.add_done_callback(self._closing.discard)
@@ -157,7 +159,7 @@ class Gateway:
 
     def _valid_tokens(self, page: str) -> tuple[str, ...]:
         """Return the tokens that open a page. page: a student's id, or TEACHER."""
-        if student := self._student_by_page.get(page):
+        if student := self._student_by_id.get(page):
             return student.token, self._record.token
         return (self._record.token,) if page == TEACHER else ()
 
@@ -183,7 +185,7 @@ class Gateway:
             return await refuse(scope, receive, send, error, 401)
         if page == TEACHER:
             return await self._teacher.router(scope, receive, send)
-        app = self._page_of(self._student_by_page[page])
+        app = self._page_of(self._student_by_id[page])
         # The routes of the student's application begin with /api, so that must not be part of its root path.
         app_scope = {**scope, "root_path": scope["root_path"].removesuffix("/api")}
         if scope["type"] == "websocket":
@@ -192,10 +194,10 @@ class Gateway:
         return await app(app_scope, receive, send)
 
     def _page_of(self, student: Student) -> Page:
-        if student.id not in self._page_by_student:
+        if student.id not in self._page_by_student_id:
             with self._context.active():
-                self._page_by_student[student.id] = self._place.page(self._record, student, self.hosts)
-        return self._page_by_student[student.id]
+                self._page_by_student_id[student.id] = self._backend.page(self._record, student, self.hosts)
+        return self._page_by_student_id[student.id]
 
     async def _serve_socket(
         self, app: ASGIApp, scope: Scope, receive: Receive, connection: StudentSocket
@@ -234,7 +236,7 @@ class Gateway:
 
         Only the tab's WebSocket for events gets the message, and not those of its terminals.
         """
-        if connection.is_events and (student := self._student_by_page.get(connection.page)):
+        if connection.is_events and (student := self._student_by_id.get(connection.page)):
             if connection.token == student.token:
                 with contextlib.suppress(OSError):  # a full disk must not lock the student out
                     self._store.note_opened(student)
@@ -247,18 +249,18 @@ class Gateway:
         changed: the connection that has just opened or closed.
         """
         connections = self._connections_by_page[changed.page]
-        is_teacher_connected = any(connection.token == self._record.token for connection in connections)
+        teacher_token = self._record.token
+        is_teacher_connected = any(connection.token == teacher_token for connection in connections)
         message = {"type": "visitors", "count": int(is_teacher_connected)}
         is_student = (
-            changed.page in self._student_by_page
-            and changed.token == self._student_by_page[changed.page].token
+            changed.page in self._student_by_id and changed.token == self._student_by_id[changed.page].token
         )
         # A student's own connection does not change the count, so their other tabs need no update.
         recipients = [changed] if is_student else list(connections)
         for recipient in recipients:
             is_open = recipient in connections and recipient.accepted
             is_teacher = recipient.token == self._record.token
-            if is_open and recipient.is_events and not is_teacher:
+            if is_open and recipient.is_events and not is_teacher:  # a terminal's socket gets no events
                 await _tell(recipient, message)
 
 

@@ -27,8 +27,8 @@ from labctl.labfile.model import LabSpec
 def states(lab: LabHandle, *, linked: bool = False) -> Iterator[tuple[LabHandle, CourseProgress]]:
     """Yield each other lab of this host with its course state. A lab whose state is unreadable is skipped.
 
-    linked: yield only the labs whose state mentions this lab. In these, work that a killed command was
-    replacing is put back first.
+    linked: yield only the labs whose state mentions this lab. These are also repaired before they are read:
+    if a command was killed while it replaced the student's work in one of them, that work is put back.
     """
     for name in other_names(lab, linked=linked):
         other = LabHandle(name, lab.context)
@@ -68,8 +68,8 @@ def release(home: LabHandle, *, keep: str) -> None:
 def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
     """Return the description of each lab of this host by name, to choose a second lab from.
 
-    It is None for a lab that cannot be used: it is unreadable, holds an exam, or holds the work of another
-    student or course.
+    It is None for a lab that cannot be used: it is unreadable, holds an exam or another student's work, or
+    has an active exercise on behalf of another home lab.
     """
 
     def described(name: str) -> LabSpec | None:
@@ -77,7 +77,8 @@ def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
         state = progress.of_lab(paths)
         if paths.exam.exists():
             return None
-        serves_other_home = state.active and state.home not in ("", home.name)
+        has_other_home = bool(state.home) and state.home != home.name
+        serves_other_home = state.active and has_other_home
         if not state.belongs_to(student) or serves_other_home:
             return None
         # With `folder`, load() only reads, and does not rewrite a file of an older format.
@@ -111,7 +112,7 @@ def require_usable(
 
 
 def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeout: float) -> bool:
-    """Create the second lab in the exercise's start state.
+    """Create a second lab for an exercise that the student's own lab (`home`) cannot run.
 
     Returns True, or False if another labctl process has created the lab in the meantime.
     """
@@ -119,15 +120,16 @@ def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeo
     from labctl.lab.snapshots.starts import STARTS
 
     home.context.say(Text("starting lab {lab} for {id}", lab=plan.name, id=exercise.id))
-    options: dict[str, Any] = {**plan.options, "until": STARTS[exercise.start].value}
+    last_stage = STARTS[exercise.start]  # after this stage of `up`, the lab is in the exercise's start state
+    options: dict[str, Any] = {**plan.options, "until": last_stage.value}
     other = LabHandle(plan.name, home.context)
     try:
         result = up(other, **options, keep_on_error=False, lock_timeout=lock_timeout)
     except ActionFailed as error:
         # If the new lab has the home lab's family and the course is untested on that, offer a tested family.
         home_spec = home.description()
-        if options["family"] == home_spec.family and (proven := needs.proven_lab(exercise, home_spec)):
-            _add_offer(error, exercise, proven)
+        if options["family"] == home_spec.family and (tested_lab := needs.proven_lab(exercise, home_spec)):
+            _add_offer(error, exercise, tested_lab)
         raise
     if options["family"] == AUTO:  # the notes say which family was chosen, and why
         for note in result.notes:

@@ -17,8 +17,11 @@ from labctl.lab.down import labs
 def record(_context: Context, name: str) -> results.Export:
     """Return the student's record of the started exercises. Raises UsageError, BadFile."""
     stored = student.load(student.valid_name(name))
-    course_progress = CourseProgress(lab="", exercises=stored.exercises)
-    export = gradebook.export((), course_progress, student=stored.student, exams=stored.exams)
+    course_progress = CourseProgress(lab="", exercises=stored.exercises)  # the record belongs to no lab
+    unstarted_exercises = ()  # an export can also list exercises that were never started
+    export = gradebook.export(
+        unstarted_exercises, course_progress, student=stored.student, exams=stored.exams
+    )
     return results.Export.model_validate(export)
 
 
@@ -52,8 +55,9 @@ def merge(_context: Context, name: str, dumped: bytes, *, is_source: bool) -> No
     """Merge a student's record from another host into this host's. No pass is lost. Raises BadFile.
 
     dumped: the other host's record, as dump() returns it.
-    is_source: True if the student works on the other host, whose entry then wins if both changed in the same
-    second. False if they work on this host, whose labs are then updated with the hints and solutions used.
+    is_source: whether the other host is the one on which the student works. If so, its entry wins if both
+    have changed in the same second. If not, this host's labs are also updated with the hints and solutions
+    that the merged record shows as used.
     """
     other_record = student.parse_received(dumped)
     student.change(

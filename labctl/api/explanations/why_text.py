@@ -127,16 +127,13 @@ class OverviewText:
         They say that no incident was found, name the main fault outside the incidents with its advice, and
         say which files could not be judged or read.
         """
-        if faults_of(overview):
+        has_incident_with_fault = bool(faults_of(overview))
+        if has_incident_with_fault:
             return
         main_fault = _main_fault(overview)
-        shows_working_cluster = overview.cluster_at_work or bool(overview.incidents)
-        has_bad_state = any(fault.code == "status" for fault in overview.other_faults)
-        # "No incident" is not claimed if a status shows a problem, or if lines or files were not understood.
-        may_have_incident = has_bad_state or bool(overview.left_out) or bool(_skipped_files(overview))
         if main_fault is None and overview.files and not overview.not_judged:
-            yield self._no_incident(overview)
-        elif main_fault and shows_working_cluster and not may_have_incident:
+            yield self._no_incident(overview)  # this speaks only of the lines that were read
+        elif main_fault and _rules_out_incident(overview):
             yield Text("No incident was found, only faults to which the logs show no reaction.")
         if main_fault:
             yield Text(
@@ -301,6 +298,15 @@ def _main_fault(overview: Overview) -> LoggedFault | None:
     if overview.cluster_at_work:  # a working cluster also logs errors of unknown meaning
         faults = [fault for fault in faults if fault.code not in UNKNOWN_ERRORS]
     return min(faults, key=lambda fault: fault.rank, default=None)
+
+
+def _rules_out_incident(overview: Overview) -> bool:
+    """Whether the files show a working cluster, and nothing that could hide an incident."""
+    shows_working_cluster = overview.cluster_at_work or bool(overview.incidents)
+    has_bad_status = any(fault.code == "status" for fault in overview.other_faults)
+    has_unknown_lines = bool(overview.left_out)
+    has_unread_files = bool(_skipped_files(overview))
+    return shows_working_cluster and not (has_bad_status or has_unknown_lines or has_unread_files)
 
 
 def _skipped_files(overview: Overview) -> list[str]:

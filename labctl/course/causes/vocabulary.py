@@ -14,9 +14,9 @@ from labctl.course.files.check_types import Check
 from labctl.course.files.exercise import Exercise, ExplainedStep
 from labctl.course.files.variables import fill
 
-CODE = re.compile(r"`([^`]*)`")
+CODE_SPAN = re.compile(r"`([^`]*)`")
 # These keys of a check say nothing about its subject.
-FORMAL_KEYS = {"id", "type", "on", "requires", "checks", "look"}
+KEYS_WITHOUT_SUBJECT = {"id", "type", "on", "requires", "checks", "look"}
 
 
 class Vocabulary:
@@ -31,11 +31,15 @@ class Vocabulary:
 
     @cached_property
     def task_names(self) -> dict[int, set[str]]:
-        """By task, the names that it states: its code, and other words that are not only letters."""
+        """The names that each task states, by the task's number.
+
+        A name is a word in backticks, or any word that is not purely alphabetic, such as node1.
+        """
         names = {}
         for number, task in enumerate(self.exercise.tasks, start=1):
             text = self._fill(task.en)
-            names[number] = words(*CODE.findall(text)) | {word for word in words(text) if not word.isalpha()}
+            words_in_backticks = words(*CODE_SPAN.findall(text))
+            names[number] = words_in_backticks | {word for word in words(text) if not word.isalpha()}
         return names
 
     @cached_property
@@ -62,11 +66,11 @@ class Vocabulary:
 
     @cached_property
     def solution_successors(self) -> dict[str, set[str]]:
-        """For each word of the solution, all those that follow it."""
+        """For each word of the solution, the words that come directly after it in a command."""
         following: dict[str, set[str]] = {}
         for command in self.solution_commands:
-            for word, value in pairwise(command):
-                following.setdefault(word, set()).add(value)
+            for word, next_word in pairwise(command):
+                following.setdefault(word, set()).add(next_word)
         return following
 
     @cached_property
@@ -87,22 +91,29 @@ class Vocabulary:
 
     @cached_property
     def check_words(self) -> dict[str, set[str]]:
-        """By check, the words of its point and its command."""
-        found = {}
+        """The words that each check is about, by its id: those of its definition, and its type's topics."""
+        words_by_check = {}
         for check in self.exercise.checks:
-            found[check.id] = words(*map(self._fill, _strings(check.model_dump(exclude=FORMAL_KEYS))))
-            found[check.id].update(check.topics)
-        return found
+            definition = check.model_dump(exclude=KEYS_WITHOUT_SUBJECT)
+            texts = map(self._fill, _strings(definition))
+            words_by_check[check.id] = words(*texts) | set(check.topics)
+        return words_by_check
 
     def point_words(self, check: Check) -> set[str]:
         return words(self._fill(check.point.en))
 
     def relevance(self, subject: Collection[str]) -> dict[int, float]:
-        """Rate each task by how many of the words it is about. A word counts less if more tasks have it."""
+        """Rate how well each task, by its number, matches the words in `subject`.
+
+        Each of them that occurs in a task adds 1/n**2 to its rating, if n tasks have that word.
+        """
         lowered = {word.lower() for word in subject}
-        shared = {number: lowered & topic for number, topic in self._topics.items()}
-        counts = Counter(word for common in shared.values() for word in common)
-        return {number: sum(counts[word] ** -2 for word in common) for number, common in shared.items()}
+        matches_by_task = {number: lowered & task_words for number, task_words in self._topics.items()}
+        task_count_by_word = Counter(word for matches in matches_by_task.values() for word in matches)
+        return {
+            number: sum(task_count_by_word[word] ** -2 for word in matches)
+            for number, matches in matches_by_task.items()
+        }
 
     def is_about(self, check: Check, word: str) -> bool:
         """Whether a check, its task or a hint for it has the word."""
@@ -125,7 +136,10 @@ class Vocabulary:
 
     @cached_property
     def _topics(self) -> dict[int, set[str]]:
-        """By task, the words of its text, its hints and the points of its checks, in lower case."""
+        """The lowercase words of each task, by its number.
+
+        They come from its text, its hints, and the expected state (`point`) of each of its checks.
+        """
         topics = {}
         for number, task in enumerate(self.exercise.tasks, start=1):
             checks = [check for check in self.exercise.checks if check.task == number]
@@ -142,8 +156,8 @@ def _strings(value: Any) -> Iterator[str]:
         yield value
     elif isinstance(value, dict):
         for key, item in value.items():
-            if key != "ko":
-                yield key  # a resource's name in a scheduler check
+            if key != "ko":  # the Korean translation
+                yield key  # a key can be a name, too, such as that of a resource in a scheduler check
                 yield from _strings(item)
     elif isinstance(value, list | tuple):
         for item in value:

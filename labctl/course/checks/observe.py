@@ -18,8 +18,10 @@ PROBE_SECONDS = 15.0
 def observe(env: ExerciseEnv, exercise: Exercise, *, fresh: bool = True) -> ExerciseFacts:
     """Gather the facts that the exercise's checks judge.
 
-    They cover the exercise's nodes, or all nodes of the lab if its closing check looks for side effects.
-    fresh: run every tool again. Otherwise, the nodes' monitors reuse the results that cannot have changed.
+    They cover the exercise's nodes. If the exercise has a closing check, which tests that everything else
+    still works, they cover all nodes of the lab.
+    fresh: run every tool again. Otherwise, the resident probe on each node reuses the results that cannot
+    have changed.
     """
     nodes = env.node_names if exercise.has_closing_check else exercise.nodes
     facts = _gather(env, nodes, _judged_units(env, exercise), fresh=fresh)
@@ -35,7 +37,7 @@ def _judged_units(env: ExerciseEnv, exercise: Exercise) -> list[str]:
     """List the units that the exercise's checks, its closing check and the diagnosis look at.
 
     The other units are left out: systemd must load an inactive unit to report on it, so asking for all of
-    them would double a probe's time.
+    them would double a probe's time. A logical name, such as ssh, is the same in every family.
     """
     named_by_checks = {
         logical_name for check in exercise.checks for logical_name in texts_with_role(check, Role.UNIT)
@@ -44,8 +46,8 @@ def _judged_units(env: ExerciseEnv, exercise: Exercise) -> list[str]:
         unit
         for logical_name, unit in env.units.items()
         if logical_name in named_by_checks
-        or logical_name in SERVICES
-        or unit.removesuffix(".service") in UNITS
+        or logical_name in SERVICES  # for the closing check
+        or unit.removesuffix(".service") in UNITS  # for the diagnosis
     ]
 
 

@@ -84,7 +84,8 @@ class ClusterDefects:
         must_recover = verdict.outcome == "recovers"
         resource_defects = self.of_service(verdict.service)
         fencing_defects = self.of_fencing(scenario.fenced)
-        waits_for_fencing = must_recover or verdict.service in self._lock_users
+        uses_lock_manager = verdict.service in self._lock_users  # DLM blocks until a lost node is fenced
+        waits_for_fencing = must_recover or uses_lock_manager
         if not waits_for_fencing:  # then only a device that switches off the wrong node can harm the service
             fencing_defects = [entry for entry in fencing_defects if entry.defect.hits_other_nodes]
         certain_defects = [

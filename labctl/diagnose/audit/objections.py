@@ -43,11 +43,12 @@ def objection(old: AuditRun, new: AuditRun, findings: Sequence[CauseGroup]) -> s
     if stopped := [weakness.subject for weakness in newly_stopped(old, new)]:
         return Text("It would stop {names}.", names=listed(stopped))
     if added_harm := _added_harm(old, new, new_weaknesses):
-        return Text("It would cause this: {message}", message=CauseGroup(new.baseline, [added_harm]).message)
+        added_finding = CauseGroup(new.baseline, [added_harm])  # a finding puts its weaknesses into words
+        return Text("It would cause this: {message}", message=added_finding.message)
     if _any_remains(findings, new_weaknesses):
         return Text("That alone does not remove the finding.")
-    if rejection := next(_defects_relied_on(old, new, findings, new_weaknesses), None):
-        return Text("Correct this first: {message}", message=rejection.message)
+    if defect := next(_defects_relied_on(old, new, findings, new_weaknesses), None):
+        return Text("Correct this first: {message}", message=defect.message)
     return ""
 
 

@@ -39,7 +39,7 @@ def _needs_fencing(baseline: Baseline, failure: InjectedFailure) -> bool:
 
 def _is_injected(cause: Suspect, failures: Failures) -> bool:
     """Tell whether a cause is one of the scenario's failures, or only follows from them."""
-    if cause.code == "failure-timeout":  # a note on such a failure, and not a cause by itself
+    if cause.code == "failure-timeout":  # only a note that the cluster may retry a failed resource later
         return True
     failing_nodes = {node for failure in failures for node in failure.nodes}
     is_on_failing_node = any(node in failing_nodes for node in cause.nodes)

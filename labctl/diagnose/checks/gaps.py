@@ -59,11 +59,12 @@ def _has_tickets(view: ClusterView, config: ClusterPolicy, resource: Resource) -
 
 
 def _missing_instances(view: ClusterView, config: ClusterPolicy) -> Iterator[PlacementGap]:
-    """Yield the running clones that lack an instance on a healthy node where they should have one.
+    """Yield the running clones that a failure or a leftover ban keeps off a healthy node.
 
-    A clone should have an instance on a node if its fail count, or a constraint left by
-    `pcs resource ban`, bars it from that node. Otherwise, it is probably not meant to run there.
+    Only a fail count and a constraint from `pcs resource ban` count. If an instance is absent for any other
+    reason, the clone is probably not meant to run on that node.
     """
+    # Only a resource with parents (a clone, group or bundle) can be a clone's instance.
     stopped_instances = {
         instance.id: instance for instance in view.resources if instance.parents and not instance.runs
     }

@@ -20,6 +20,7 @@ from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs.records import LogSource
 
 SAME_INPUT_SECONDS = 60.0  # from the time in an input until the scheduler logs its name
+EARLY_LOG_SECONDS = 10.0  # by which the log's time may precede the time in the input
 NamedInput = tuple[str, ET.Element]
 
 
@@ -47,10 +48,11 @@ class SchedulerInputs:
     def __init__(self, files: ClusterFiles) -> None:
         self._files = files
         self._has_scheduler_failed = False
-        self._header = cache(self._read_header)
+        self._cached_header = cache(self._read_header)
         self._last_opened: dict[str, SavedCluster] = {}  # at most one, by its name
+        # Whether the time zone of the logs is known. The caller sets this once it has read them.
         self.has_zone = True
-        self.notes: list[str] = []
+        self.notes: list[str] = []  # for the user: what limits the scheduler's answers
 
     def _read_header(self, host: str, path: str) -> tuple[str, float | None]:
         """Read a scheduler input's name in the report, and the Unix time at which the scheduler ran on it.
@@ -66,7 +68,7 @@ class SchedulerInputs:
 
     def time(self, host: str, path: str) -> float | None:
         """Return when the scheduler ran on a node's input, in UTC; None if that is unknown."""
-        _, executed = self._header(host, path)
+        _, executed = self._cached_header(host, path)
         return executed
 
     def name(self, plan: LoggedPlan) -> str:
@@ -74,12 +76,13 @@ class SchedulerInputs:
 
         Pacemaker reuses the file names, so the file counts only if its time fits that of the plan.
         """
-        if plan.saved is None:
+        if plan.saved is None:  # no log line says in which file the plan's input was saved
             return ""
-        name, executed_at = self._header(plan.host, plan.saved.event.path)
+        name, executed_at = self._cached_header(plan.host, plan.saved.event.path)
         if executed_at is None or not self.has_zone:
-            return ""  # the two times cannot be compared
-        is_of_this_plan = -10 <= plan.written - executed_at <= SAME_INPUT_SECONDS
+            return ""  # the input states no time, or the logs' time zone is unknown
+        log_delay = plan.written - executed_at  # from the scheduler's run until it logged the file's name
+        is_of_this_plan = -EARLY_LOG_SECONDS <= log_delay <= SAME_INPUT_SECONDS
         return name if is_of_this_plan else ""
 
     def _open(self, plan: LoggedPlan) -> SavedCluster | None:

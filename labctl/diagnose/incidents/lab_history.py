@@ -9,7 +9,7 @@ from labctl.diagnose.incidents.draft import FAULTS, IncidentDraft, Outage
 from labctl.nodes.fault_history import FaultHistory, MeasuredOutage
 from labctl.pacemaker.logs.events import NodeStarted
 
-CAUSES = frozenset({"fault", "power-off", "frozen"})  # the kinds of the host's events that can be one
+FAULT_KINDS = frozenset({"fault", "power-off", "frozen"})  # the host's events that can cause an incident
 UNDETECTED_SECONDS = 70.0  # longer than the usual monitor intervals
 
 
@@ -44,10 +44,10 @@ def mark_restores(drafts: Sequence[IncidentDraft], nodes: Sequence[str]) -> None
 def _fault_time(history: FaultHistory, begin: float, end: float) -> float | None:
     """Find the time of the last fault in this period that was not healed in it; None if there is none."""
     events = [event for event in history.events if begin < event.at <= end]
-    healed = {event.about for event in events if event.kind == "healed"}
-    return max(
-        (event.at for event in events if event.kind in CAUSES and event.about not in healed), default=None
-    )
+    # An event is `about` the node or resource that it affects.
+    healed_targets = {event.about for event in events if event.kind == "healed"}
+    faults = [event for event in events if event.kind in FAULT_KINDS and event.about not in healed_targets]
+    return max((fault.at for fault in faults), default=None)
 
 
 def _apply_lab_times(
@@ -60,9 +60,12 @@ def _apply_lab_times(
     for outage in outages:
         if measured := _overlapping_measurement(outage, measurements):
             outage.start, outage.end = measured.begin, measured.end
-            outage.is_exact = outage.is_timed = outage.is_measured = True
+            outage.is_measured = True
+            outage.is_timed = True  # its start is known precisely
+            outage.is_exact = True  # it cannot have ended earlier than stated
         elif fault_at is not None and _is_first_outage(outage, outages):
-            outage.start, outage.is_timed = fault_at, True
+            outage.start = fault_at
+            outage.is_timed = True
 
 
 def _overlapping_measurement(outage: Outage, measurements: Sequence[MeasuredOutage]) -> MeasuredOutage | None:

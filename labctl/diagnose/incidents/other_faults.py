@@ -10,6 +10,7 @@ from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
 from labctl.diagnose.incidents.failures import has_failed_probe, operation_key
 from labctl.diagnose.incidents.index import RecordIndex, has_event, node_of, resource_of
 from labctl.diagnose.incidents.losses import DETECTION_SECONDS, QUORUM_UPDATE_SECONDS
+from labctl.diagnose.incidents.membership import SAME_RING_SECONDS
 from labctl.diagnose.incidents.plans import find_plans
 from labctl.diagnose.incidents.reasons import ReasonFinder, SymptomRecord, root_cause_order, symptom_key
 from labctl.diagnose.incidents.symptoms import BAN_CODES, PEER_EFFECTS, SYMPTOM_MEANINGS
@@ -33,9 +34,9 @@ CODES: dict[type[events.LoggedEvent], str] = {
     events.ShutdownRequested: "shutdown",
     events.StandbyRequested: "standby",
 }
-REQUESTS = (events.ShutdownRequested, events.CorosyncStopped, events.StandbyRequested)
-# The symptom that is as basic as another kind of fault.
-AS_DEEP_AS: dict[str, events.SymptomCode] = {
+SHUTDOWN_AND_STANDBY = (events.ShutdownRequested, events.CorosyncStopped, events.StandbyRequested)
+# By the code of a fault that is no symptom: the symptom whose rank it shares.
+COMPARABLE_SYMPTOMS: dict[str, events.SymptomCode] = {
     "node-paused": "stall",
     "operation-failed": "other-error",
     "fencing-failed": "other-error",
@@ -53,8 +54,8 @@ def other_faults(
 ) -> list[list[LogRecord]]:
     """List the faults that belong to no incident, oldest first. Each is the list of its repeated records.
 
-    drafts: the incidents.  finder: knows the symptoms that are their reasons.  aftermath: tells what the
-    cluster has done after a record.
+    drafts: the incidents.  finder: knows which symptoms are the reasons of those incidents.
+    aftermath: tells what the cluster has done after a record.
     """
     steps = [step for draft in drafts for step in draft.steps]
     left_out = _told_by_incidents(steps, finder)
@@ -67,7 +68,8 @@ def other_faults(
 
     faults: dict[Hashable, list[LogRecord]] = {}
     for record in index.logs.records:
-        if record in left_out or not fault_code(record.event):
+        is_fault = bool(fault_code(record.event))
+        if record in left_out or not is_fault:
             continue
         if has_event(record, events.Symptom):
             is_listed = notability.is_notable(record)
@@ -83,27 +85,34 @@ class _Notability:
 
     def __init__(self, index: RecordIndex, drafts: Sequence[IncidentDraft], aftermath: Aftermath) -> None:
         self._index, self._aftermath = index, aftermath
-        self._left_down: set[str] = set()  # the resources that an incident already reports as still down
+        self._reported_as_down: set[str] = (
+            set()
+        )  # the resources that an incident already reports as still down
         for draft in drafts:
-            self._left_down.update(outage.resource for outage in draft.outages if outage.end is None)
+            self._reported_as_down.update(outage.resource for outage in draft.outages if outage.end is None)
 
     def is_notable(self, record: SymptomRecord) -> bool:
         """Whether a symptom that belongs to no incident is worth listing as a fault."""
         code = record.event.code
+        # The symptoms that have a rule of their own.
         if code == "cluster-notice":
             return self._is_notice_notable(record)
         if code == "multiple-active":  # a failed probe makes Pacemaker report it without a second instance
             return not has_failed_probe(self._index, record)
         if code == "fencing-unconfigured":  # a new cluster logs it until its first device is created
-            return not self._aftermath.has_started_any_after(record.at)
+            has_started_resource = self._aftermath.has_started_any_after(record.at)
+            return not has_started_resource
         if code == "waiting-for-all" and self._aftermath.has_gained_quorum_after(record):
             return False
         if code == "high-load" and self._aftermath.has_worked:
             return False  # load can explain a fault, but is no fault in a working cluster
+
+        # The general rules.
         if self._is_side_effect(record):
             return False
-        if code in PEER_EFFECTS:
-            return True  # it is no side effect of a node's loss, so the connection itself has failed
+        is_failed_connection = code in PEER_EFFECTS
+        if is_failed_connection:
+            return True  # no node's loss explains it, so the connection itself is at fault
         if SYMPTOM_MEANINGS[code].is_minor:
             return not self._was_harmless(record)
         return True
@@ -119,8 +128,8 @@ class _Notability:
     def _was_harmless(self, record: SymptomRecord) -> bool:
         """Whether the cluster's later work shows that a minor symptom has had no effect."""
         if self._aftermath.has_outlasted_fault(record.at):
-            return True
-        # Near an incident or a node's start, such symptoms are expected, so any later work is enough.
+            return True  # the cluster still worked when any effect would have shown
+        # Near an incident or a node's start, such symptoms are expected, so any work after them is enough.
         return self._is_in_noisy_period(record) and self._aftermath.has_worked_after(record.at)
 
     def _is_in_noisy_period(self, record: SymptomRecord) -> bool:
@@ -129,9 +138,9 @@ class _Notability:
         return is_near_incident or self._aftermath.is_during_startup(record.host, record.at)
 
     def _is_resource_held_back(self, record: SymptomRecord) -> bool:
-        """Whether a scheduler's notice against a resource still applies, and no incident reports it."""
+        """Whether a notice such as "db cannot run anywhere" still applies, and no incident reports it."""
         resource = record.event.resource
-        if resource in self._left_down or self._aftermath.has_run_after(resource, record.at):
+        if resource in self._reported_as_down or self._aftermath.has_run_after(resource, record.at):
             return False
         is_clone_instance = f"{resource}:" in record.event.words  # as in "db:2 cannot run anywhere"
         has_ever_run = self._aftermath.has_run_after(resource, at=0)
@@ -143,12 +152,14 @@ class _Notability:
         """Whether a symptom only accompanies the loss or the fencing of a node."""
         code, at = record.event.code, record.at
         has_recovered = self._aftermath.has_worked_after(at)
-        if code in PEER_EFFECTS:
+        is_failed_connection = code in PEER_EFFECTS
+        if is_failed_connection:
             # A failed connection is a side effect of a loss shortly before it. A loss shortly after it counts
             # only if the cluster has recovered; otherwise the symptom may be the only hint at the reason.
-            end = at + QUORUM_UPDATE_SECONDS if has_recovered else at
-            return _has_lost_peer(self._index, at - QUORUM_UPDATE_SECONDS, end)
-        if code == "sbd-message" and has_recovered:  # sbd logs it when its node is being fenced
+            max_distance = QUORUM_UPDATE_SECONDS  # the time that the cluster may need to process a loss
+            end = at + max_distance if has_recovered else at
+            return _has_lost_peer(self._index, at - max_distance, end)
+        if code == "sbd-message" and has_recovered:  # sbd logs such a message when its node is being fenced
             fencings = self._index.between(at - DETECTION_SECONDS, at, events.FencingEvent)
             return any(fencing.event.target == record.host for fencing in fencings)
         return False
@@ -225,18 +236,20 @@ def fault_ranks(faults: Sequence[Sequence[LogRecord]]) -> list[int]:
 def _root_cause_key(record: LogRecord, bans: Sequence[LogRecord]) -> tuple[int, int, bool]:
     """Give the key that sorts the more basic faults first. bans: the faults that ban a resource.
 
-    Only symptoms have such an order, so any other event gets the key of a comparable symptom.
+    Only symptoms have such an order: that of their codes in SYMPTOM_MEANINGS. Any other event borrows the
+    code of a symptom, only for its position in that table.
     """
     event = record.event
     if isinstance(event, events.Symptom):
         return root_cause_order(event)
+    # The scheduler and the status do not report a failure when it happens, but repeat it from the history.
     is_old_failure = isinstance(event, events.OperationFailed) and event.source in ("scheduler", "status")
-    comparable_code: events.SymptomCode
+    just_after_bans: events.SymptomCode = "operation-timeout"
+    near_the_end: events.SymptomCode = "kernel-trace"
     if is_old_failure and bans and not any(_may_cause_ban(record, ban) for ban in bans):
-        # The bans matter more than an old failure that is unrelated to them. This code sorts just after them.
-        comparable_code = "operation-timeout"
-    else:
-        comparable_code = AS_DEEP_AS.get(fault_code(event), "kernel-trace")  # the default sorts near the end
+        # The bans matter more than an old failure that is unrelated to them.
+        return root_cause_order(events.Symptom(just_after_bans))
+    comparable_code = COMPARABLE_SYMPTOMS.get(fault_code(event), near_the_end)
     return root_cause_order(events.Symptom(comparable_code))
 
 
@@ -258,8 +271,9 @@ def _unlisted_requests(
 ) -> set[LogRecord]:
     """Collect the shutdown and standby requests that are not to be listed as faults.
 
-    A request is not listed if it has been undone, if an incident of its node covers it, or if it repeats a
-    request that still holds. steps: those of all incidents.
+    A request is not listed if it has been undone, or if an incident of its node covers it. Of a node's
+    requests that still hold, only one can be listed; a shutdown takes precedence over a standby.
+    steps: those of all incidents.
     """
     # When each node last took part in an incident. Failed operations say nothing about the node's state.
     last_step_at: dict[str, float] = {}
@@ -271,7 +285,7 @@ def _unlisted_requests(
 
     unlisted: set[LogRecord] = set()
     nodes_with_open_request = set()
-    for kind in REQUESTS:
+    for kind in SHUTDOWN_AND_STANDBY:
         for record in index.all(kind):
             node = node_of(record)
             if kind is events.StandbyRequested:
@@ -319,16 +333,16 @@ def _has_lost_peer(index: RecordIndex, start: float, end: float) -> bool:
 
 
 def _is_part_of_loss(index: RecordIndex, record: LogRecord, lost_nodes: set[str]) -> bool:
-    """Whether a lost token, a fence request or a report of an unclean node only accompanies a node's loss.
+    """Whether a lost token, a fence request or an impossible fencing only accompanies a node's loss.
 
     lost_nodes: those that were lost, or were to be fenced, in any incident.
     """
     at, node = record.at, node_of(record)
     if isinstance(record.event, events.TokenLost | events.LeaveMessageMissed):
-        # The next membership shows whether a node has left.
+        # The next membership (ring) shows whether a node has left. Pacemaker reports that slightly later.
         rings = index.between(at, at + DETECTION_SECONDS, events.RingFormed, node)
-        end = rings[0].at + 2 if rings else at + DETECTION_SECONDS
-        return _has_lost_peer(index, at - 2, end)
+        end = rings[0].at + SAME_RING_SECONDS if rings else at + DETECTION_SECONDS
+        return _has_lost_peer(index, at - SAME_RING_SECONDS, end)
     if isinstance(record.event, events.FenceImpossible | events.FenceRequested):
         return node in lost_nodes
     return False

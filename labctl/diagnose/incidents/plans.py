@@ -54,8 +54,8 @@ def find_plans(index: RecordIndex) -> list[LoggedPlan]:
     for record in sorted(records, key=ORDER):
         dc = record.host
         plan = latest_plan.get(dc)
-        # A new plan begins if the DC's latest one is complete (saved), or is too old for this record.
-        if plan is None or plan.saved or record.at - plan.at > SAME_RUN_SECONDS:
+        # A new plan begins if the DC's latest one already has its closing message, or is too old.
+        if plan is None or plan.saved is not None or record.at - plan.at > SAME_RUN_SECONDS:
             plan = latest_plan[dc] = LoggedPlan(record.at, record.position, dc)
             plans.append(plan)
         if has_event(record, ActionPlanned):
@@ -66,7 +66,7 @@ def find_plans(index: RecordIndex) -> list[LoggedPlan]:
             is_new_input = input_path.get(dc) != record.event.path or record.event.number == 0
             if is_new_input:
                 input_path[dc] = record.event.path
-                input_written[dc] = record.at + record.skew
+                input_written[dc] = record.at + record.skew  # by the DC's clock, without its correction
             plan.saved = record
             plan.written = input_written[dc]
     return plans

@@ -71,9 +71,10 @@ def prevention(
     corosync: CorosyncConf | None,
     devices: Collection[str],
 ) -> Iterator[str]:
-    """Yield the advice on how to prevent an incident. code: the code of its cause.
+    """Yield the advice on how to prevent an incident.
 
-    General advice for the cause is left out if one of the logged reasons has more specific advice.
+    General advice for the cause (BY_CAUSE) is left out if one of the logged reasons has more specific advice.
+    code: the code of the incident's cause.  devices: the known fence devices.
     """
     reasons_with_advice = [reason for reason in reasons if _needs_advice(reason, draft, devices)]
     # A ban only follows from a failure, and does not explain it.

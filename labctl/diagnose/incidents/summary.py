@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage
@@ -22,6 +22,8 @@ SIDE_EFFECTS = (*PEER_EFFECTS, "sbd-unhealthy")
 def with_reason(cause: str, draft: IncidentDraft, reasons: Sequence[StepReason]) -> str:
     """Extend the message of an incident's cause by the best proven reason for that cause, if there is one.
 
+    The cause is the incident's origin, such as a node's loss. A reason is a logged symptom that explains
+    a step, such as a full disk.
     reasons: those of all the incident's steps, the most basic one first. Bans are ignored, because they only
     follow from a failure.
     """
@@ -47,7 +49,8 @@ def with_reason(cause: str, draft: IncidentDraft, reasons: Sequence[StepReason])
 def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons: Sequence[StepReason]) -> str:
     """Sum up an incident in one line: its cause, the main effects, a reason, and the downtime.
 
-    cause: the message of the cause.  stated: the result of a fencing that this message already tells, if any.
+    cause: the message of the cause.
+    stated: the record of a fencing's result that `cause` already reports, if any. It is not repeated.
     """
     major_reasons = [
         reason
@@ -59,7 +62,8 @@ def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons:
         parts.append(record_clause(further_reason.record))
     parts += _main_outages(draft)
     # At most one unproven reason is mentioned.
-    for reason in major_reasons or _minor_reasons(draft, reasons):
+    candidates = major_reasons or _fallback_reasons(draft, reasons)
+    for reason in candidates:
         if not reason.is_proven:
             parts.append(Text("possibly related: {reason}", reason=record_clause(reason.record)))
             break
@@ -67,18 +71,20 @@ def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons:
 
 
 def _further_proven_reason(draft: IncidentDraft, reasons: Sequence[StepReason]) -> StepReason | None:
-    """Find the first proven reason of a later step, if it is of another kind than those of the cause."""
-    origin = draft.origin
+    """Find the first proven reason whose code differs from those of all proven reasons for the cause.
+
+    Such a reason necessarily explains another step of the incident than its cause (`draft.origin`).
+    """
     proven = [reason for reason in reasons if reason.is_proven]
-    codes_of_cause = {reason.code for reason in proven if reason.step is origin}
+    codes_of_cause = {reason.code for reason in proven if reason.step is draft.origin}
     return next((reason for reason in proven if reason.code not in codes_of_cause), None)
 
 
-def _minor_reasons(draft: IncidentDraft, reasons: Sequence[StepReason]) -> list[StepReason]:
+def _fallback_reasons(draft: IncidentDraft, reasons: Sequence[StepReason]) -> list[StepReason]:
     """Select the reasons that are worth a mention if there is no major one."""
     loss = draft.origin.loss
     if loss and loss.is_partition:
-        return []  # both sides were running, so their load or the like does not explain it
+        return []  # both sides kept running, so a minor symptom such as high load does not explain the split
     return [reason for reason in reasons if reason.code not in SIDE_EFFECTS]
 
 
@@ -87,26 +93,29 @@ def _main_effects(draft: IncidentDraft) -> Iterator[str]:
     origin = draft.origin.record
     # Only the failures of the recovery count; a failed monitor is what starts one.
     failures = [record for record in draft.of(events.OperationFailed) if record.event.operation != "monitor"]
-    failure_texts = dict.fromkeys(map(bare_clause, failures))  # each text once, in order
-    if origin in failures:  # the cause is not its own effect
-        del failure_texts[bare_clause(origin)]
-    yield from list(failure_texts)[:MAX_FAILURES]
+    yield from _distinct_effects(failures, origin, bare_clause)[:MAX_FAILURES]  # without their results
 
     quorum_losses = draft.of(events.QuorumLost)
     if quorum_losses and origin not in quorum_losses:
         yield Text("{node} lost quorum", node=node_list_text(record.host for record in quorum_losses))
 
-    resets = draft.of(events.SelfReset)
-    reset_texts = dict.fromkeys(map(record_clause, resets))
-    if origin in resets:
-        del reset_texts[record_clause(origin)]
-    yield from reset_texts
+    yield from _distinct_effects(draft.of(events.SelfReset), origin, record_clause)
+
+
+def _distinct_effects(
+    records: Sequence[LogRecord], origin: LogRecord, describe: Callable[[LogRecord], str]
+) -> list[str]:
+    """Describe the records, each text only once. The text of the cause (`origin`) is left out."""
+    texts = list(dict.fromkeys(map(describe, records)))
+    if origin in records:
+        texts.remove(describe(origin))
+    return texts
 
 
 def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator[str]:
     """Name a fence race or loop, failed fencing, and the fenced nodes.
 
-    stated: the result of a fencing that is left out, because the cause's message already tells it.
+    stated: the record of a fencing's result that the cause's message already reports. It is not repeated.
     """
     if is_race(draft):
         yield Text("both sides tried to fence each other")
@@ -119,8 +128,8 @@ def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator
         parts: list[str] = [
             Text("the fencing of {nodes} failed", nodes=node_list_text(draft.failed_fence_targets))
         ]
-        if failure := telling_fence_failure(draft):
-            parts.append(failure.event.error)
+        if failure_with_cause := telling_fence_failure(draft):
+            parts.append(failure_with_cause.event.error)
         yield Joined(": ", parts)
     if late_actions := draft.of(events.FenceDeviceActed):  # a device has acted after the request timed out
         yield record_clause(late_actions[0])

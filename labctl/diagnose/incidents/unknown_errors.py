@@ -54,7 +54,8 @@ def strongest_error(
     The result is a list with that one reason. It is empty if there is no such error, or if one of the
     incident's `known` reasons already quotes it.
 
-    windows: where and when to look for the reasons of the incident's steps.  context: the warnings there.
+    windows: the nodes and periods in which to look for the reasons of the incident's steps.
+    context: the log lines with warnings and errors in those windows.
     """
     if not windows or windows[0].kind is StepKind.CHANGE:
         return []  # a planned stop or move is not caused by an error
@@ -75,8 +76,8 @@ def strongest_error(
 def _may_explain(index: RecordIndex, error: WeighedError, window: FaultWindow) -> bool:
     """Whether an unrecognised error may explain the window's step.
 
-    It must be more than a warning, be of a fitting kind, and be logged on the affected node shortly before
-    the step.
+    It must weigh at least as much as an error, be of a kind that can explain such a step, and be logged on
+    the affected node shortly before the step's first sign (`step.since`).
     """
     record, step = error.record, window.step
     if error.weight < ERROR or window.kind not in SYMPTOM_MEANINGS[record.event.code].explains:
@@ -85,7 +86,8 @@ def _may_explain(index: RecordIndex, error: WeighedError, window: FaultWindow) -
     nodes = step.loss.affected if step.loss else window.nodes
     if record.host and record.host not in nodes:
         return False
-    earliest = window.start + LOOKBACK_SECONDS / 2  # an unrecognised error gets only half of the lookback
+    # The window looks back LOOKBACK_SECONDS for known symptoms. An unrecognised error gets only half of that.
+    earliest = window.start + LOOKBACK_SECONDS / 2
     is_in_time = earliest <= record.at <= step.since
     return is_in_time and _may_precede(record, step.record) and not _is_startup_noise(index, record, step)
 
@@ -105,25 +107,33 @@ def notable_errors(
 
 
 def _is_notable(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -> bool:
-    """Whether an error still matters, given what the cluster has done around it and after it."""
+    """Whether an error still matters, given what the cluster has done around it and after it.
+
+    The weight that it needs depends on the situation. The weights are WARNING < FAILURE < ERROR.
+    """
+    record = error.record
+    if _was_harmless(aftermath, error):
+        return False
+    if nearby_incidents := aftermath.faults_near(record.at):
+        return error.weight >= WARNING and not _follows_from_incident(index, error, nearby_incidents)
+    if aftermath.has_worked and record.event.code == "other-error":
+        return False  # the cluster works, and the program that has logged the error is no part of it
+    if aftermath.is_during_startup(record.host, record.at):  # a startup that is not known to have succeeded
+        return error.weight >= ERROR and not _is_routine_warning(error)
+    # If the cluster has done nothing since, even a warning may tell why.
+    least_weight = FAILURE if aftermath.has_worked_after(record.at) else WARNING
+    return error.weight >= least_weight
+
+
+def _was_harmless(aftermath: Aftermath, error: WeighedError) -> bool:
+    """Whether the cluster's later work shows that an error has had no effect."""
     record = error.record
     # Only the messages of cluster components, such as corosync, have a code outside of UNKNOWN_ERRORS.
     is_cluster_error = error.weight >= ERROR and record.event.code not in UNKNOWN_ERRORS
     if aftermath.has_outlasted_fault(record.at) and not is_cluster_error:
-        return False  # other programs log errors in a healthy cluster, too
-    if aftermath.has_started_up(record.host, record.at):
-        return False  # it belongs to a startup that has succeeded
-    if aftermath.has_shut_down(record.host, record.at):
-        return False  # daemons log errors in an orderly shutdown, too
-    if incidents := aftermath.faults_near(record.at):
-        return error.weight >= WARNING and not _follows_from_incident(index, error, incidents)
-    if aftermath.has_worked and record.event.code == "other-error":
-        return False  # the cluster works, and this program has nothing to do with it
-    if aftermath.is_during_startup(record.host, record.at):
-        return error.weight >= ERROR and not _is_routine_warning(error)
-    # If the cluster has done nothing since, even a warning may tell why. Weights: WARNING < FAILURE < ERROR.
-    least_weight = FAILURE if aftermath.has_worked_after(record.at) else WARNING
-    return error.weight >= least_weight
+        return True  # other programs log errors in a healthy cluster, too
+    # Daemons also log errors during a successful startup, and during an orderly shutdown.
+    return aftermath.has_started_up(record.host, record.at) or aftermath.has_shut_down(record.host, record.at)
 
 
 def _is_routine_warning(error: WeighedError) -> bool:
@@ -162,14 +172,16 @@ def _as_link_down(error: WeighedError) -> WeighedError:
 
 def _weighed_errors(index: RecordIndex, lines: Iterable[ContextLine]) -> list[WeighedError]:
     """Make a symptom of each warning that has no known form, and rate it. Failed logins are left out."""
+    # A record needs a time zone, which these lines lack. They all get that of the logs' first record.
     zone = index.logs.records[0].zone if index.logs.records else None
     errors = []
     for line in lines:
-        if event_of(line.program, line.message) or LOGINS.match(line.program):
+        has_known_form = bool(event_of(line.program, line.message))
+        if has_known_form or LOGINS.match(line.program):
             continue
         symptom = unknown_error(line.program, line.message)
         if not symptom.words or symptom.words.startswith(CONTINUATIONS):
-            continue
+            continue  # the message is empty, or only continues an earlier one
         strength = weight(line.message)
         # A mere warning of a known program must not get that program's error code, such as corosync-error.
         if strength == WARNING and symptom.code != "other-error":
@@ -213,25 +225,30 @@ def _is_reaction(error: WeighedError, incident: IncidentDraft) -> bool:
         return False
     if _may_precede(error.record, incident.steps[0].record):
         return False
-    # A strong error is no mere reaction: it may explain the incident. A failed operation needs less.
-    is_failed_operation = isinstance(incident.origin.event, OperationFailed)
-    least_explaining_weight = ERROR if is_failed_operation else FAILURE + CAUSE_BONUS
-    return error.weight < least_explaining_weight
+    # A strong error is no mere reaction, because it may explain the incident.
+    if isinstance(incident.origin.event, OperationFailed):
+        return error.weight < ERROR
+    # Other incidents need more than a plain error: the message must also name a cause, such as "denied".
+    return error.weight < FAILURE + CAUSE_BONUS
 
 
 def _is_startup_noise(index: RecordIndex, error: LogRecord, step: IncidentStep) -> bool:
     """Whether an error is just one of those that every start of a node logs, and so cannot explain a step."""
+    # A start logs errors from BOOT_SECONDS before its record, when the first services run, until
+    # STARTUP_SECONDS after it.
     nearby_starts = index.between(
         error.at - STARTUP_SECONDS, error.at + BOOT_SECONDS, NodeStarted, error.host
     )
     starts_before_step = [start for start in nearby_starts if start.at <= step.at]
-    if step.loss or isinstance(step.event, NodeStarted):
-        # The node went down. An error before the kernel's boot may explain that, so it is no noise.
-        for start in starts_before_step:
-            is_before_boot = has_event(start, KernelBooted) and error.at < start.at
-            if not is_before_boot:
-                return True
+    if not starts_before_step:
         return False
+    has_node_gone_down = bool(step.loss) or isinstance(step.event, NodeStarted)
+    if has_node_gone_down:
+        # An error that precedes the kernel's boot is no part of the start, and may be why the node went down.
+        precedes_boot = all(
+            has_event(start, KernelBooted) and error.at < start.at for start in starts_before_step
+        )
+        return not precedes_boot
     # If the step follows at once, the error may be why the start has failed.
     fails_at_once = step.at - error.at <= STARTUP_SECONDS
-    return bool(starts_before_step) and not fails_at_once
+    return not fails_at_once

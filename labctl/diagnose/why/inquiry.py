@@ -72,9 +72,10 @@ class Inquiry:
         search = Search(self.suspects, goal, self._schedule, self._placements)
         causes = search.causes() if self._runner else []
         if not causes and len(goal.primitives) > 1:
-            finding = self.find(effect, replace(goal, primitives=goal.primitives[:1]))
-            # Any causes of the first primitive are incomplete: the other primitives may have their own.
-            return replace(finding, is_complete=not finding.causes)
+            first_finding = self.find(effect, replace(goal, primitives=goal.primitives[:1]))
+            # If the first primitive has causes, they are not the whole answer: the others may have their own.
+            is_partial_answer = bool(first_finding.causes)
+            return replace(first_finding, is_complete=not is_partial_answer)
         error = self.error
         if not causes and search.has_failed:
             error = Text("Pacemaker's scheduler failed on a modified copy of the CIB.")

@@ -70,9 +70,11 @@ class NodePreferences:
         places: one entry for each node; its `codes` are the obstacles on that node.
         """
         chosen = set(self._chosen_nodes)
+        # A node is barred by an obstacle or a negative score, but a chosen node always counts as allowed.
         barred = {place.node for place in places if place.codes or self._scores.get(place.node, 0) < 0}
         allowed = [place.node for place in places if place.node in chosen or place.node not in barred]
-        if len(allowed) == len(chosen):
+        are_only_chosen_allowed = len(allowed) == len(chosen)
+        if are_only_chosen_allowed:
             return AnswerLine(Text("No other node is currently allowed to run this resource."))
         stickiness = self._cluster.numeric_meta(self._primitive, "resource-stickiness", default=0)
         if stickiness > 0 and chosen <= set(self._nodes_now):
@@ -107,18 +109,24 @@ class NodePreferences:
                 continue
             is_for_this_resource = any(name in names_with_parents for name in constrained_names)
             if used_nodes := [node for node in preferred_nodes if node in self._chosen_nodes]:
-                text: str = describe_location(self._cluster, location, used_nodes)
-                if not is_for_this_resource:
-                    text = Text(
-                        "{preference}, and {other} runs with this resource",
-                        preference=text,
-                        other=constrained_names[0],
-                    )
-                met.append(reason_line(text))
+                colocated_name = None if is_for_this_resource else constrained_names[0]
+                met.append(self._met_line(location, used_nodes, colocated_name))
             # An unmet preference needs an explanation only if it is not weaker than those that are met.
             elif is_for_this_resource and max(location.scores.values()) >= score_of_chosen_nodes:
                 unmet.append(self._unmet_line(location, preferred_nodes, places))
         return met, unmet
+
+    def _met_line(self, location: LocationScores, nodes: list[str], colocated_name: str | None) -> AnswerLine:
+        """Say that a location constraint prefers these nodes, which the scheduler has chosen.
+
+        colocated_name: the colocated resource that has the constraint, or None if this resource has it.
+        """
+        text: str = describe_location(self._cluster, location, nodes)
+        if colocated_name is not None:
+            text = Text(
+                "{preference}, and {other} runs with this resource", preference=text, other=colocated_name
+            )
+        return reason_line(text)
 
     def _colocated_names(self) -> set[str]:
         """Return the ids of the resource and of all that run with it because of colocations."""

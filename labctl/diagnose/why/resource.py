@@ -33,7 +33,7 @@ from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import decide
 from labctl.pacemaker.scheduler.simulation import Scores
-from labctl.pacemaker.status import ClusterView
+from labctl.pacemaker.status import ClusterView, Resource
 
 MAX_NODES = 3  # for which a move or a missing instance is examined
 UNMANAGED_CODES = (
@@ -71,6 +71,13 @@ def of_live(
         return ResourceExplainer(failed_inquiry, name, is_live=True).account()
 
 
+def _starting_nodes(instances: Sequence[Resource]) -> set[str]:
+    """Return the nodes on which one of the instances is starting, and none is up yet."""
+    starting_nodes = {node for instance in instances if is_starting(instance) for node in instance.nodes}
+    up_nodes = {node for instance in instances if is_up(instance) for node in instance.nodes}
+    return starting_nodes - up_nodes
+
+
 class ResourceExplainer:
     """Explains where one primitive, group, clone or bundle runs, and why. account() gives the result.
 
@@ -87,31 +94,27 @@ class ResourceExplainer:
         self._cluster = cluster
         # the entries of the status that the name stands for
         self._instances = find_instances(cluster.view, name)
-        self._top = cluster.outermost(primitive_of(name))
+        self._outermost = cluster.outermost(primitive_of(name))
         # The parts are the resource's primitives. In a globally unique clone, each instance is a part.
         self._parts = cluster.primitives_in(name) or [name]
-        if cluster.is_unique(self._top):
+        if cluster.is_unique(self._outermost):
             self._parts = list(dict.fromkeys(instance.id for instance in self._instances))
         # A bundle also has containers, addresses and connections, which are not in the configuration.
         self._configured_parts = [part for part in self._parts if primitive_of(part) in cluster.elements]
-        self._promoted_max = cluster.promoted_max(self._top) if self._configured_parts else None
+        self._promoted_max = cluster.promoted_max(self._outermost) if self._configured_parts else None
 
         # The nodes at present. Pacemaker also counts an instance as active while it starts or has failed.
         self._active_nodes = cluster.current_placement.any_nodes(self._parts)
         self._pending = list(pending_operations(cluster, self._instances, is_live=is_live))
-        starting_nodes = {
-            node for instance in self._instances if is_starting(instance) for node in instance.nodes
-        }
-        up_nodes = {node for instance in self._instances if is_up(instance) for node in instance.nodes}
         self._failed_nodes = failed_nodes(cluster, self._instances, self._active_nodes)
-        not_running = (starting_nodes - up_nodes) | set(self._failed_nodes)
+        not_running = _starting_nodes(self._instances) | set(self._failed_nodes)
         self._running_nodes = tuple(node for node in self._active_nodes if node not in not_running)
         self._promoted_nodes = cluster.current_placement.any_nodes(self._parts, promoted=True)
 
         # The nodes after the scheduler's transition.
         self._nodes_after = cluster.scheduled_placement.any_nodes(self._parts)
         self._promoted_nodes_after = cluster.scheduled_placement.any_nodes(self._parts, promoted=True)
-        self._left_nodes = [node for node in self._active_nodes if node not in self._nodes_after]
+        self._vacated_nodes = [node for node in self._active_nodes if node not in self._nodes_after]
         self._demoted_nodes = [
             node
             for node in self._promoted_nodes
@@ -120,11 +123,12 @@ class ResourceExplainer:
         self._stopped_parts = [part for part in self._parts if not cluster.scheduled_placement.nodes(part)]
 
         # One instance represents the resource; if possible, one that runs after the transition.
-        self._resource = next(
+        self._representative = next(
             (instance for instance in self._instances if cluster.scheduled_placement.nodes(instance.id)),
             self._instances[0],
         )
-        self._places = Places(inquiry.suspects, inquiry.scores, name, self._resource)
+        # Judges each node as a place for the resource: its score, and the obstacles there.
+        self._places = Places(inquiry.suspects, inquiry.scores, name, self._representative)
 
     def questions(self) -> Iterator[tuple[Effect, Goal]]:
         """Yield each thing that is amiss with the resource, such as "stopped" or "moved".
@@ -136,19 +140,21 @@ class ResourceExplainer:
             yield "stopped", Goal(tuple(self._stopped_parts))
         if not self._nodes_after:
             return
-        if not self._is_multiply_active:
-            for node in self._left_nodes[:MAX_NODES]:
+        if not self._is_multiply_active:  # an instance on several nodes is reported by _remark_lines()
+            for node in self._vacated_nodes[:MAX_NODES]:
                 parts_there = [part for part in self._parts if node in cluster.current_placement.nodes(part)]
                 yield "moved", Goal(tuple(parts_there[:1]), node=node)  # the first part stands for all
         yield from self._promotion_questions()
-        is_whole_clone = cluster.is_clone(self._top) and self._parts == cluster.primitives_in(self._name)
+        has_primitives_as_parts = self._parts == cluster.primitives_in(self._name)  # not single instances
+        is_whole_clone = cluster.is_clone(self._outermost) and has_primitives_as_parts
         if is_whole_clone:
             unused_nodes = [
-                node for node in self._places.nodes if node not in (*self._nodes_after, *self._left_nodes)
+                node for node in self._places.nodes if node not in (*self._nodes_after, *self._vacated_nodes)
             ]
+            # An obstacle already explains why a node is unused, so only the other nodes need a search.
             nodes_without_obstacle = [node for node in unused_nodes if not self._places.obstacles(node)]
             for node in nodes_without_obstacle[:MAX_NODES]:
-                yield "missing", Goal((primitive_of(self._resource.id),), node=node)
+                yield "missing", Goal((primitive_of(self._representative.id),), node=node)
 
     def _promotion_questions(self) -> Iterator[tuple[Effect, Goal]]:
         """Yield a goal if fewer instances are promoted than could be, or if the promoted role moves."""
@@ -161,7 +167,9 @@ class ResourceExplainer:
         allowed_count = max(1, self._promoted_max)  # promoted-max=0 is itself a cause to be found
         possible_count = min(allowed_count, len(after.nodes(part)))
         if promoted_count < possible_count:
-            is_single_instance = part != primitive_of(part)  # NAME:NUMBER of a globally unique clone
+            # The goal is one more promoted instance. In a globally unique clone, the part is a single
+            # instance (NAME:NUMBER), which can be promoted on only one node.
+            is_single_instance = part != primitive_of(part)
             wanted_count = 1 if is_single_instance else promoted_count + 1
             yield "unpromoted", Goal((part,), promoted=True, count=wanted_count)
         elif self._demoted_nodes:
@@ -176,10 +184,11 @@ class ResourceExplainer:
         already_said = {line.text for line in cause_lines}
         lines += [line for line in self._preference_lines(places) if line.text not in already_said]
         lines += cause_lines
-        lines += failure_lines(self._inquiry, self._instances, self._failed_nodes, lines)
+        lines += failure_lines(self._inquiry, self._instances, self._failed_nodes, earlier=lines)
         lines += self._remark_lines(findings)
         lines += self._dependents_lines()
-        # What the resource's start waits for: a fencing, or its own unfinished start operation.
+        # What the resource's start waits for: a fencing, or its own unfinished start operation. The id
+        # of a pending operation is its name.
         waits = [self._awaited_fencing] if self._is_live and self._awaited_fencing else []
         waits += [operation for operation in self._pending if operation.id == "start"]
         return ResourceAccount(
@@ -211,7 +220,7 @@ class ResourceExplainer:
         if not is_running_properly or lacks_scores:
             return []
         inquiry = self._inquiry
-        primitive = primitive_of(self._resource.id)
+        primitive = primitive_of(self._representative.id)
         preferences = NodePreferences(inquiry.suspects, inquiry.scores, self._name, primitive)
         lines = preferences.placement_lines(places)
         if self._promoted_nodes_after:
@@ -232,7 +241,7 @@ class ResourceExplainer:
 
     def _state_lines(self) -> Iterator[AnswerLine]:
         """Say where the resource runs, has failed or is promoted now, and what is pending."""
-        agent = self._resource.agent if self._is_primitive else Text("a group or clone")
+        agent = self._representative.agent if self._is_primitive else Text("a group or clone")
         if self._cluster.is_bundle(self._name):
             agent = Text("a bundle")
         nodes = self._running_nodes or self._failed_nodes or self._active_nodes
@@ -258,12 +267,12 @@ class ResourceExplainer:
 
     @property
     def _is_primitive(self) -> bool:
-        return self._name not in self._resource.parents
+        return self._name not in self._representative.parents
 
     @property
     def _is_configured(self) -> bool:
         """False for a resource that has been removed from the configuration, but is still in the status."""
-        return self._top in {*self._cluster.elements, *self._cluster.guest_providers}
+        return self._outermost in {*self._cluster.elements, *self._cluster.guest_providers}
 
     @property
     def _is_multiply_active(self) -> bool:
@@ -279,8 +288,8 @@ class ResourceExplainer:
         if set(self._nodes_after) - set(self._active_nodes):
             nodes = self._node_list(self._nodes_after)
             yield AnswerLine(Text("The scheduler decides to run it on {nodes}.", nodes=nodes))
-        elif self._left_nodes:
-            nodes = self._node_list(self._left_nodes)
+        elif self._vacated_nodes:
+            nodes = self._node_list(self._vacated_nodes)
             yield AnswerLine(Text("The scheduler decides to stop it on {nodes}.", nodes=nodes))
         if set(self._promoted_nodes_after) - set(self._promoted_nodes):
             nodes = self._node_list(self._promoted_nodes_after)
@@ -324,13 +333,14 @@ class ResourceExplainer:
         if not self._is_configured:
             yield reason_line(Text("the resource has been removed from the configuration"))
         # A failed probe or stop also makes an instance count as active, so one must really be running.
-        changes_nodes = set(self._active_nodes) != set(self._nodes_after)
-        if self._is_multiply_active and self._running_nodes and changes_nodes:
+        is_multiply_running = self._is_multiply_active and bool(self._running_nodes)
+        scheduler_changes_nodes = set(self._active_nodes) != set(self._nodes_after)
+        if is_multiply_running and scheduler_changes_nodes:
             yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
         if wait := self._awaited_fencing:
             yield reason_line(wait.text, wait.removal_command)
         elif self._is_about_to_start:
-            yield reason_line(BUSY.text, BUSY.argv)
+            yield reason_line(BUSY.text, BUSY.argv)  # the cluster is still running actions
         stays_on_a_node = not set(self._active_nodes).isdisjoint(self._nodes_after)
         if not stays_on_a_node:
             return  # the remaining remarks are about a resource that the cluster leaves where it is
@@ -343,7 +353,10 @@ class ResourceExplainer:
         """Name the settings that make the resource unmanaged, unless a finding already has them as causes."""
         causes = {cause.suspect for finding in findings for cause in finding.causes}
         suspects = self._inquiry.suspects
-        for suspect in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
+        cluster_wide_suspects = suspects.general
+        resource_suspects = suspects.of(map(primitive_of, self._parts))
+        for suspect in [*cluster_wide_suspects, *resource_suspects]:
+            # Of these settings, only a node's maintenance is tied to a node.
             applies_where_it_runs = not suspect.nodes or suspect.nodes[0] in self._active_nodes
             if suspect.code in UNMANAGED_CODES and suspect not in causes and applies_where_it_runs:
                 yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.removal_command)
@@ -382,9 +395,13 @@ class ResourceExplainer:
     def _required_primitives(self) -> tuple[str, ...]:
         """List the resource's primitives, and all those without which it cannot start."""
         links = self._inquiry.suspects.links
+
+        def mandatory_dependencies(primitive: str) -> Iterator[DependencyStep]:
+            return (step for step in links.primaries(primitive) if step.link.is_needed)
+
         reach = Reach(self._cluster, map(primitive_of, self._parts))
-        reach.extend(lambda name: (step for step in links.primaries(name) if step.link.is_needed))
-        return tuple(reach.steps)
+        reach.extend(mandatory_dependencies)  # follows them transitively
+        return tuple(reach.steps)  # its keys are the primitives that were reached
 
     def _dependents_lines(self) -> Iterator[AnswerLine]:
         """Name the stopped resources that cannot run without this one, in one line, if there are any."""

@@ -46,8 +46,8 @@ def _storage_with_known_users(baseline: Baseline) -> set[str]:
     used: set[str] = set()
     for user in baseline.agents.behaviors:
         for prefix in _used_prefixes(baseline, user, providers):
-            # All providers of the prefix count as used, except promotable ones: all DRBD disks have the
-            # same prefix, so of those only the most likely one counts.
+            # All providers of the prefix count as used, except promotable ones. Every DRBD resource provides
+            # the prefix /dev/drbd, so a path does not tell them apart, and only the most likely one counts.
             candidates = providers[prefix]
             used.update(name for name in candidates if not baseline.cluster.promoted_max(name))
             used.add(_likely_provider(baseline, user, candidates))
@@ -65,9 +65,10 @@ def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
     """Report the primitives that use a path of another resource, but lack a constraint with it.
 
     For example, a database (the user) has its data below the mount point of a file system (the provider).
+    The mount point is then a prefix of the paths that the database uses.
     """
     providers = _providers_by_prefix(baseline)
-    for user in baseline.agents.behaviors:
+    for user in baseline.agents.behaviors:  # every configured primitive
         for prefix in _used_prefixes(baseline, user, providers):
             provider = _likely_provider(baseline, user, providers[prefix])
             missing = _missing_constraints(baseline, user, provider)
@@ -163,8 +164,8 @@ def _half_tied_services(baseline: Baseline) -> Iterator[RuleBreach]:
         users = _storage_users(baseline, service, storage)
         if not users:
             continue
-        # Either side may be a group. Its last member inherits the constraints of the earlier ones, so a
-        # constraint between any two members also ties the last user to the first storage resource.
+        # The service and the storage may be groups, whose members depend on the earlier ones. So the last
+        # user and the first storage resource are tied if a constraint ties any two members.
         user = users[-1]
         provider = cluster.primitives_in(storage)[0]
         if missing := _missing_constraints(baseline, user, provider):

@@ -73,10 +73,11 @@ def colocated(baseline: Baseline, name: str, least_score: int = INFINITY) -> Nei
                 continue
             members = set(cluster.primitives_in(step.target))
             neighbors.running.update(members)
-            # A link has a role for each of its ends. Take that of the end at which this step arrives.
-            target_is_promoted = (
-                step.link.needs_promoted_primary if step.forward else step.link.affects_only_promotion
-            )
+            # A colocation has a role for each of its ends. Take that of the end at which this step arrives.
+            if step.forward:  # the target is the link's primary
+                target_is_promoted = step.link.needs_promoted_primary
+            else:  # the target is the dependent, and the link may be about its promoted role only
+                target_is_promoted = step.link.affects_only_promotion
             if target_is_promoted:
                 neighbors.promoted.update(members)
             # Do not search past an ordinary clone: two resources that follow it may be on different nodes.

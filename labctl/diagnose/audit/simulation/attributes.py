@@ -31,12 +31,13 @@ class AgentAttributes:
         self._cluster = cluster
         self.behaviors = behaviors
         self.promotions: dict[str, AgentPromotion] = {}
-        self.setters: dict[str, set[str]] = {}
+        self.setters: dict[str, set[str]] = {}  # the primitives that set each node attribute
         for name, behavior in behaviors.items():
             if behavior.promotion:
                 self.promotions[name] = self._with_scores_from_input(name, behavior.promotion)
             for attribute in behavior.all_attributes:
                 self.setters.setdefault(attribute, set()).add(name)
+        # A promotable primitive whose agent is unknown has typical scores instead of described ones.
         self.unknown = {name for name, promotion in self.promotions.items() if promotion.is_typical}
         # An agent in a bundle may set its attributes on the container's host, so the simulation does not
         # update them.
@@ -95,7 +96,7 @@ class AgentAttributes:
         promotion = self.promotions.get(name)  # None unless the resource is promotable
         restarts_failed_primary = operation == "start" and is_failed_primary
         if promotion and restarts_failed_primary and not promotion.rejoins:
-            return False  # this agent sets nothing until an operator has repaired the instance
+            return False  # it cannot rejoin without an operator, and its agent sets nothing until then
         self._set_attributes(cib, operation, name, node)
         if promotion is None:
             return False
@@ -103,6 +104,12 @@ class AgentAttributes:
         if restarts_failed_primary and score_after_restart:
             cib.set_attribute(node, promotion.attribute, score_after_restart)
             return True
+        return self._set_usual_score(cib, operation, resource, node, promotion)
+
+    def _set_usual_score(
+        self, cib: SimulatedCib, operation: str, resource: str, node: str, promotion: AgentPromotion
+    ) -> bool:
+        """Set an instance's promotion score after an operation. Return whether a stop has changed it."""
         if operation == "stop":
             return self._withdraw_score(cib, resource, node, promotion)
         if operation == "start":
@@ -151,7 +158,7 @@ class AgentAttributes:
     def _set_primary_score(
         self, cib: SimulatedCib, resource: str, node: str, promotion: AgentPromotion
     ) -> None:
-        """Raise the promotion score of an instance that was promoted to at least that of a primary.
+        """Give a newly promoted instance the promotion score of a primary, unless it has a higher one.
 
         If the clone allows only one primary, the former primary falls back to the score of a replica.
         """
@@ -188,7 +195,9 @@ class AgentAttributes:
     def _with_scores_from_input(self, name: str, promotion: AgentPromotion) -> AgentPromotion:
         """Return an agent's description of promotion, with the real scores of the audited CIB if it has any.
 
-        The primary and the replicas each get the highest score that a node has in that role.
+        The primary and the replicas each get the highest score that a node has in that role. In the
+        description, `scores.promoted` is the primary's score, and `scores.started` is that of a replica.
+        name: the id of the agent's primitive.
         """
         described_scores = promotion.scores
         primary_nodes = self._cluster.current_placement.nodes(name, promoted=True)

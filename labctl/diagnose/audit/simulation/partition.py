@@ -116,7 +116,7 @@ class ClusterSide:
         Return True after recording the failure in the CIB. If the cluster would retry forever, note that as a
         blocker instead, and return False.
         """
-        self.dead.add((resource, node))
+        self.dead.add((resource, node))  # the instance does not run, whatever the cluster believes
         tries = self.start_tries(resource)
         if tries >= INFINITY:
             self.blockers.append(self._endless_starts(resource, node))

@@ -21,7 +21,10 @@ class Span(NamedTuple):
 
 
 def last_of(*spans: Span) -> Span:
-    """Return the time at which all of these events have happened."""
+    """Return the time of the last of several events.
+
+    Each span is the time of one event: its earliest (`least`), latest (`most`) and expected value.
+    """
     return Span(
         least=max(span.least for span in spans),
         most=max(span.most for span in spans),

@@ -17,7 +17,7 @@ from labctl.base.deadline import scaled
 from labctl.base.result_model import Message, Result
 from labctl.base.text import Text
 from labctl.diagnose.checks.timeline import event_sentence
-from labctl.diagnose.incidents.lab_history import CAUSES, UNDETECTED_SECONDS
+from labctl.diagnose.incidents.lab_history import FAULT_KINDS, UNDETECTED_SECONDS
 from labctl.diagnose.incidents.recoveries import (
     DETECTIONS,
     MAX_GAP_SECONDS,
@@ -122,7 +122,7 @@ class _HostCauses:
         self, events: Sequence[LogEvent], recoveries: Sequence[Recovery], timeout_factor: float
     ) -> None:
         """Collect the faults of nodes that the host has seen, their ends, and the cluster's reactions."""
-        self._events = [event for event in events if event.kind in (*CAUSES, "healed", "thawed")]
+        self._events = [event for event in events if event.kind in (*FAULT_KINDS, "healed", "thawed")]
         self._max_age = scaled(UNDETECTED_SECONDS, timeout_factor)
         # A reaction is a detected failure, or a completed action such as a fencing or a start.
         reaction_kinds = DETECTIONS | RESULTS.keys()
@@ -140,7 +140,7 @@ class _HostCauses:
         for event in self._events:
             if not earliest < event.at <= at:
                 continue
-            if event.kind not in CAUSES:
+            if event.kind not in FAULT_KINDS:
                 cause = None  # "healed" or "thawed": the fault has ended
             elif cause is None or event.at > cause.at + SAME_CAUSE_SECONDS:
                 cause = event  # a new fault, and not just the loss of power that the last one has caused

@@ -13,6 +13,7 @@ wanted, *options = sys.argv[1:]
 
 
 def firewall(query):
+    """Return firewalld's answer, or exit with its error. The offline tool takes none of the options."""
     answer = subprocess.run(["firewall-cmd", *options, query], capture_output=True, text=True, check=False)
     if answer.returncode == NOT_RUNNING:
         answer = subprocess.run(["firewall-offline-cmd", query], capture_output=True, text=True, check=False)
@@ -26,7 +27,7 @@ def listed(text, key):
 
 
 def expand(ranges):
-    """5404-5405/udp is (5404, "udp") and (5405, "udp")."""
+    """Return the set of (port, protocol) in a list of ranges, such as ["22/tcp", "5404-5405/udp"]."""
     ports = set()
     for first, last, protocol in re.findall(r"(\d+)(?:-(\d+))?/(\w+)", " ".join(ranges)):
         ports.update((port, protocol) for port in range(int(first), int(last or first) + 1))

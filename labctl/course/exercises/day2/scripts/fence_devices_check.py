@@ -7,6 +7,7 @@ from xml.etree import ElementTree as Tree
 
 
 def problem(english, korean):
+    """Exit with this finding, which the grader shows in the student's language."""
     sys.exit(f"\x1e{english}\x1f{korean}\x1e")
 
 
@@ -25,7 +26,10 @@ def hosts_of(device):
 
 
 def enabled_devices():
-    """Their agents by id. Pacemaker's tools are asked, because they resolve templates and defaults."""
+    """Return the agent of each enabled fence device, by the device's id.
+
+    crm_mon resolves templates and defaults. It names a clone's instance ID:N, and an agent stonith:AGENT.
+    """
     status = Tree.fromstring(output("crm_mon", "--output-as=xml", "--inactive"))
     return {
         resource.get("id").partition(":")[0]: resource.get("resource_agent").partition(":")[2]
@@ -35,8 +39,8 @@ def enabled_devices():
     }
 
 
-def applies(level, node):
-    """The level's target if it selects the node, else None."""
+def target_for(level, node):
+    """Return a fencing level's target as pcs writes it, e.g. regexp%node.*; None unless it has the node."""
     if pattern := level.get("target-pattern"):
         return f"regexp%{pattern}" if re.search(pattern, node) else None
     if name := level.get("target-attribute"):
@@ -47,15 +51,15 @@ def applies(level, node):
     return node if level.get("target").lower() == node else None
 
 
-def only(wanted):
-    """Fails if a node can be fenced by another device.
+def check_only_device(wanted):
+    """Fail if a node can be fenced by another device than the one with the id `wanted`.
 
     A node that has fencing levels is fenced by their devices only; any other node by every enabled device
     that lists it or has no list (Pacemaker Explained, "Fencing Topologies").
     """
     for element in CIB.iterfind("configuration/nodes/node"):
         node = element.get("uname")
-        levels = [level for level in CIB.iter("fencing-level") if applies(level, node)]
+        levels = [level for level in CIB.iter("fencing-level") if target_for(level, node)]
         devices = {name for level in levels for name in level.get("devices").split(",")}
         if not levels:
             devices = {name for name in DEVICES if node in (hosts_of(name) or {node})}
@@ -72,6 +76,7 @@ def only(wanted):
 def check_bmc(device, node, port):
     """Fails unless the device of a node's second level restarts it through the BMC at this port."""
     name = node.partition(".")[0]
+    # Each finding begins with these words.
     english, korean = f"{device} in the second level of {name}", f"{name}의 두 번째 레벨에 있는 {device} 장치"
     if device not in DEVICES:
         problem(f"{english} is not an enabled fence device", f"{korean}가 활성 펜스 장치가 아닙니다")
@@ -93,17 +98,21 @@ def kdump_first(*pairs):
 
 
 def check_levels(node, port):
-    """Pacemaker uses the levels of only one target: the node's name, or else any pattern or attribute that
+    """Fail unless a node's first fencing level is kdump alone, and its second is its BMC at this port.
+
+    Pacemaker uses the levels of only one target: the node's name, or else any pattern or attribute that
     matches (find_topology_for_host() in daemons/fenced/fenced_remote.c). It joins levels of the same number.
     """
-    name, targets = node.partition(".")[0], {}
+    name = node.partition(".")[0]
+    targets = {}  # for each target that selects the node, the devices of each level by its number
     for level in sorted(CIB.iter("fencing-level"), key=lambda level: int(level.get("index"))):
-        if target := applies(level, node):
+        if target := target_for(level, node):
             devices = targets.setdefault(target, {}).setdefault(level.get("index"), set())
             devices.update(level.get("devices").split(","))
     if not targets:
         problem(f"{name} has no fencing levels", f"{name}에 펜싱 레벨이 없습니다")
-    for levels in [targets[node]] if node in targets else targets.values():
+    targets_in_use = [targets[node]] if node in targets else targets.values()
+    for levels in targets_in_use:
         first, *later = levels.values()
         if "kdump" not in first and node in targets and len(targets) > 1:
             problem(
@@ -126,4 +135,4 @@ def check_levels(node, port):
 
 CIB = Tree.fromstring(output("cibadmin", "--query"))
 DEVICES = enabled_devices()
-{"only": only, "kdump_first": kdump_first}[sys.argv[1]](*sys.argv[2:])
+{"only": check_only_device, "kdump_first": kdump_first}[sys.argv[1]](*sys.argv[2:])

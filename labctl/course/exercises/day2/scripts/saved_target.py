@@ -12,41 +12,46 @@ FILES = ("/etc/target/saveconfig.json", "/etc/rtslib-fb-target/saveconfig.json")
 
 
 def problem(english, korean):
+    """Exit with this finding, which the grader shows in the student's language."""
     sys.exit(f"\x1e{english}\x1f{korean}\x1e")
 
 
-def report(english, korean, values):
+def fail_with_values(english, korean, values):
     listed = ", ".join(values)
     problem(f"{english}: {listed or 'none'}", f"{korean}: {listed or '없음'}")
 
 
 def check_luns(saved, groups, wanted):
+    """Fail if the LUNs of the target's portal groups differ from the command line's options, `wanted`."""
     stores = {f"/backstores/{store['plugin']}/{store['name']}": store for store in saved["storage_objects"]}
     used = [stores[lun["storage_object"].rstrip("/")] for group in groups for lun in group.get("luns", ())]
     names = [store["name"] for store in used]
     luns = sorted(f"{store['name']}={os.path.normpath(store.get('dev', ''))}" for store in used)
-    if (wanted.lun and wanted.lun not in names) or (wanted.only_luns and sorted(wanted.only_luns) != luns):
-        report("the saved LUNs are", "저장된 LUN", luns)
+    lacks_required_lun = wanted.lun and wanted.lun not in names
+    differs_from_full_list = wanted.only_luns and sorted(wanted.only_luns) != luns
+    if lacks_required_lun or differs_from_full_list:
+        fail_with_values("the saved LUNs are", "저장된 LUN", luns)
 
 
 def check_acls(groups, wanted):
+    """Fail if the ACLs of the target's portal groups differ from the command line's options, `wanted`."""
     acls = {acl["node_wwn"]: acl for group in groups for acl in group.get("node_acls", ())}
     for name in wanted.acls:
         count = len(acls.get(name, {}).get("mapped_luns", ()))
-        if wanted.conceal and count != wanted.mapped:
+        if wanted.conceal and count != wanted.mapped:  # the student has to find the wrong ACL
             problem(
                 "the saved list does not give each node its disks",
                 "저장된 목록으로는 디스크를 모두 받지 못하는 노드가 있습니다",
             )
         if name not in acls or (wanted.only_acls and len(acls) != len(wanted.acls)):
-            report("the saved ACLs are", "저장된 ACL", acls)
+            fail_with_values("the saved ACLs are", "저장된 ACL", acls)
         if count != wanted.mapped:
-            report(
+            fail_with_values(
                 f"the number of LUNs in the saved ACL {name} is", f"저장된 ACL {name}의 LUN 수", [str(count)]
             )
         user, password = (acls[name].get(key, "") for key in ("chap_userid", "chap_password"))
         if wanted.chap and wanted.chap != [user, password]:
-            report(
+            fail_with_values(
                 f"the saved ACL {name} has", f"저장된 ACL {name}", [f"userid={user}", f"password={password}"]
             )
 
@@ -55,7 +60,7 @@ def check_attribute(groups, setting):
     key = setting.partition("=")[0]
     settings = [f"{key}={group.get('attributes', {}).get(key, 0)}" for group in groups]
     if setting not in settings:
-        report("the saved configuration has", "저장된 설정", settings)
+        fail_with_values("the saved configuration has", "저장된 설정", settings)
 
 
 parser = argparse.ArgumentParser()
@@ -77,7 +82,7 @@ with open(path) as file:
     saved = json.load(file)
 targets = {target["wwn"]: target["tpgs"] for target in saved["targets"]}
 if wanted.target not in targets:
-    report("the saved targets are", "저장된 타깃", targets)
+    fail_with_values("the saved targets are", "저장된 타깃", targets)
 groups = targets[wanted.target]
 check_luns(saved, groups, wanted)
 check_acls(groups, wanted)

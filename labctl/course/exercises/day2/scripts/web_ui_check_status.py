@@ -9,10 +9,12 @@ FILE = "/root/cluster.json"
 
 
 def problem(english, korean):
+    """Exit with this finding, which the grader shows in the student's language."""
     sys.exit(f"\x1e{english}\x1f{korean}\x1e")
 
 
 def ask(*argv):
+    """Run one of Pacemaker's tools, and return its XML output."""
     try:
         return ET.fromstring(subprocess.run(argv, capture_output=True).stdout)
     except ET.ParseError:
@@ -22,6 +24,7 @@ def ask(*argv):
 
 
 def compare(key, saved, live):
+    """Fail unless the names that the file has under this key, `saved`, are those of the cluster, `live`."""
     if saved != live:
         in_file, in_cluster = (", ".join(sorted(map(str, names))) for names in (saved, live))
         problem(

@@ -25,6 +25,9 @@ FILE_MODE = 0o100644
 # The types of a header's entries, and the code of an algorithm, in rpm's format.
 INT16, INT32, STRING, BINARY, STRINGS, TRANSLATED = 3, 4, 6, 7, 8, 9
 SHA256 = 8
+HEADER_MAGIC, LEAD_MAGIC = b"\x8e\xad\xe8\x01", b"\xed\xab\xee\xdb"
+ENTRY_BYTES = 16  # four integers: the tag, the type, the value's offset, and the number of values
+HEADER_REGION, SIGNATURE_REGION, SIGNATURE_SHA256, SIGNATURE_SIZE = 63, 62, 273, 1000  # tags
 
 RELEASE = "Date: Thu, 01 Jan 2026 00:00:00 UTC\nSHA256:\n {digest} {size} Packages\n"
 PRIMARY = """\
@@ -93,22 +96,26 @@ def offer_with_apt():
 
 
 def rpm_header(region, entries):
-    """Encode a header. region: the tag that encloses the entries, each a tag, a type and a value."""
+    """Encode a header of an RPM file: an index of its entries, followed by the store of their values.
+
+    region: the tag of the first entry, which encloses the others.  entries: each a tag, a type and a value.
+    """
     index, store = b"", b""
     for tag, kind, value in entries:
         if kind == BINARY:
             encoded, count = value, len(value)
         elif kind in (INT16, INT32):
             encoded, count = struct.pack(">H" if kind == INT16 else ">I", value), 1
-            store += bytes(-len(store) % len(encoded))
+            store += bytes(-len(store) % len(encoded))  # an integer is aligned to its size
         else:
             encoded, count = value.encode() + b"\0", 1
         index += struct.pack(">4i", tag, kind, len(store), count)
         store += encoded
     total = len(entries) + 1
-    index = struct.pack(">4i", region, BINARY, len(store), 16) + index
-    store += struct.pack(">4i", region, BINARY, -16 * total, 16)
-    return b"\x8e\xad\xe8\x01" + struct.pack(">3i", 0, total, len(store)) + index + store
+    # The region's value is a further entry, whose negative offset gives the size of the enclosed index.
+    index = struct.pack(">4i", region, BINARY, len(store), ENTRY_BYTES) + index
+    store += struct.pack(">4i", region, BINARY, -ENTRY_BYTES * total, ENTRY_BYTES)
+    return HEADER_MAGIC + struct.pack(">3i", 0, total, len(store)) + index + store
 
 
 def cpio_member(name, mode, content):
@@ -159,9 +166,11 @@ def build_rpm(version):
         (5092, STRINGS, sha256(payload)),  # PAYLOADDIGEST
         (5093, INT32, SHA256),  # PAYLOADDIGESTALGO
     ]
-    header = rpm_header(63, entries)
-    signature = rpm_header(62, [(273, STRING, sha256(header)), (1000, INT32, len(header) + len(payload))])
-    lead = struct.pack(">4sBBhh66shh16x", b"\xed\xab\xee\xdb", 3, 0, 0, 0, full_name.encode(), 1, 5)
+    header = rpm_header(HEADER_REGION, entries)
+    checks = [(SIGNATURE_SHA256, STRING, sha256(header)), (SIGNATURE_SIZE, INT32, len(header) + len(payload))]
+    signature = rpm_header(SIGNATURE_REGION, checks)
+    # The file's first block: version 3.0, a binary package, any architecture, its name, Linux, a signature.
+    lead = struct.pack(">4sBBhh66shh16x", LEAD_MAGIC, 3, 0, 0, 0, full_name.encode(), 1, 5)
     package = REPOSITORY / f"{full_name}.noarch.rpm"
     write(package, lead + signature + bytes(-len(signature) % 8) + header + payload)
     return package

@@ -17,6 +17,7 @@ DECADE = 10 * 365 * 24 * 3600
 
 
 def problem(english, korean):
+    """Exit with this finding, which the grader shows in the student's language."""
     sys.exit(f"\x1e{english}\x1f{korean}\x1e")
 
 
@@ -28,37 +29,52 @@ def short(node):
     return node.partition(".")[0]
 
 
-def place(resource, attributes):
-    """Where the resource would start if it had never failed. attributes: by node; None removes one."""
-    cib = copy.deepcopy(CIB)
+def forget_history(cib, resource):
+    """Remove a resource's operations, and all fail counts, from the status of a CIB."""
     for parent in list(cib.find("status").iter()):
         for child in list(parent):
             is_history = child.tag == "lrm_resource" and child.get("id") == resource
             if is_history or child.get("name", "").startswith(("fail-count-", "last-failure-")):
                 parent.remove(child)
-    for state in cib.iter("node_state"):
-        for number, (name, value) in enumerate(attributes.get(state.get("uname"), {}).items()):
-            for block in state.iterfind("transient_attributes/instance_attributes"):
-                block[:] = [pair for pair in block if pair.get("name") != name]
-            if value is not None:
-                prefix = f"try-{state.get('id')}-{number}"
-                if state.find("transient_attributes") is None:
-                    Tree.SubElement(state, "transient_attributes", id=state.get("id"))
-                block = Tree.SubElement(state.find("transient_attributes"), "instance_attributes", id=prefix)
-                Tree.SubElement(block, "nvpair", id=f"{prefix}-value", name=name, value=str(value))
+
+
+def set_attributes(node_state, values):
+    """Replace transient attributes in a node's status element. values: by name; None only removes one."""
+    for number, (name, value) in enumerate(values.items()):
+        for attribute_set in node_state.iterfind("transient_attributes/instance_attributes"):
+            attribute_set[:] = [pair for pair in attribute_set if pair.get("name") != name]
+        if value is None:
+            continue
+        if node_state.find("transient_attributes") is None:
+            Tree.SubElement(node_state, "transient_attributes", id=node_state.get("id"))
+        set_id = f"try-{node_state.get('id')}-{number}"
+        new_set = Tree.SubElement(node_state.find("transient_attributes"), "instance_attributes", id=set_id)
+        Tree.SubElement(new_set, "nvpair", id=f"{set_id}-value", name=name, value=str(value))
+
+
+def place(resource, attributes):
+    """Return the node on which a resource would start if it had never failed, or None if there is none.
+
+    attributes: for some nodes, the transient attributes to assume, as for set_attributes().
+    """
+    cib = copy.deepcopy(CIB)
+    forget_history(cib, resource)
+    for node_state in cib.iter("node_state"):
+        set_attributes(node_state, attributes.get(node_state.get("uname"), {}))
     xml = output("crm_simulate", "--xml-pipe", "--simulate", "--output-as=xml", stdin=Tree.tostring(cib))
     node = Tree.fromstring(xml).find(f"revised_cluster_status//resource[@id='{resource}']/node")
     return None if node is None else node.get("name")
 
 
-def stays(resource, node, count, age=0):
+def stays(resource, node, fail_count, age=0):
+    """Whether a resource would run on a node after this many failures there, the last `age` seconds ago."""
     operation = f"{resource}#monitor_3000"
-    failed = {f"fail-count-{operation}": count, f"last-failure-{operation}": int(time.time()) - age}
+    failed = {f"fail-count-{operation}": fail_count, f"last-failure-{operation}": int(time.time()) - age}
     return place(resource, {node: failed}) == node
 
 
 def reset_locations(resource, node):
-    """Replace the resource's location constraints in CIB by its preference from the start."""
+    """Leave the resource only one location constraint in CIB: the exercise's preference for this node."""
     constraints = CIB.find("configuration/constraints")
     for location in constraints.findall(f"rsc_location[@rsc='{resource}']"):
         constraints.remove(location)
@@ -67,28 +83,29 @@ def reset_locations(resource, node):
 
 def require_start(resource, node):
     """A resource that avoids a node anyway shows nothing about its failure limits there."""
-    if not stays(resource, node, 0):
+    if not stays(resource, node, fail_count=0):
         problem(
             f"this cannot be tested: {resource} would not start on {short(node)} even without failures",
             f"실패가 없어도 {resource} 리소스가 {short(node)}에서 시작되지 않아 확인할 수 없습니다",
         )
 
 
-def failures(web, db):
-    # A wrong rule may keep web away. The check `back` fails then, and the limits are judged without the rule.
-    if STATUS.find(f"resources//resource[@id='web']/node[@name='{web}']") is None:
-        reset_locations("web", web)
-    if not stays("web", web, 1):
-        require_start("web", web)
+def failures(web_node, db_node):
+    """Fail unless web leaves its node after two failures within 10 minutes, while db has no such limits."""
+    # A wrong location rule may keep web away. Another check reports that, so it is left out here.
+    if STATUS.find(f"resources//resource[@id='web']/node[@name='{web_node}']") is None:
+        reset_locations("web", web_node)
+    if not stays("web", web_node, fail_count=1):
+        require_start("web", web_node)
         problem("web would leave after its first failure", "web이 첫 번째 실패 후에 노드를 떠납니다")
-    if stays("web", web, 2):
+    if stays("web", web_node, fail_count=2):
         problem("web would stay after its second failure", "web이 두 번째 실패 후에도 노드에 남습니다")
-    if stays("web", web, 2, EXPIRY - MARGIN):
+    if stays("web", web_node, fail_count=2, age=EXPIRY - MARGIN):
         problem("the failures would be forgotten in less than 10 minutes", "10분이 되기 전에 실패를 잊습니다")
-    if not stays("web", web, 2, EXPIRY + MARGIN):
+    if not stays("web", web_node, fail_count=2, age=EXPIRY + MARGIN):
         problem("the failures would still count after 10 minutes", "10분이 지나도 실패가 남아 있습니다")
-    if not stays("db", db, INFINITY - 1):
-        require_start("db", db)
+    if not stays("db", db_node, fail_count=INFINITY - 1):
+        require_start("db", db_node)
         if CIB.find("configuration/rsc_defaults//nvpair[@name='migration-threshold']") is not None:
             problem(
                 "migration-threshold is a resource default, so db would also leave its node after failures",
@@ -96,25 +113,25 @@ def failures(web, db):
             )
         problem("db would also leave its node after failures", "db도 실패하면 노드를 떠납니다")
     # A failed start counts as INFINITY, and bars the node until it expires.
-    if stays("db", db, INFINITY, DECADE):
+    if stays("db", db_node, fail_count=INFINITY, age=DECADE):
         problem(
             "failure-timeout also applies to db, so its failures would be forgotten, too",
             "failure-timeout이 db에도 적용되어 db의 실패도 잊게 됩니다",
         )
 
 
-def ping():
-    """The resource's id, and a function for its parameters."""
+def parameter(resource, name):
+    return output("crm_resource", "--resource", resource, "--get-parameter", name).decode().strip()
+
+
+def ping_resource():
+    """Return the id of the student's ping resource, or fail if there is none."""
     resource = STATUS.find("resources//resource[@resource_agent='ocf:pacemaker:ping']")
     if resource is None:
         problem(
             "no resource uses the agent ocf:pacemaker:ping", "ocf:pacemaker:ping 에이전트의 리소스가 없습니다"
         )
-    name = resource.get("id")
-    return (
-        name,
-        lambda key: output("crm_resource", "--resource", name, "--get-parameter", key).decode().strip(),
-    )
+    return resource.get("id")
 
 
 def address_of(host):
@@ -124,8 +141,10 @@ def address_of(host):
         return host
 
 
-def check_interval(resource, state):
-    operations = state.iterfind(f".//lrm_resource[@id='{resource}']/lrm_rsc_op")
+def check_interval(resource, node_state):
+    """Fail unless a node's status shows that the resource is monitored every 5 s, as the task asks."""
+    operations = node_state.iterfind(f".//lrm_resource[@id='{resource}']/lrm_rsc_op")
+    # The CIB has milliseconds. An operation that does not recur, such as a start, has the interval 0.
     intervals = {int(operation.get("interval", 0)) / 1000 for operation in operations} - {0}
     if not intervals:
         problem(f"{resource} has no monitor operation", f"{resource} 리소스에 monitor 동작이 없습니다")
@@ -137,8 +156,9 @@ def check_interval(resource, state):
 
 
 def measured(router, *nodes):
-    name, parameter = ping()
-    hosts = parameter("host_list")
+    """Fail unless a ping clone tests only the router, and each of these nodes has a positive result."""
+    name = ping_resource()
+    hosts = parameter(name, "host_list")
     if set(map(address_of, hosts.split())) != {router}:
         problem(
             f"{name} tests '{hosts}', not only the router",
@@ -149,27 +169,29 @@ def measured(router, *nodes):
             f"{name} is not a clone, so only one node has a result of the test",
             f"{name} 리소스가 클론이 아니어서 확인 결과가 한 노드에만 있습니다",
         )
-    attribute = parameter("name") or "pingd"
+    attribute = parameter(name, "name") or "pingd"  # the node attribute that holds the result
     for node in nodes:
-        state, on = CIB.find(f"status/node_state[@uname='{node}']"), short(node)
+        state = CIB.find(f"status/node_state[@uname='{node}']")
+        host = short(node)
         if STATUS.find(f"resources//resource[@id='{name}'][@active='true']/node[@name='{node}']") is None:
-            problem(f"{name} is not running on {on}", f"{name} 리소스가 {on}에서 실행되고 있지 않습니다")
+            problem(f"{name} is not running on {host}", f"{name} 리소스가 {host}에서 실행되고 있지 않습니다")
         check_interval(name, state)
         pair = state.find(f"transient_attributes//nvpair[@name='{attribute}']")
         if pair is None:
-            problem(f"{on} has no attribute {attribute}", f"{on}에 {attribute} 속성이 없습니다")
+            problem(f"{host} has no attribute {attribute}", f"{host}에 {attribute} 속성이 없습니다")
         if pair.get("value") == "0":
-            problem(f"{on} does not reach the router", f"{on}에서 라우터에 연결되지 않습니다")
+            problem(f"{host} does not reach the router", f"{host}에서 라우터에 연결되지 않습니다")
 
 
 def rule(*nodes):
-    attribute = ping()[1]("name") or "pingd"
-    if place("web", {node: {attribute: 0} for node in nodes}):
+    """Fail unless web would run only on a node whose ping attribute says that it reaches the router."""
+    attribute = parameter(ping_resource(), "name") or "pingd"
+    if place("web", {node: {attribute: 0} for node in nodes}) is not None:
         problem(
             "web would run on a node that does not reach the router",
             "라우터에 연결되지 않는 노드에서도 web이 실행됩니다",
         )
-    if place("web", {node: {attribute: None} for node in nodes}):
+    if place("web", {node: {attribute: None} for node in nodes}) is not None:
         problem(
             "web would run on a node that has no result of the test",
             "확인 결과가 없는 노드에서도 web이 실행됩니다",

@@ -102,6 +102,8 @@ class AuditSummary:
         self._services = ServiceVerdicts(
             self._run, self._weaknesses, is_input_whole=not self._source.left_out
         )
+        # With --against, only the weaknesses that differ between the clusters are reported, each marked as
+        # "worse" or "better". Otherwise all are reported, without such a direction.
         self._reported: list[tuple[Direction | None, Weakness]]
         if self._against:
             self._reported = list(changes(self._old, self._run, is_complete=self._is_complete))
@@ -145,7 +147,8 @@ class AuditSummary:
                 harmed = tuple(verdict for verdict in scenario.services if verdict.outcome not in SURVIVED)
                 if harmed:
                     scenarios.append(replace(scenario, services=harmed))
-            elif scenario.is_pair:  # it is only listed if it does more harm than its two failures alone
+            elif scenario.is_pair:
+                # A pair of failures has verdicts only for the harm that neither failure does alone.
                 if scenario.services:
                     scenarios.append(scenario)
             else:
@@ -226,12 +229,13 @@ class AuditSummary:
     def _hidden_attributes(self) -> list[str]:
         """Return the node attributes that location rules read, but whose values the audit cannot know.
 
-        There are only such attributes if the input's format cannot show any, and no known agent sets them.
+        A value is unknown if the input's format has no node attributes, and an unknown agent may set it.
         """
         if not self._source.lacks_node_attributes:
             return []
         baseline = self._run.baseline
-        return baseline.unknown_attributes(baseline.suspects.locations)
+        location_constraints = baseline.suspects.locations
+        return baseline.unknown_attributes(location_constraints)
 
     def _unexamined_services(self, verdicts: Sequence[ServiceSummary]) -> list[str]:
         """Return the services that are not judged, unless a waiver of resource.stopped accepts that."""
@@ -273,7 +277,10 @@ class AuditSummary:
         return [self._source.command(change) for change in group.changes]
 
     def _index_of_leader(self, group: CauseGroup, proofs: Mapping[CauseGroup, FixProof]) -> int | None:
-        """Return the index of the finding that this one is shown as part of, if there is one."""
+        """Return the index of the leader of the finding `group`, or None if it is shown on its own.
+
+        The leader is a worse finding with the same cause, under which this finding is shown.
+        """
         leader = group.part_of
         if leader is None:
             return None

@@ -26,7 +26,10 @@ class AgentInfluence:
     """
 
     def __init__(self, baseline: Baseline) -> None:
-        """Find the primitives that each service needs, and the unknown node attributes that place them."""
+        """Find the primitives that each service needs, and the unknown node attributes that place them.
+
+        Also find the scale-out clones, which have more nodes than their agent's description covers.
+        """
         self._baseline = baseline
         self.needs: dict[str, set[str]] = {}
         self.undescribed_attributes: dict[str, list[str]] = {}
@@ -34,7 +37,7 @@ class AgentInfluence:
         for service in baseline.services:
             reach = Reach(baseline.cluster, service.parts)
             reach.extend(baseline.links.primaries)  # follows the dependencies transitively
-            needed = set(reach.steps)
+            needed = set(reach.steps.keys())  # the keys are the primitives that were reached
             self.needs[service.id] = needed
             self.undescribed_attributes[service.id] = _undescribed_attributes(
                 baseline, needed, attributes_by_resource
@@ -85,13 +88,16 @@ class AgentInfluence:
         That is possible if a colocation, e.g. with a promoted instance, keeps the service down.
         causes: the reasons why the service is down.
         """
-        if not any(cause.code in HELD_BY_SCORES for cause in causes):
+        other_scores_may_help = any(cause.code in HELD_BY_SCORES for cause in causes)
+        if not other_scores_may_help:
             return []
         agents = self._baseline.agents
         promotable = sorted(agents.promotions.keys() & self.needs[service])
+        # A score is guessed if neither a description of the agent nor the audited CIB has it.
         undescribed = [name for name in promotable if not agents.behavior(name).is_described]
         guessed = [name for name in undescribed if not agents.has_given_score(name)]
-        return [unknown_attribute_doubt(f"master-{name}") for name in guessed]
+        score_attributes = [f"master-{name}" for name in guessed]  # a promotion score is a node attribute
+        return [unknown_attribute_doubt(attribute) for attribute in score_attributes]
 
     def switchover_doubts(self, service: str, side: ClusterSide, failures: Failures) -> Iterator[Suspect]:
         """Yield a doubt for each replica whose promotion may fail because a virtual IP address has failed.
@@ -122,7 +128,7 @@ class AgentInfluence:
         return [promotions[name].condition for name, _ in self._new_primaries(service, side)]
 
     def other_replicas(self, service: str, side: ClusterSide, nodes: tuple[str, ...]) -> Iterator[str]:
-        """Yield the other nodes on which a service may end, because another instance may be promoted.
+        """Yield the other nodes on which a service may end up running, if another instance is promoted.
 
         side: the simulated state after the failure.
         nodes: where the service runs in that state.
@@ -132,11 +138,12 @@ class AgentInfluence:
             runs_with_new_primary = nodes == (promoted_node,)
             if not runs_with_new_primary:
                 continue
-            promotion = agents.promotions[name]
-            # A failed primary that is restarted may have its score back before the replica is promoted.
+            promotion = agents.promotions[name]  # how the agent sets its promotion scores
+            # A failed primary that is restarted may have its score back before the replica is promoted. That
+            # applies if only the stop takes its score away, and it can start again without an operator.
             failure_changes_score = bool(promotion.failed)
-            regains_score = promotion.rejoins and not failure_changes_score and not promotion.survives_stop
-            if regains_score:
+            only_stop_changes_score = not failure_changes_score and not promotion.survives_stop
+            if only_stop_changes_score and promotion.rejoins:
                 yield from (node for node in side.nodes(name) if (name, node) in side.failed_primaries)
             # Without real scores in the audited CIB, any replica may be the one that is furthest ahead.
             if not agents.has_given_score(name):

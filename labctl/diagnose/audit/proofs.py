@@ -46,12 +46,13 @@ class FixProver:
     """
 
     def __init__(self, run: AuditRun, cib: ET.Element, prepare: Callable[[ET.Element], Baseline]) -> None:
-        # A proof may simulate scenarios that the user has not selected. A copy keeps them out of the result.
         """Prepare to verify fixes against a finished audit.
 
         cib: the audited CIB. Fixes are applied to copies of it.
         prepare: turns such a copy into the state from which failures are simulated.
         """
+        # A proof may simulate scenarios that the user has not selected. Their verdicts go into a copy of the
+        # audit, which keeps them out of the result.
         self._old = copy.copy(run)
         self._old.verdicts = dict(run.verdicts)
         self._cib = cib
@@ -67,7 +68,8 @@ class FixProver:
     def scenario_count(self, findings: Sequence[CauseGroup]) -> int:
         """Estimate how many scenarios it takes to prove the fixes of these findings."""
         baseline = self._old.baseline
-        # The loop counts on the unchanged cluster, which lacks the failure of each new monitor. Add those.
+        # A monitor that a fix adds can fail, which is one more scenario. The loop below misses those, because
+        # it counts the scenarios of the unchanged cluster.
         count = sum(isinstance(change, AddMonitor) for change in changes_of(findings))
         for batch in independent_batches(baseline, findings):
             scenarios = ProofScope(self._old, batch).scenarios(self._old)
@@ -91,9 +93,11 @@ class FixProver:
                 continue
             for finding in batch:  # blame each fix only for the side effects on services that it can reach
                 self.proofs[finding] = FixProof(
-                    proof.objection,
-                    self._within_reach(finding, proof.interrupts),
-                    self._within_reach(finding, proof.fenced_along),
+                    objection=proof.objection,
+                    # the services that applying the fix restarts or moves
+                    interrupts=self._within_reach(finding, proof.interrupts),
+                    # the services that additional fencing interrupts after the fix
+                    fenced_along=self._within_reach(finding, proof.fenced_along),
                 )
         self._withdraw_conflicting()
 
@@ -136,37 +140,43 @@ class FixProver:
     def _try(self, findings: Sequence[CauseGroup]) -> FixProof:
         """Audit a copy that has the fixes of these findings, and compare it with the original.
 
-        The first field of the result is the objection to the fixes. It is empty if they are accepted.
+        The fixes are accepted if the result's `objection` is empty.
         """
         old = self._old
         try:
             new = self._trial(findings)
         except BadFile:
-            return FixProof(Text("Pacemaker rejects the changed CIB."))
+            return FixProof(objection=Text("Pacemaker rejects the changed CIB."))
+        # The protections are fencing, quorum, and the constraints that guard a service or its data.
         if removes_protection(old.baseline, new.baseline, changes_of(findings)):
-            return FixProof(Text("It would remove a protection."))
+            return FixProof(objection=Text("It would remove a protection."))
+        # Simulate the failures whose outcome the fixes may change, and the harmful ones on the original, too.
         scenarios = ProofScope(old, findings).scenarios(new)
         unexamined = [failures for failures in scenarios if failures not in new.verdicts]
         OutcomePlan(new.baseline, unexamined).examine(new)
         self._examine_counterparts(new)
         if reason := objection(old, new, findings):
-            return FixProof(reason)
+            return FixProof(objection=reason)
+        # An exposure is a service with a failure that affects it only after the fixes.
         exposures = new_exposures(old, new, findings)
         if reason := spread_objection(new.baseline, exposures):
-            return FixProof(reason)
+            return FixProof(objection=reason)
         # The remaining exposures are acceptable: these services are only interrupted by additional fencing.
         fenced_along = tuple(dict.fromkeys(exposure.service for exposure in exposures))
-        return FixProof("", _interrupted_services(old.baseline, new.baseline), fenced_along)
+        return FixProof(
+            interrupts=_interrupted_services(old.baseline, new.baseline), fenced_along=fenced_along
+        )
 
     def _trial(self, findings: Sequence[CauseGroup]) -> AuditRun:
         """Return the audit of a copy of the CIB that has the fixes of these findings. Raises BadFile.
 
-        The audit is cached for each set of changes. The caller simulates the scenarios that it still lacks.
+        The audit is cached for each set of changes. It may lack verdicts; the caller must simulate those.
         """
         changes = frozenset(changes_of(findings))
         if changes in self._run_by_changes:
             return self._run_by_changes[changes]
-        baseline = self._prepare(self.fixed(findings))
+        fixed_cib = self.fixed(findings)
+        baseline = self._prepare(fixed_cib)  # the state from which failures are simulated
         trial = AuditRun(baseline, self._old.scheduler, original=self._old)
         # Reuse the verdicts of each earlier trial that lacks only some of the new monitors, because a monitor
         # does not alter the outcome of any other failure.
@@ -182,7 +192,7 @@ class FixProver:
 
         The comparison needs both results to tell whether the fix has caused that harm.
         """
-        # A failure can be tried on the original placement, or after a failover. Both variants share this key.
+        # A failure can be tried before or after a failover. Both variants have the same key_without_failover.
         harmful_keys = set()
         for scenario in new.verdicts.values():
             if any(verdict.outcome not in SURVIVED for verdict in scenario.services):
@@ -192,7 +202,8 @@ class FixProver:
             # Node losses and splits also have variants that happen after a failover.
             variants = self._old.failover_failures
             failures += [variant for variant in variants if variant.without_failover in failures]
-        self._old.complete([(failure,) for failure in failures])
+        scenarios = [(failure,) for failure in failures]  # a scenario is a tuple of failures
+        self._old.complete(scenarios)  # simulates those that have no verdict yet
 
 
 def _interrupted_services(old: Baseline, new: Baseline) -> tuple[str, ...]:

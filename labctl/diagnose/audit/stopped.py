@@ -83,17 +83,19 @@ def _explain(baseline: Baseline, inquiry: Inquiry, goal: Goal) -> tuple[StopKind
     The stop is "intended" if the resource is disabled, and "not-judged" if the search has failed or the
     resource may run later. It is "uncertain" if unknown node attributes decide, and otherwise "broken".
     """
-    finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
-    causes = [cause.suspect for cause in finding.causes]
+    # The search removes suspects from copies of the CIB, and asks the scheduler whether that helps.
+    search = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
+    confirmed = search.causes
+    causes = [cause.suspect for cause in confirmed]  # those to report
     if not causes:  # the search has confirmed none, so a recorded failure is the most likely one
         causes = [suspect for suspect in inquiry.suspects.of(goal.primitives) if suspect.code == "failed"]
     if not causes:
-        causes = [cause_without_edit("unknown", finding.error) if finding.error else UNKNOWN_CAUSE]
+        causes = [cause_without_edit("unknown", search.error) if search.error else UNKNOWN_CAUSE]
     if any(cause.code in ("disabled", "target-role") for cause in causes):
         return "intended", causes
-    if finding.error or any(_may_run_later(baseline, cause.obstacles) for cause in finding.causes):
+    if search.error or any(_may_run_later(baseline, cause.obstacles) for cause in confirmed):
         return "not-judged", causes
-    for cause in finding.causes:
+    for cause in confirmed:
         if attributes := _missing_attributes(baseline, cause.obstacles):
             return "uncertain", [unknown_attribute_doubt(attribute) for attribute in attributes]
     return "broken", causes

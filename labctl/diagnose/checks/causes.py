@@ -108,12 +108,14 @@ def with_root_causes(results: Sequence[CheckResult]) -> list[CheckResult]:
 
 def by_faults(result: CheckResult, faults: Iterable[Injected]) -> CheckResult:
     """If injected faults explain a failed check, replace its hint by the command that heals them."""
-    affected_machines = {machine for problem in result.problems for _, machine, _ in problem.breaks}
+    broken_parts = [part for problem in result.problems for part in problem.breaks]
+    affected_machines = {machine for _aspect, machine, _name in broken_parts}
     fault_ids = []
     for fault in faults:
+        fails_this_check = result.id in fault.fails
         is_lab_wide = not fault.nodes
         hits_affected_node = result.node in fault.nodes or not affected_machines.isdisjoint(fault.nodes)
-        if result.id in fault.fails and (is_lab_wide or hits_affected_node):
+        if fails_this_check and (is_lab_wide or hits_affected_node):
             fault_ids.append(fault.id)
     if result.failed and fault_ids:
         return replace(result, hint=f"labctl fault heal {' '.join(fault_ids)}")

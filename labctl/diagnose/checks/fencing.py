@@ -51,10 +51,10 @@ def reported_fence_setup(roster: Roster, facts: Facts) -> tuple[str, FenceSetup]
 def fencer_of(roster: Roster, facts: Facts, machine: str, cib: FenceSetup) -> FencerModel:
     """Build the model that predicts which devices Pacemaker's fencer uses.
 
-    cib: the fencing configuration that `machine` has reported.
+    cib: the CIB's fence devices and levels, as `machine` has reported them.
     """
     machine_facts = facts.get(machine)
-    policy = ClusterPolicy()
+    policy = ClusterPolicy()  # the CIB's properties and constraints; empty if the machine has reported none
     if isinstance(machine_facts, NodeFacts) and machine_facts.configuration:
         policy = machine_facts.configuration
     # A device keeps this empty state if the cluster's status does not list it.
@@ -63,6 +63,7 @@ def fencer_of(roster: Roster, facts: Facts, machine: str, cib: FenceSetup) -> Fe
     for resource in resources:
         if resource.fences:
             ids = names_of(resource)  # the device's own id, then those of its clone and group
+            # A constraint on the promoted role does not decide where a device can be used.
             locations = [rule for rule in policy.locations if rule.resource in ids and not rule.promoted]
             agent = resource.agent.removeprefix("stonith:")
             state_by_device[ids[0]] = DeviceState(agent, resource.disabled, locations)
@@ -110,11 +111,11 @@ def _lab_provides_device(node: ClusterMember, cib: FenceSetup) -> bool:
         return True
     levels = cib.topology.get(cib.target_of(node.name) or "")
     if levels:
-        # Pacemaker uses only the levels' devices. The lab may restore its device if that was deleted, but is
-        # still the first level.
+        # Pacemaker uses only the levels' devices, so restoring the lab's device helps only if they name it.
         labs_id = f"fence-{node.machine}"
-        is_missing = all(device.id != labs_id for device in cib.devices)
-        return levels[0] == (labs_id,) and is_missing
+        is_first_level = levels[0] == (labs_id,)
+        is_deleted = all(device.id != labs_id for device in cib.devices)
+        return is_first_level and is_deleted
     return not cib.watchdog and not any(device.covers(node.name) for device in cib.devices)
 
 
@@ -156,22 +157,24 @@ def check_devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckRes
     if fence_setup is None:
         return skipped(check, node.machine, NO_CIB)
     reporting_machine, cib = fence_setup
-    device_by_id = {device.id: device for device in cib.devices}
-    topology_target = cib.target_of(node.name)
-    ids_in_levels = [name for level in cib.topology.get(topology_target or "", ()) for name in level]
+    levels = cib.topology.get(cib.target_of(node.name) or "", ())
+    ids_in_levels = [name for level in levels for name in level]
     # If a node has fencing levels, Pacemaker uses only their devices.
     device_ids = ids_in_levels or [device.id for device in cib.devices if device.covers(node.name)]
-    if not device_ids and cib.watchdog:
+    node_fencing = of_name("fencing", node.name)  # the part of the lab that each problem below breaks
+    show_devices = in_node(reporting_machine, "pcs", "stonith", "config")
+    problems: list[CheckProblem] = []
+    if device_ids:
+        device_by_id = {device.id: device for device in cib.devices}
+        has_users_device = has_own_order(node, cib)
+        needs_level = not ids_in_levels and not has_users_device
+        for name in device_ids:
+            problem = _device_problem(node, name, device_by_id.get(name), needs_level=needs_level)
+            if problem:
+                problems.append(CheckProblem(problem, breaks=node_fencing))
+    elif cib.watchdog:
         return passed(check, node.machine, Text("The node fences itself with its watchdog (SBD)."))
-    breaks = of_name("fencing", node.name)
-    needs_level = not ids_in_levels and not has_own_order(node, cib)
-    problems = [
-        CheckProblem(text, breaks)
-        for name in device_ids
-        if (text := _device_problem(node, name, device_by_id.get(name), needs_level=needs_level))
-    ]
-    look = in_node(reporting_machine, "pcs", "stonith", "config")
-    if not device_ids and (misnaming := misnaming_device(cib, node.name)):
+    elif misnaming := misnaming_device(cib, node.name):
         device_id, wrong_name = misnaming
         text = Text(
             "fence device {device} lists {found}, but the cluster calls that node {host}.",
@@ -179,24 +182,36 @@ def check_devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckRes
             found=wrong_name,
             host=node.name,
         )
-        return failed(check, node.machine, CheckProblem(text, breaks), f"{look} {device_id}")
-    if not device_ids:
+        show_device = f"{show_devices} {device_id}"
+        return failed(check, node.machine, CheckProblem(text, breaks=node_fencing), show_device)
+    else:
         # One `up` adds all missing devices, so only the first node that lacks one is to be the root cause.
+        # Its problem `breaks` this shared part, which then explains the later nodes' problems (`after`).
         all_devices = of_cluster(roster.name, "devices")
         text = Text("no fence device is configured to fence {host}", host=node.name)
-        problems.append(CheckProblem(text, breaks=all_devices | breaks, after=all_devices))
-    hint = "labctl up"
-    restorable = _lab_provides_device(node, cib)  # whether `up` can write the node's fencing again
-    if roster.lab.cib_text:  # `up` adds no device to a lab with its own CIB
-        restorable = False
-        create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
-        hint = in_node(reporting_machine, "pcs", "stonith", *create)
-    # the node has levels that the user wrote, and `up` does not rewrite them
-    if topology_target and not restorable:
-        hint = in_node(reporting_machine, "pcs", "stonith", "level", "clear", "target", topology_target)
+        problems.append(CheckProblem(text, breaks=all_devices | node_fencing, after=all_devices))
+    # `up` can write the node's fencing again, unless the user has set it up or the lab has its own CIB.
+    restorable = _lab_provides_device(node, cib) and not roster.lab.cib_text
+    hint = _devices_hint(roster, cib, node, reporting_machine, restorable=restorable)
     good = Text("Fence devices for this node: {devices}.", devices=", ".join(device_ids))
-    result = judged(check, node.machine, problems, good=good, hint=hint, look=look)
+    result = judged(check, node.machine, problems, good=good, hint=hint, look=show_devices)
     return replace(result, restorable=restorable)
+
+
+def _devices_hint(
+    roster: Roster, cib: FenceSetup, node: ClusterMember, reporting_machine: str, *, restorable: bool
+) -> str:
+    """Return the command to suggest if a node's fence devices or levels are wrong.
+
+    reporting_machine: where a pcs command is to run.  restorable: `up` can write the node's fencing again.
+    """
+    topology_target = cib.target_of(node.name)  # None if the node has no fencing levels
+    if topology_target and not restorable:  # the user wrote the levels, and `up` does not rewrite them
+        return in_node(reporting_machine, "pcs", "stonith", "level", "clear", "target", topology_target)
+    if roster.lab.cib_text:  # `up` adds no device to a lab with its own CIB
+        create = ("create", f"bmc-{node.machine}", "fence_labctl", f"pcmk_host_list={node.name}")
+        return in_node(reporting_machine, "pcs", "stonith", *create)
+    return "labctl up"
 
 
 def _device_problem(node: ClusterMember, name: str, device: FenceDevice | None, *, needs_level: bool) -> str:
@@ -240,8 +255,9 @@ def check_devices_running(roster: Roster, facts: Facts) -> CheckResult:
     active_nodes = {node.name for node in view.nodes if node.online and not (node.standby or node.remote)}
     problems: list[CheckProblem] = []
     repairs: list[Sequence[str]] = []  # commands that `up` may run
+    # The result has one hint. The last device that sets it wins, unless there are repairs or a fencing.
     hint: str | Fix = "labctl up"
-    look = in_node(reporting_machine, "pcs", "stonith", "status")
+    look = in_node(reporting_machine, "pcs", "stonith", "status")  # a command that shows more
     restorable = False  # whether one of the lab's own devices, which `up` can write again, has a problem
     fencer = fencer_of(roster, facts, reporting_machine, cib)
     needed = [device for device in cib.devices if _is_needed(roster, fencer, device)]
@@ -249,15 +265,16 @@ def check_devices_running(roster: Roster, facts: Facts) -> CheckResult:
         status = status_by_id.get(device.id)
         device_part = of_name("device", device.id)
         is_labs_device = any(is_labs(device, machine) for machine in roster.machines)
+        is_banned_from_active_nodes = active_nodes <= set(device.banned)
         if status and (banned := _banned_everywhere(reporting_machine, facts, status, device)):
             reason, command = banned
             problems.append(CheckProblem(reason, breaks=device_part, after=of_name("constraint", device.id)))
             hint = command or hint
-        elif status and not status.runs and not status.disabled and active_nodes <= set(device.banned):
+        elif status and not status.runs and not status.disabled and is_banned_from_active_nodes:
             continue  # it has no node to run on at present, but can still fence
         elif text := _state_problem(device, status, is_labs_device=is_labs_device):
-            after = _parts_stopping(roster, cib, view, status)
-            problems.append(CheckProblem(text, breaks=device_part, after=after))
+            possible_causes = _parts_stopping(roster, cib, view, status)
+            problems.append(CheckProblem(text, breaks=device_part, after=possible_causes))
             look = f"labctl why {device.id}"
             restorable = restorable or is_labs_device
             repair = _repair_command(view, status) if status else ()
@@ -358,10 +375,12 @@ def _parts_stopping(
     """
     if device is None or device.disabled:
         return frozenset()
+    # Each of_*() function returns a set of parts.
+    failed_resource = of_name("resource", device.id)  # e.g. if the device has a failed action
     bmcs = of_machines((target.machine for target in device_targets(roster, cib, device.id)), "bmc")
     lost_nodes = [of_name("node", name) for name in view.lost]  # nothing starts until they are fenced
     cluster_wide = [of_cluster(roster.name, aspect) for aspect in ("quorum", "maintenance", "unfencing")]
-    return of_name("resource", device.id).union(bmcs, *cluster_wide, *lost_nodes)
+    return failed_resource.union(bmcs, *cluster_wide, *lost_nodes)
 
 
 def _banned_everywhere(

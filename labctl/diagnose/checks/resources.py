@@ -84,14 +84,15 @@ def check_failures(roster: Roster, node: str, answer: NodeFacts, causes: Failure
     def problem(text: str, resource: str, nodes: Sequence[str]) -> CheckProblem:
         """Return a resource's problem, which a failed BMC, kernel feature or node would explain."""
         fenced_nodes = device_targets(roster, answer.fencing, resource)  # empty unless it is a fence device
-        after = of_machines((target.machine for target in fenced_nodes), "bmc") | of_name("kernel", resource)
-        offline_remotes = remotes - view.healthy
+        bmcs = of_machines((target.machine for target in fenced_nodes), "bmc")
+        possible_causes = bmcs | of_name("kernel", resource)
         # The resource's id counts as a node name, because a remote node's connection has the node's name.
-        absent_nodes = offline_remotes.intersection({resource, *nodes}) | view.lost.intersection(nodes)
-        for name in absent_nodes:
-            after |= of_name("node", name)
-        breaks = of_name("resource", resource) | _units_failing_with(roster, resource, nodes)
-        return CheckProblem(text, breaks=breaks, after=after)
+        offline_remotes = remotes.intersection({resource, *nodes}) - view.healthy
+        lost_nodes = view.lost.intersection(nodes)
+        for name in offline_remotes | lost_nodes:
+            possible_causes |= of_name("node", name)
+        broken_parts = of_name("resource", resource) | _units_failing_with(roster, resource, nodes)
+        return CheckProblem(text, breaks=broken_parts, after=possible_causes)
 
     operations = failed_operations(view, causes)
     problems = [problem(operation.message, operation.resource, operation.nodes) for operation in operations]
@@ -121,8 +122,9 @@ def _cleanup_hint(node: str, view: ClusterView, failed_ids: list[str], remotes: 
     remotes: the names of the remote nodes, which are also the ids of their connections.
     """
     devices = {resource.id for resource in view.resources if resource.fences}
+    # The noun matters only for a single resource: without a name, either command cleans up everything.
     pcs_noun = "stonith" if failed_ids and failed_ids[0] in devices else "resource"
-    argv: tuple[str, ...] = ("pcs", pcs_noun, "cleanup")  # without a resource's name, pcs cleans up all
+    argv: tuple[str, ...] = ("pcs", pcs_noun, "cleanup")
     if len(set(failed_ids)) == 1:
         argv += (failed_ids[0],)
     return Fix(node, argv) if (devices | remotes).issuperset(failed_ids) else in_node(node, *argv)

@@ -24,6 +24,8 @@ from labctl.pacemaker.logs.zones import MAX_ZONE, ZONE_STEP
 
 SAME_FAILURE_SECONDS = 15.0
 RECOVERY_SECONDS = 600.0  # a recovery that the scheduler still plans after this is assumed to be a new one
+SCHEDULER_RUN_SECONDS = 2.0  # within which one run of the scheduler is assumed to log all of its lines
+DETAILS_SECONDS = 5.0  # how long after a report another one may supply its exit reason
 BEST_SOURCES = get_args(FailureSource)  # the best one first
 FailureRecord = EventRecord[OperationFailed]
 
@@ -37,7 +39,7 @@ def find_failures(index: RecordIndex) -> list[FailureRecord]:
     """List each failed operation once, oldest first, although several daemons report it.
 
     The reports are read in the order of their sources' quality, the node's own first. A report from another
-    source counts only if no better one exists, as for monitors in Pacemaker 1.1.
+    source counts only if no better one exists, which happens for failed monitors in Pacemaker 1.1.
     """
     report_times: dict[tuple[str, str, str], list[float]] = {}  # sorted, by operation_key()
     failures: list[FailureRecord] = []
@@ -51,17 +53,23 @@ def find_failures(index: RecordIndex) -> list[FailureRecord]:
             continue  # another report names the operation that has failed there
         times = report_times.setdefault(key, [])
         # The record is a copy if a report that was read before it lies in the period of its failure.
-        period_start, period_end = record.at - max_delay, record.at + SAME_FAILURE_SECONDS
-        is_copy = bisect(times, period_start) < bisect(times, period_end)
+        is_copy = _has_time_between(times, record.at - max_delay, record.at + SAME_FAILURE_SECONDS)
         insort(times, record.at)
         # The node itself reports each failure only once, so its reports are always kept.
         if is_copy and record.event.source != "node":
             continue
         failure = _with_details(index, record)
-        if not is_copy:
+        if not is_copy:  # a repetition keeps its place in the logs
             failure.position = _position_before_reaction(index, record)
         failures.append(failure)
     return sorted(failures, key=ORDER)
+
+
+def _has_time_between(sorted_times: list[float], start: float, end: float) -> bool:
+    """Whether any of the times is after `start`, and not after `end`."""
+    count_until_start = bisect(sorted_times, start)
+    count_until_end = bisect(sorted_times, end)
+    return count_until_end > count_until_start
 
 
 def _has_same_resource_and_node(key: tuple[str, str, str], others: Iterable[tuple[str, str, str]]) -> bool:
@@ -71,15 +79,16 @@ def _has_same_resource_and_node(key: tuple[str, str, str], others: Iterable[tupl
 
 
 def _position_before_reaction(index: RecordIndex, failure: FailureRecord) -> int:
-    """Return the position among the merged records at which a failure precedes the DC's reaction to it.
+    """Return a position for a failure that sorts it before the DC's reaction to it.
 
-    If the DC's log has only whole seconds, its decisions of the same second are sorted before the failure.
+    A record's position is its index in the merged logs of all nodes. If the DC's log has only whole seconds,
+    its decisions of the same second are sorted before the failure that has caused them.
     """
     decisions = _decisions(index, math.floor(failure.at), failure.at)
     if not _is_acted_on(failure, decisions):
         return failure.position
     first_decision_position = min(decision.position for decision in decisions)
-    # An equal position is early enough: the linker then takes the failure first.
+    # An equal position is early enough, because a failure is then processed before the decision.
     return min(failure.position, first_decision_position)
 
 
@@ -89,33 +98,47 @@ def _max_report_delay(index: RecordIndex, record: FailureRecord) -> float | None
     The result is infinity if there is no limit, and None if the report only repeats an old failure.
     """
     event, at = record.event, record.at
-    if event.epoch is not None:
-        # The report states when it failed. A node that joins logs the old failures again, with their time.
+    if event.epoch is not None:  # the Unix time of the failure, which only some reports state
+        # A node that joins logs the old failures again, with their original time.
         return SAME_FAILURE_SECONDS if _is_logged_at(record, event.epoch) else None
     if event.source != "scheduler":
         return SAME_FAILURE_SECONDS
 
     # The scheduler repeats a failure in every run, until it is cleared. If it acts, the failure is recent.
-    end_of_run = at + 2
+    end_of_run = at + SCHEDULER_RUN_SECONDS
     if _is_acted_on(record, _decisions(index, at, end_of_run)):
         return RECOVERY_SECONDS
     # It did not act. If it states a time of day for the failure, that shows whether the failure is old.
-    if stated_time := re.search(r"(\d\d):(\d\d):(\d\d)", event.local_time):
-        hours, minutes, seconds = map(int, stated_time.groups())
-        failed_at_time_of_day = hours * 3600 + minutes * 60 + seconds
-        logged_at_local_time = at + record.skew + (record.zone or 0)
-        age = math.remainder(logged_at_local_time - failed_at_time_of_day, DAY)  # without whole days
-        return math.inf if abs(age) <= SAME_FAILURE_SECONDS else None
+    age = _age_by_time_of_day(record)
+    if age is not None:
+        is_old = abs(age) > SAME_FAILURE_SECONDS
+        return None if is_old else math.inf  # the date is not compared, so the delay has no limit
     # If the whole run is logged without an action, the failure is old. Otherwise the action may be missing.
     is_whole_run_logged = bool(index.between(at, end_of_run, TransitionSaved, record.host))
     return None if is_whole_run_logged else math.inf
 
 
+def _age_by_time_of_day(record: FailureRecord) -> float | None:
+    """Return the seconds from the failure's stated time of day to its report, ignoring whole days.
+
+    Returns None if the report states no time of day.
+    """
+    stated_time = re.search(r"(\d\d):(\d\d):(\d\d)", record.event.local_time)
+    if stated_time is None:
+        return None
+    hours, minutes, seconds = map(int, stated_time.groups())
+    failed_at_time_of_day = hours * 3600 + minutes * 60 + seconds
+    # Undo the corrections for the node's clock error and time zone, to get the time that its clock showed.
+    logged_at_local_time = record.at + record.skew + (record.zone or 0)
+    return math.remainder(logged_at_local_time - failed_at_time_of_day, DAY)
+
+
 def _is_logged_at(record: FailureRecord, epoch: int) -> bool:
     """Whether a record was logged at about this Unix time, by its writer's clock or by the corrected one."""
-    writer_difference = record.at + record.skew - epoch
+    writer_time = record.at + record.skew  # `at` is already corrected for the skew of the writer's clock
+    writer_difference = writer_time - epoch
     if record.zone is None and abs(writer_difference) <= MAX_ZONE:
-        # The log's time zone is unknown, so any part of the difference that can be a zone offset is removed.
+        # The log's time zone is unknown. A zone's offset is a multiple of ZONE_STEP, so remove such a part.
         writer_difference = math.remainder(writer_difference, ZONE_STEP)
     corrected_difference = record.at - epoch
     return abs(writer_difference) <= SAME_FAILURE_SECONDS or abs(corrected_difference) <= SAME_FAILURE_SECONDS
@@ -147,18 +170,18 @@ def _with_details(index: RecordIndex, report: FailureRecord) -> FailureRecord:
     """Copy a failure's record, and fill in a missing exit reason from another report of the same failure.
 
     Only the scheduler's reports and a cluster status are searched. The copy names the resource without an
-    instance number, and keeps the other report as its `supplement`.
+    instance number, and keeps the other report as its `supplement`. It also takes that report's result, such
+    as "not running", unless the record comes from the node on which the operation has failed.
     """
     event = replace(report.event, resource=resource_of(report))
     if event.exit_reason:
         return with_event(report, event)
     # The period begins at the full second, because a status has no fractions of a second.
-    for other in index.between(math.floor(report.at), report.at + 5, OperationFailed):
+    for other in index.between(math.floor(report.at), report.at + DETAILS_SECONDS, OperationFailed):
         if other.event.source not in ("scheduler", "status") or operation_key(other) != operation_key(report):
             continue
         if other.event.source == "scheduler" and other.at < report.at:
             continue  # that is about an earlier failure
-        # The other report also has the better result, unless this one comes from the node itself.
         result = event.result if event.source == "node" else other.event.result
         completed = with_event(report, replace(event, result=result, exit_reason=other.event.exit_reason))
         if completed.event != event:  # the other report has added something

@@ -54,8 +54,8 @@ class PasswordMask:
     def _without_passwords(self, text: str) -> str:
         """Replace each password in a plain string by REMOVED."""
         replacement = rf"\g<1>{REMOVED}"  # each pattern's first group is the text before the password
-        masked = UNCLOSED.sub(replacement, text)
-        masked = self._without_configured(masked)
-        for pattern in IN_LOGS:
+        masked = UNCLOSED.sub(replacement, text)  # password="..., in a line that was cut inside the quotes
+        masked = self._without_configured(masked)  # the CIB's own passwords, and forms such as NAME=VALUE
+        for pattern in IN_LOGS:  # the forms that only logs have, such as `ipmitool -P VALUE`
             masked = pattern.sub(replacement, masked)
         return masked

@@ -66,14 +66,15 @@ class NodeConditions:
         return self.link_to_fence_request(at) or link_by("fencing", if_recent(self.fenced, at))
 
     def link_to_fence_request(self, at: float) -> CauseLink | None:
-        """Link to the first request to fence the node that may still be in progress.
+        """Return a link that names an unfinished request to fence the node as the cause of an event at `at`.
 
-        A decision of the scheduler lasts longer than another program's request.
+        A log may lack a request's end, so a request expires if its incident makes no progress. The
+        scheduler's decision expires later than another program's request. The first unexpired one is used.
         """
-        for client, step in self.fence_requests.items():
-            limit = STALE_SECONDS if client == SCHEDULER_AS_CLIENT else REQUEST_SECONDS
-            if if_recent(step, at, limit):
-                return CauseLink(step, "fencing")
+        for client, request in self.fence_requests.items():
+            expiry_seconds = STALE_SECONDS if client == SCHEDULER_AS_CLIENT else REQUEST_SECONDS
+            if if_recent(request, at, expiry_seconds) is not None:
+                return CauseLink(request, "fencing")
         return None
 
     def link_to_shutdown(self, at: float) -> CauseLink | None:
@@ -87,9 +88,10 @@ class NodeConditions:
         return link_by("membership", if_recent(self.crash, at, PEERS_NOTICE_SECONDS))
 
     def link_to_failed_stop(self, at: float) -> CauseLink | None:
-        """Link to a recent failed stop on the node, for which Pacemaker fences it by default.
+        """Return a link that names a recent failed stop on the node as the cause of an event at time `at`.
 
-        This stands in for a fence decision that no log has.
+        By default, Pacemaker fences the node after a failed stop. So the stop stands in for a fence decision
+        that no log has, for as long as the other nodes may take to notice the fencing.
         """
         if self.failure is None:
             return None
@@ -124,12 +126,13 @@ class NodeConditions:
     @property
     def is_cut_off(self) -> bool:
         """Whether the node is on the losing side of a split, whose view of the others is not reliable."""
-        loss = self.loss_reports
+        loss = self.loss_reports  # the loss that has taken this node out, as all nodes have logged it
         if loss is None:
             return False
-        # `affected` are the nodes that are really out. Only the losing side reports any others as lost.
-        wrongly_reported = set(loss.nodes) - set(loss.affected)
-        return bool(wrongly_reported)
+        reported_lost = set(loss.nodes)
+        really_out = set(loss.affected)
+        # Only the losing side of a split reports nodes as lost that are still in the cluster.
+        return not reported_lost.issubset(really_out)
 
     def drop_decision_of(self, dc: str) -> None:
         """Forget the cluster's unfinished fencing of this node, if that DC has decided it."""

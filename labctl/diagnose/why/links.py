@@ -99,7 +99,8 @@ class DependencyGraph:
             for link in self._by_primary.get(name, ()):
                 for dependent in link.dependents:
                     if dependent not in names_with_parents:
-                        yield DependencyStep(link, dependent, name, primitive, forward=False)
+                        # The step is not `forward`, because it leads from the primary to its dependent.
+                        yield DependencyStep(link, dependent, primary=name, source=primitive, forward=False)
 
     def providers(self, primitive: str, only: str = "") -> Iterator[DependencyStep]:
         """Yield a step to each resource that provides a remote or guest node on which a primitive might run.
@@ -138,33 +139,34 @@ class Reach:
     def extend(self, steps: Callable[[str], Iterable[DependencyStep]]) -> None:
         """Add all primitives that can be reached from the known ones, by a breadth-first search.
 
-        `self.steps` maps each known primitive to the step that has led to it. The argument `steps` is a
-        function that gives the dependencies to follow from a primitive.
+        Each is entered in `self.steps`, and also in `self.promoted` if a dependent needs it to be promoted.
+        steps: a function that gives the dependencies to follow from a primitive.
         """
         cluster = self._cluster
-        queue = deque(self.steps)
+        step_leading_to = self.steps  # by primitive
+        queue = deque(step_leading_to)
         while queue:
             current = queue.popleft()
             # The other parts of a bundle or guest node count as reached by the same step as `current`.
             step_by_neighbor: dict[str, DependencyStep | None] = dict.fromkeys(
-                cluster.inseparable(current), self.steps[current]
+                cluster.inseparable(current), step_leading_to[current]
             )
             for step in steps(current):
                 members = cluster.primitives_in(step.target)
                 for member in members:
                     step_by_neighbor.setdefault(member, step)
-                # `current` needs the target to be promoted
-                if step.forward and step.link.needs_promoted_primary:
+                depends_on_target = step.forward
+                if depends_on_target and step.link.needs_promoted_primary:
                     self.promoted.update(members)
             for neighbor, leading_step in step_by_neighbor.items():
-                if neighbor not in self.steps:
-                    self.steps[neighbor] = leading_step
+                if neighbor not in step_leading_to:
+                    step_leading_to[neighbor] = leading_step
                     queue.append(neighbor)
 
     def path(self, name: str) -> tuple[DependencyStep, ...]:
         """Return the steps that lead to a resource; none if it is a starting one, or was not reached."""
         members = set(self._cluster.primitives_in(name))
-        # `self.steps` has the step that has led to each primitive. Begin with that of the nearest member.
+        # `self.steps` has the step that has led to each primitive, nearest first. Take the nearest member's.
         steps_to_members = [step for primitive, step in self.steps.items() if primitive in members]
         step = steps_to_members[0] if steps_to_members else None
         # Walk back to a starting primitive, whose step is None.

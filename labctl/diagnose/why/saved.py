@@ -78,13 +78,10 @@ class SavedCluster:
             if change.action == "fence"
         ]
         resource_changes = [change for change in changes if change.action != "fence"]
-        disrupted = dict.fromkeys(
-            change.subject for change in resource_changes if change.action not in ("start", "promote")
-        )
-        # The first disrupted member stands for its group, because the others only follow it. The list is
-        # read backwards, so that the first member is the one that remains in the dictionary.
-        first_member_by_top = {cluster.outermost(name): name for name in reversed(disrupted)}
-        examined = list(reversed(first_member_by_top.values()))[:MAX_EXAMINED]
+        disruptions = [change for change in resource_changes if change.action not in ("start", "promote")]
+        disrupted = list(dict.fromkeys(change.subject for change in disruptions))
+        # The first disrupted member stands for its group, because the others only follow it.
+        examined = self._first_of_each_group(disrupted)[:MAX_EXAMINED]
         for name in examined:
             if account := self.of_resource(name):
                 lines += account.lines
@@ -102,6 +99,17 @@ class SavedCluster:
             lines.append(AnswerLine(Text("The scheduler starts, stops and fences nothing.")))
         return lines
 
+    def _first_of_each_group(self, names: list[str]) -> list[str]:
+        """Return the first of these resources in each group, clone or bundle, and those that are in none.
+
+        The groups are ordered by the place of their last member in `names`.
+        """
+        members_by_group: dict[str, list[str]] = {}
+        for name in names:
+            members_by_group.setdefault(self.inquiry.cluster.outermost(name), []).append(name)
+        groups = sorted(members_by_group.values(), key=lambda members: names.index(members[-1]))
+        return [members[0] for members in groups]
+
     def stopped(self) -> list[str]:
         """The primitives that run nowhere after the transition."""
         cluster = self.inquiry.cluster
@@ -116,7 +124,7 @@ class SavedCluster:
     def of_node(self, name: str) -> ResourceAccount | None:
         """Explain the node of this name: its state, and what runs, stops and starts there.
 
-        The result is None if there is no such node. Its `runs` and `will_run` list resources, and not nodes.
+        Returns None if there is no such node. In the result, `runs` and `will_run` list the node's resources.
         """
         cluster = self.inquiry.cluster
         matching_nodes = [
@@ -133,6 +141,7 @@ class SavedCluster:
         lines = [AnswerLine(text)]
         fencings = (change for change in self.inquiry.changes if change.action == "fence")
         lines += [fence_line(name, fencing.reason) for fencing in fencings if fencing.subject == node]
+        # Add the conditions that keep every resource off the node, such as standby.
         for suspect in self.inquiry.suspects.general:
             keeps_resources_off = suspect.keeps_off_nodes and node in suspect.nodes
             if keeps_resources_off and suspect.code != "offline":  # the first line has already said that

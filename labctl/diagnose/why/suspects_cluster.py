@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import partial
 from xml.etree import ElementTree as ET
 
@@ -92,6 +92,7 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
 
     def removal(*names: str) -> tuple[Edit, ...]:
         """Return the edits that delete the node's attributes of these names."""
+        # An Edit without attributes or a child deletes its element.
         return tuple(Edit(pair.element) for pair in pairs if pair.name in names)
 
     attributes = cluster.attributes(node.name)
@@ -125,19 +126,29 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
     if element is not None and element.get("type") == "ping":
         text = Text("{node} only counts for quorum (its type is ping)", node=short_name)
         yield node_suspect("node-type", text, (Edit(element, {"type": "member"}),))
+    for attribute, value, is_certain in _bad_health_attributes(cluster, attributes):
+        text = Text(
+            "the health attribute {name} is {value} on {nodes}", name=attribute, value=value, nodes=short_name
+        )
+        yield node_suspect("health", text, removal(attribute), id=attribute, keeps_off_nodes=is_certain)
+
+
+def _bad_health_attributes(
+    cluster: ExplainedCluster, attributes: Mapping[str, str]
+) -> Iterator[tuple[str, str, bool]]:
+    """Yield each of a node's attributes that reports bad health, unless the cluster ignores node health.
+
+    Each comes as its name, its value, and whether it counts as certain to keep resources off the node.
+    """
     strategy = cluster.properties.get("node-health-strategy", "none").lower()
+    if strategy == "none":
+        return
     for attribute, value in attributes.items():
         is_unhealthy = value.lower() in ("red", "yellow") or score(value) < 0
-        if strategy != "none" and attribute.startswith("#health") and is_unhealthy:
-            text = Text(
-                "the health attribute {name} is {value} on {nodes}",
-                name=attribute,
-                value=value,
-                nodes=short_name,
-            )
+        if attribute.startswith("#health") and is_unhealthy:
             # Under migrate-on-red, only red keeps resources off the node.
-            bars = value.lower() == "red" or strategy != "migrate-on-red"
-            yield node_suspect("health", text, removal(attribute), id=attribute, keeps_off_nodes=bars)
+            is_certain = value.lower() == "red" or strategy != "migrate-on-red"
+            yield attribute, value, is_certain
 
 
 def _online_edit(cluster: ExplainedCluster, node: ClusterNode) -> Edit:

@@ -28,7 +28,8 @@ def settle(side: ClusterSide) -> Steps[None]:
     """Ask the scheduler and carry out its transitions, until a partition ("side") comes to rest.
 
     This generator yields each CIB, and is sent its transition, or None if the scheduler has failed.
-    Afterwards, side.unstable has the primitives that even the last transition has acted on.
+    Afterwards, side.unstable has the primitives that even the last transition has acted on, and that have
+    therefore not come to rest. If the side loses all members or the scheduler fails, no placement is stored.
     """
     plans: list[set[tuple[str, str]]] = []
     transition_limit = MAX_TRANSITIONS + 2 * len(side.cluster.nodes)  # a start may fail on each node in turn
@@ -50,6 +51,7 @@ def settle(side: ClusterSide) -> Steps[None]:
         side.doubts.append(cause_without_edit("unstable", Text("the scheduler does not come to rest")))
     _check_self_fencing(side)
     # A start that is retried forever is already reported as a blocker, so do not call it unstable as well.
+    # That includes a promotable clone, of which Pacemaker 2.1.5 restarts another instance with each try.
     side.unstable -= _retried_forever(side)
     if side.last_transition:
         _take_placement(side, side.last_transition.view)
@@ -63,13 +65,17 @@ def _elect_dc(side: ClusterSide) -> None:
 
 
 def _carry_out(side: ClusterSide, graph: ET.Element) -> bool:
-    """Carry out one transition, and advance the clock. Return whether the CIB has changed."""
+    """Carry out one transition in a partition ("side"), and advance its clock.
+
+    Returns whether the CIB has changed.
+    """
     side.cib.tick()  # the new results must be more recent than the existing history
     side.blockers = []  # only the obstacles that this transition meets count
     controller = SimulatedController(side)
     carry_out(graph, controller.perform)
     end = last_of(side.clock, *controller.end_times.values())
     delay = seconds(side.cluster.properties.get("transition-delay"))
+    # The clock has an earliest, a latest and an expected time. The delay is added to the last two.
     side.clock = end.plus(most=delay, expected=delay)
     return controller.has_changed
 
@@ -87,10 +93,7 @@ def _check_self_fencing(side: ClusterSide) -> None:
 
 
 def _retried_forever(side: ClusterSide) -> set[str]:
-    """Return the primitives whose failing start the cluster repeats forever.
-
-    With each try, Pacemaker 2.1.5 also restarts another instance of a promotable clone.
-    """
+    """Return the primitives whose failing start the cluster repeats forever."""
     names: set[str] = set()
     for blocker in side.blockers:
         if blocker.code == "retries":

@@ -46,15 +46,17 @@ def unmet_needs(exercise: Exercise, lab: LabSpec) -> str:
     if not lab.cluster.enabled:
         return Text("a Pacemaker cluster")
     has_mixed_families = any(node.family not in ("", lab.family) for node in lab.nodes)
-    has_reduced_node = any(node.services != set(Service) for node in lab.nodes)
-    if has_mixed_families or has_reduced_node:
+    all_services = set(Service)
+    has_node_without_service = any(node.services != all_services for node in lab.nodes)
+    if has_mixed_families or has_node_without_service:
         return Text("nodes that all have the same, complete image")
-    exercise = sizes.fitted(exercise, lab)
+    exercise = sizes.fitted(exercise, lab)  # its smallest version, if the lab lacks some of its nodes
     lacks: list[str] = []
     vm_needs = sorted(NEED_VM.intersection(exercise.needs))
     if vm_needs and lab.has_containers:
         machines: str = Text("virtual machines")
         if vm_needs != ["vm"]:  # name the needs, such as "dlm", unless the only one is "vm" itself
+            # Unlike an f-string, Joined keeps the text translatable.
             machines = Joined("", [machines], end=f" ({', '.join(vm_needs)})")
         lacks.append(machines)
     if unsupported := absent_from(lab.family, exercise):
@@ -131,7 +133,7 @@ def other_lab(
     *,
     is_auto: bool = False,
 ) -> OtherLab:
-    """Plan a second lab for an exercise that the learner's lab cannot run, which stays as it is.
+    """Plan a second lab for an exercise that the learner's lab cannot run. The learner's lab is not changed.
 
     An existing lab with the suggested name is reused if it can run the exercise. Otherwise the name gets a
     number, because `up` cannot add capabilities to an existing lab.
@@ -144,6 +146,7 @@ def other_lab(
     """
     kind, options = _kind_and_options(exercise, lab)
     if needs_vms(exercise) and not scenario_of(exercise):
+        # These options fit only this exercise. Replace them, so that the others of its day fit, too.
         options = {**MACHINES, **_shared_size(exercise, course)}
     for_vms = options.get("mode") == "vm"
     options["family"] = family_with(exercise.needs, lab.family, is_auto=is_auto, for_vms=for_vms)
@@ -208,24 +211,25 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
     """Work out which kind of lab the exercise needs, and the options of `up` that create such a lab.
 
     The kind is a word for the new lab's name, such as "vm" or "disks". If several kinds apply, the first is
-    returned; if none does, it is "".
+    returned, but the options cover them all. If none applies, the kind is "".
     """
     kinds = []
     options: dict[str, str | int] = {}
-    fitted = sizes.fitted(exercise, lab)
+    fitted = sizes.fitted(exercise, lab)  # the exercise's smallest version, if the lab lacks some nodes
+    scenario = scenario_of(exercise)  # a predefined layout of machines, such as "qdevice"; or ""
     if needs_vms(exercise):
         kinds.append("vm")
-        options |= MACHINES
+        options |= MACHINES  # the options that select virtual machines
         if exercise.memory:
             options["vm_memory"] = exercise.memory
-        if not scenario_of(exercise):
+        if not scenario:
             options["nodes"] = max(MIN_NODES, _required_node_count(exercise))
     elif _lacks_disks(exercise, lab):
         kinds.append("disks")
         # Containers get the storage driver `userspace`: `auto` may choose no disks again, and only one lab
         # of a host can use `lio`.
         options |= MACHINES if lab.has_vms else {"storage": "userspace"}
-    if scenario := scenario_of(exercise):
+    if scenario:
         kinds.append(scenario)
         options["scenario"] = scenario
     elif _missing_nodes(fitted, lab) or _missing_cluster(fitted, lab):
@@ -233,16 +237,17 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
         kinds.append(f"nodes-{count}")
         options["nodes"] = count
     if not kinds and _undefined_variables(fitted, lab):
-        kinds.append("built-in")
+        kinds.append("built-in")  # the exercise uses addresses or disks that the built-in lab defines
     return (kinds[0] if kinds else ""), options
 
 
 def _shared_size(exercise: Exercise, course: Iterable[Exercise]) -> dict[str, int]:
     """The options of `up` for the smallest VMs that can run the exercise and the others of its day."""
     same_day = [other for other in course if other.day == exercise.day]
+    # An exercise with a scenario, such as "qdevice", gets a lab with that layout instead.
     sharing = [exercise, *(other for other in same_day if needs_vms(other) and not scenario_of(other))]
     shared_node_count = max(MIN_NODES, *map(_required_node_count, sharing))
-    # An exercise that expects exactly four members cannot run in a larger lab.
+    # If a check expects exactly the built-in lab's four members, the exercise cannot run in a larger lab.
     size = {"nodes": _required_node_count(exercise) if _counts_four_members(exercise) else shared_node_count}
     # An exercise that states no memory needs the lab file's default, which then applies to all.
     stated_memory = [other.memory for other in sharing if other.memory]
@@ -303,7 +308,9 @@ def _undefined_variables(exercise: Exercise, lab: LabSpec) -> list[str]:
 
     Only the kinds that depend on the lab file count: networks, disks, virtual addresses and nodes' addresses.
     """
-    defined = {*of_lab(lab, family={}), *(f"disk.{disk.name}" for disk in lab.storage.disks)}
+    lab_variables = of_lab(lab, family={})  # without those of the node distribution and of the disks
+    disk_variables = [f"disk.{disk.name}" for disk in lab.storage.disks]
+    defined = {*lab_variables, *disk_variables}
     counted_prefixes = {"vip", "subnet", "prefix", "interface", "disk", *(node.name for node in lab.nodes)}
     return sorted(
         name for name in _used_variables(exercise) - defined if name.partition(".")[0] in counted_prefixes

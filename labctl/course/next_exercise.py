@@ -88,8 +88,10 @@ def suggestion_after(course: Catalog, known: CourseProgress, lab: LabSpec, chose
     """
     same_day = course.of_day(chosen.day)
     is_day_passed = all(known.of(exercise.id).passed for exercise in same_day)
-    if not _fits(chosen, lab) and not is_day_passed:
-        return chosen.day  # `chosen` needed a second lab, so the rest of its day is within reach
+    has_needed_second_lab = not _fits(chosen, lab)
+    if has_needed_second_lab and not is_day_passed:
+        # The learner has a second lab now, so the day's exercises that `lab` cannot run are not skipped.
+        return chosen.day
     unfinished_day = next_day(course, known, lab, chosen.day)
     path = course.of_day(PATH)
     is_path_done = all(known.of(exercise.id).passed or not _fits(exercise, lab) for exercise in path)
@@ -97,6 +99,7 @@ def suggestion_after(course: Catalog, known: CourseProgress, lab: LabSpec, chose
         return unfinished_day
     if known.track:  # the learner has said whether they follow the path or a day
         return PATH if known.track == PATH else unfinished_day
+    # Otherwise, infer that from the exercises that they have chosen.
     if chosen.path is None:  # the exercise is not on the path
         return unfinished_day
     started_off_path = set(known.exercises).difference(exercise.id for exercise in path)

@@ -83,8 +83,9 @@ def _continue_after_boot(
 ) -> None:
     """Resume an exercise or exam after a boot, and tell the student what they may have to do again.
 
-    unsaved: the nodes whose volatile state was not saved before they lost power.
+    unsaved: the nodes that lost power before labctl could save their state outside of the disks.
     """
+    # This waits until the lab is stable. Checks will ignore the journal from the boot to the block's end.
     with attempt.await_resumable(env, exercise, lab.context.say):
         # An exam is graded after a reboot anyway, so it does not depend on state that a boot undoes.
         if not lab.paths.exam.exists():
@@ -106,8 +107,10 @@ def _restore_preparation(
 ) -> None:
     """Repeat the steps of the exercise's preparation that the boot has undone.
 
-    If that fails, or if the boot has solved a task for the student, the attempt is marked as lost.
-    unsaved: the nodes whose volatile state was not saved before they lost power.
+    A step is "volatile" if a reboot undoes it. If the step broke something for the student to repair, the
+    reboot solves that task. If a step cannot be repeated, or such a task stays solved, the attempt is marked
+    as lost: it can no longer pass.
+    unsaved: the nodes that lost power before labctl could save their state outside of the disks.
     """
     # The restore of an older snapshot, for example, replaces the nodes.
     are_nodes_replaced = preparation.is_replaced(lab.paths, exercise)
@@ -124,13 +127,14 @@ def _restore_preparation(
     # Only the steps that are declared volatile are repeated, and only on the nodes that have lost them.
     if are_nodes_replaced:
         undone_nodes: Collection[str] = exercise.nodes
+        # Replaced nodes have lost every step, including those that are not volatile.
         has_unrepeated_steps = not all(step.volatile for step in exercise.prepare)
     else:
         undone_nodes = unsaved
         # Even if all nodes were saved, a task that the boot has solved shows that some state was lost.
         if not undone_nodes and solved_by_boot():
             undone_nodes = exercise.nodes
-        # Suspected steps look volatile, but are not declared so.
+        # A suspected step has a command that looks volatile, but is not declared so, and is not repeated.
         has_unrepeated_steps = bool(preparation.suspected_steps(exercise))
     if undone_nodes and not state.lost:
         steps = preparation.steps_to_repeat(exercise, undone_nodes, state.solved)

@@ -44,7 +44,8 @@ def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.Othe
     """Work out which of the student's labs must be powered off before the planned lab can start.
 
     An empty Room means that none must. Raises HostLacks if this host cannot run the lab's virtual machines,
-    or if they do not fit even with the other labs off.
+    or if they do not fit even with the other labs off. A new lab of containers is not checked here.
+    home: the lab in which the student takes the course.  plan: the second lab, for this exercise.
     """
     if reason := needs.beyond_host(exercise):
         raise HostLacks(
@@ -100,8 +101,10 @@ def _estimate_new_machines(home: LabHandle, plan: needs.OtherLab, freed_mib: int
 
     Raises HostLacks if they do not fit, even after other labs have freed `freed_mib` of memory.
     """
-    lab = LabOptions.checked(**plan.options).describe(plan.name)
-    return Joined(" ", [all_limits(), forecast(lab, home.paths.root, freed_mib).text])
+    lab_spec = LabOptions.checked(**plan.options).describe(plan.name)
+    why_vms = all_limits()  # names the features that containers lack
+    resource_use = forecast(lab_spec, home.paths.root, freed_mib).text
+    return Joined(" ", [why_vms, resource_use])
 
 
 def _estimate_existing_lab(lab: LabHandle, freed_mib: int) -> str:
@@ -136,14 +139,16 @@ def _least_room(estimate: Callable[[int], str], running: Sequence[LabHandle]) ->
 def _running_labs(home: LabHandle, student: str, *, but: str) -> list[LabHandle]:
     """Return the running labs of this student's course that may be powered off, the home lab last.
 
-    A lab with an open exam is never among them.
+    These are `home`, in which the student takes the course, and the second labs that were created for
+    exercises that `home` cannot run. A lab with an open exam is never among them.
     but: the name of the lab that is to be started, which is left out.
     """
-    # `finish` removes a second lab's link to its home, so labs of VMs are also recognized by their names.
+    # Finishing an exercise removes the lab's link to its home, so labs of VMs are also recognized by name.
     vm_lab_name = re.compile(rf"{second_lab_name(home.name, 'vm')}(-\d+)?")
     second_labs = []
     for other, state in other_labs.states(home):
-        is_former_second_lab = state.owner and not state.home and vm_lab_name.fullmatch(other.name)
+        has_had_exercise = bool(state.owner)  # the owner is the student who started the last one
+        is_former_second_lab = has_had_exercise and not state.home and vm_lab_name.fullmatch(other.name)
         if state.belongs_to(student) and (state.home == home.name or is_former_second_lab):
             second_labs.append(other)
     return [

@@ -69,8 +69,9 @@ def active_id(lab: LabHandle, record: CourseProgress) -> str:
         return record.active
     lab.require_exists()
     details = Text("`labctl exercise list` shows all exercises.")
-    fix = f"labctl exercise path{lab.flag}"
+    fix = f"labctl exercise path{lab.flag}"  # continues the beginners' path
     for other, state in other_labs.states(lab):
+        # belongs_to() alone would also accept a lab without an owner.
         if state.active and state.owner and state.belongs_to(record.student):
             details = Text("Your exercise {id} is active in lab {lab}.", id=state.active, lab=other.name)
             fix = f"labctl exercise {state.active} --lab {other.name}"

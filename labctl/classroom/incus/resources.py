@@ -34,6 +34,7 @@ def require_capacity(
 ) -> None:
     """Raise HostLacks unless the online `members` have enough memory and disk space.
 
+    members: the hosts of the Incus cluster.
     starting: how many instances are to be started.
     new: how many of them have to be created.
     """
@@ -47,7 +48,7 @@ def require_capacity(
     except ActionFailed as error:  # a restricted certificate cannot query the resources
         current().warn(Text("The capacity was not checked. {reason}", reason=error.message))
         return
-    uses_containers = instances.settings.trusted
+    uses_containers = instances.settings.trusted  # untrusted students are isolated in virtual machines
     # A container takes only the memory that it needs. A virtual machine's page cache fills its whole limit.
     memory_limit = instances.memory_gib(record) * capacity.GIB
     container_memory = min(memory_limit, nodes_per_lab * capacity.NODE_MEMORY + INSTANCE_MEMORY)
@@ -55,7 +56,7 @@ def require_capacity(
     capacity.require_memory(starting, memory_each, [usage["total"] - usage["used"] for usage in memory])
     lab_bytes = nodes_per_lab * capacity.NODE_DISK
     image_bytes = IMAGE_DISK if uses_containers else VM_IMAGE_DISK
-    # The standby copy on another member shares no blocks with the image.
+    # Each instance may have a stopped copy on another member. That copy shares no blocks with the image.
     has_copy = len(members) > 1 and instances.settings.copy_minutes > 0
     instance_bytes = lab_bytes + (0 if shares_image_blocks else image_bytes)
     copy_bytes = lab_bytes + image_bytes if has_copy else 0

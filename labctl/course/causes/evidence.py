@@ -98,7 +98,9 @@ class CheckEvidence:
     ) -> FailedCheck | None:
         """Return the failed check that a student's change is about, or None if its task has not failed.
 
-        subject: the words of the change.  name: the most important of them.
+        A change is a command that the student has run, a cluster setting, or an edit of a file. It is matched
+        to the exercise's tasks by the words that they have in common.
+        subject: the words in and around the change.  name: the most important of them.
         tasks: the numbers of the tasks to choose from; by default all.
         """
         relevance = self.vocabulary.relevance({*subject, name})
@@ -110,11 +112,13 @@ class CheckEvidence:
         def rank(failure: FailedCheck) -> tuple[float, bool, int]:
             """Prefer the most relevant task, then a check that has the name, then more words in common."""
             mentioned = {failure.id, *self.vocabulary.check_words[failure.id], *failure.found_words}
-            return relevance.get(failure.check.task or 0, 0.0), name in mentioned, len(mentioned & {*subject})
+            task_relevance = relevance.get(failure.check.task or 0, 0.0)  # a check may belong to no task
+            return task_relevance, name in mentioned, len(mentioned.intersection(subject))
 
         fitting = [failure for failure in self.failures if failure.check.task in related]
         if not fitting and name not in self.node_names:
-            # A task can pass although a later check trips over its mistake.
+            # A task can pass although a later check fails because of its mistake. So accept any failed check
+            # that mentions the name, unless that is only the name of a node.
             fitting = [failure for failure in self.failures if self.mentions(failure, name)]
         return max(fitting, key=rank, default=None)
 

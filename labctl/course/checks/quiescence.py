@@ -67,7 +67,10 @@ def await_stable(env: ExerciseEnv, exercise: Exercise) -> ExerciseFacts:
     def busy() -> str:
         nonlocal observed
         observed = observe(env, exercise)
-        return why_unsettled(observed, wrong=()) or ", ".join(too_slow(observed))
+        if reason := why_unsettled(observed, wrong=()):  # no check has run, so none has failed
+            return reason
+        # Also wait while commands time out on a node. The reason is never shown, so the names suffice.
+        return ", ".join(too_slow(observed))
 
     wait_while(env, Text("the lab to become stable"), busy, lambda _: None, limit=SETTLE_SECONDS, every=1)
     return observed
@@ -136,13 +139,14 @@ def _is_online(observed: ExerciseFacts, name: str) -> bool:
 
 
 def too_slow(observed: ExerciseFacts) -> list[str]:
-    """Return the nodes on which a command of the probe or of a check has timed out."""
-    # `late` has the nodes with a check's timeout. `silent` has the reason for each failed tool of the probe.
-    return [
-        name
-        for name, fact in observed.facts_by_responding_node.items()
-        if name in observed.late or any(TIMED_OUT in reason for reason in fact.silent.values())
-    ]
+    """Return the nodes on which a check's command, or a tool that collects the facts, has timed out."""
+    slow_nodes = []
+    for name, fact in observed.facts_by_responding_node.items():
+        has_check_timed_out = name in observed.late
+        tool_errors = fact.silent.values()
+        if has_check_timed_out or any(TIMED_OUT in error for error in tool_errors):
+            slow_nodes.append(name)
+    return slow_nodes
 
 
 def still_booting(observed: ExerciseFacts) -> list[str]:
@@ -159,7 +163,9 @@ def still_booting(observed: ExerciseFacts) -> list[str]:
 def coming_back(observed: ExerciseFacts) -> list[str]:
     """Return the unresponsive nodes that fencing has rebooted recently, and that should return soon."""
     # The fencing history has the nodes' time, which may be ahead of the host's.
-    clock_offset = max((fact.clock[0] for fact in observed.facts_by_responding_node.values()), default=0.0)
+    # `clock` has a lower and an upper bound for the seconds by which a node is ahead.
+    lower_bounds = [fact.clock[0] for fact in observed.facts_by_responding_node.values()]
+    clock_offset = max(lower_bounds, default=0.0)
     now_on_nodes = time.time() + clock_offset
     max_return_seconds = scaled(RETURN_SECONDS, observed)
     history = [
@@ -224,7 +230,8 @@ def _is_synchronising(observed: ExerciseFacts, failed_checks: Sequence[Check]) -
 def _is_joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
     """Whether the node's Pacemaker has just started or is about to, and is not online yet."""
     daemon = fact.unit("pacemaker")
-    lacks_crm_mon = os.strerror(errno.ENOENT) in fact.silent.get("crm_mon", "")  # the probe's error for it
+    crm_mon_error = fact.silent.get("crm_mon", "")  # why it failed when the facts were collected
+    lacks_crm_mon = os.strerror(errno.ENOENT) in crm_mon_error
     if daemon is None or lacks_crm_mon:
         return False  # the node would never be seen online, so waiting is useless
     if daemon.active not in ("active", "activating"):
@@ -233,6 +240,7 @@ def _is_joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
     if daemon.active == "active" and daemon.age >= scaled(CLUSTER_STARTS, observed):
         return False  # it has had enough time to join
     node = next((node for node in observed.lab.members if node.hostname == fact.hostname), None)
-    cluster = observed.lab.cluster_of(node) if node else observed.lab  # the learner may have renamed the node
+    # If the learner has renamed the node, its cluster is unknown, so the views of the whole lab are used.
+    cluster = observed.lab.cluster_of(node) if node else observed.lab
     view = best_view(cluster, observed.facts)
     return view is None or not view.dc or fact.hostname not in view.online

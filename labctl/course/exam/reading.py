@@ -71,7 +71,9 @@ def _read(
         *_problems_in_tasks(exam, exercises),
     ]
     # Sample papers can be drawn only from an exam whose values and tasks are right.
-    return exam, root.mistakes(problems or _problems_in_papers(exam, variables))
+    if not problems:
+        problems = list(_problems_in_papers(exam, variables))
+    return exam, root.mistakes(problems)  # a Mistake is a Problem with its line in the file
 
 
 def _problems_in_actual(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
@@ -91,15 +93,19 @@ def _problems_in_actual(exam: Exam, variables: Collection[str]) -> Iterator[Prob
 
 
 def _problems_in_values(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
-    """Report wrong names and networks in an exam's random values, and values with too few options."""
+    """Report wrong names and networks in an exam's random values, and values with too few options.
+
+    Each problem is a key path in the file, an error code, and a message.
+    """
     for name, value in exam.values.items():
         where = ("values", name)
         if not name.startswith(OWN_VALUES) and name not in variables:
             yield where, "variable", Text("must begin with `exam.`, or be a variable of the lab")
         if value.network and f"subnet.{value.network}" not in variables:
+            # The message is shared with exercises, for which {near} suggests a similar name.
             text = Text("the lab has no network {name!r}{near}", name=value.network, near="")
             yield (*where, "network"), "network", text
-        # Values with the same definition must get different options.
+        # Values with the same definition, such as two user names, are drawn so that they all differ.
         count = list(exam.values.values()).count(value)
         if count > len(value.options):
             text = Text("{count} values share these options, so they need as many", count=count)
@@ -137,7 +143,8 @@ def _problems_in_task(exam: Exam, task: ExamTask, earlier: Sequence[ExamTask]) -
         "counts_for": list(task.counts_for),
         "repairs": [repair.check for repair in task.repairs],
     }
-    if any(source in task.points or target not in task.points for source, target in task.counts_for.items()):
+    # `counts_for` maps a check without points to the check whose points are lost if it fails.
+    if any(check in task.points or scored not in task.points for check, scored in task.counts_for.items()):
         yield ("counts_for",), "reference", Text("must lead from checks without points to checks with points")
     for key, names in checks_named_by_key.items():
         for name in names:
@@ -147,8 +154,12 @@ def _problems_in_task(exam: Exam, task: ExamTask, earlier: Sequence[ExamTask]) -
 
 
 def _problems_in_papers(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
-    """Draw sample papers, check each as an exercise, and report its errors at their places in the exam."""
+    """Draw sample papers, check each as an exercise, and report its errors at their places in the exam.
+
+    A paper is one student's version of the exam, with its random values and alternative tasks chosen.
+    """
     try:
+        # with_actual() fills in the variables `actual.*`, here with their expected values.
         papers = [paper.with_actual() for paper in draw.samples(exam)]
     except ValidationError as error:
         reason = error.errors()[0]["msg"]
@@ -157,14 +168,15 @@ def _problems_in_papers(exam: Exam, variables: Collection[str]) -> Iterator[Prob
     for paper in papers:
         # as_exercise() leaves out the steps below, so they are put into `cleanup` to get them checked.
         repair_steps = (step for repair in paper.repairs for step in repair.steps)
-        other_steps = paper.targeted((*paper.recover, *paper.solution, *repair_steps))
+        other_steps = paper.targeted((*paper.recover, *paper.solution, *repair_steps))  # sets their nodes
         exercise = paper.as_exercise().model_copy(update={"cleanup": other_steps})
         problems = [*crosscheck(exercise, Path(f"{paper.id}.yaml"), variables), *_problems_in_phases(paper)]
         places = _places_in_exam(exam, paper)
         for (key, *rest), code, text in problems:
             if key in places:  # the error is in an item of a list, which the exam has elsewhere
                 index, *path_in_item = rest
-                yield (*places[key][int(index)], *path_in_item), code, text
+                item_path_in_exam = places[key][int(index)]
+                yield (*item_path_in_exam, *path_in_item), code, text
             else:
                 exam_key = "intro" if key == "aim" else key  # the exercise's aim is the exam's intro
                 yield (exam_key, *rest), code, text
@@ -197,19 +209,22 @@ def _problems_in_phases(paper: Exam) -> Iterator[Problem]:
 
     There are three phases: the checks of `at_boot`, those with a repair, and all others. A check cannot
     require one of another phase, and a proof (an `again` check) belongs to the last phase.
+    A repair is a list of steps that the grading runs if its check fails. A proof disturbs the cluster, e.g.
+    by a reboot, and then repeats other checks.
     """
     with_repair = {repair.check for repair in paper.repairs}
     at_boot = {name for task in paper.tasks for name in task.at_boot}
     for number, check in enumerate(paper.as_exercise().checks):
         is_proof = isinstance(check, Proof)
         required = check.prerequisites
-        if is_proof and check.id in at_boot:
+        is_at_boot = check.id in at_boot
+        requires_check_with_repair = not with_repair.isdisjoint(required)
+        has_misplaced_repair = check.id in with_repair and (is_proof or is_at_boot)
+        if is_proof and is_at_boot:
             yield ("checks", number), "reference", Text("an `again` check cannot be in `at_boot`")
-        elif with_repair.intersection(required) or (
-            check.id in with_repair and (is_proof or check.id in at_boot)
-        ):
+        elif requires_check_with_repair or has_misplaced_repair:
             text = Text("a check with a repair cannot be required, be in `at_boot`, or be an `again` check")
             yield ("checks", number), "reference", text
-        elif any((name in at_boot) != (check.id in at_boot) for name in required):
+        elif any((name in at_boot) != is_at_boot for name in required):
             text = Text("a check and those that it requires must all be in `at_boot`, or none of them")
             yield ("checks", number), "reference", text

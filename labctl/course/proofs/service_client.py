@@ -63,7 +63,8 @@ class ProofClient:
         self._service = service
         # The numbers that the client writes start at a ten-digit value that depends on the time. So numbers
         # that an interrupted grading has left in the service cannot hide the loss of new ones.
-        self._next_number = (10_000 + int(time.time()) % 90_000) * 10**5
+        leading_digits = 10_000 + int(time.time()) % 90_000  # from 10000 to 99999, one more each second
+        self._next_number = leading_digits * 10**5
 
     def read(self) -> RunResult:
         return self._run(self._service.read)
@@ -103,6 +104,7 @@ class ProofClient:
         timeout_factor = self._env.engine.timeout_factor
         if self._service.write is None:
             command = self._service.read
+            # In the mode "probe", client.py counts each successful run of the command as a reply.
             arguments = ["probe", f"{DIRECTORY}/ledger", str(timeout_factor)]
         else:
             command = self._service.write
@@ -111,8 +113,9 @@ class ProofClient:
             self._next_number += round(LIFE_SECONDS * 1000)
             self.has_written = True
         lifetime = f"{scaled(LIFE_SECONDS, timeout_factor):.0f}"
-        # START reads the client's program from stdin, and starts it as a systemd unit.
-        argv = ["sh", "-c", START, "sh", PROBLEM + command, lifetime, *arguments]
+        script = PROBLEM + command  # PROBLEM defines the shell function `problem`, which the command may call
+        # START reads the client's program from stdin, and starts it as a systemd unit. The second "sh" is $0.
+        argv = ["sh", "-c", START, "sh", script, lifetime, *arguments]
         try:
             self._node.run(argv, timeout=COMMAND_SECONDS, stdin=scripts.source("client.py"))
             yield

@@ -83,15 +83,15 @@ def of_members(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
         name: replace(facts, conf="\n".join(sorted(significant_lines(facts.conf))))
         for name, facts in observed.facts_by_responding_node.items()
     }
-    # labs_own=False: the learner may have built the cluster, so it need not be as labctl would set it up.
+    # The learner may have built the cluster. With labs_own=False, here and below, the checks do not require
+    # the tokens and links that labctl itself would set up.
     token_hosts = pcs.wanted_hosts(observed.lab, roster, labs_own=False)
     for node in responding:
         facts = observed.facts_by_responding_node[node.name]
         yield _of_check("tokens", node.name, pcs.check_tokens(observed.lab, node, facts, token_hosts))
-        yield _of_check(
-            "configuration", node.name, settings.corosync_conf(roster.lab, with_sorted_conf, node)
-        )
-        if not facts.corosync_conf:
+        comparison = settings.corosync_conf(roster.lab, with_sorted_conf, node)
+        yield _of_check("configuration", node.name, comparison)
+        if not facts.corosync_conf:  # the file does not exist, which the comparison does not report
             yield Guarantee("configuration", node.name), Text("{name} has no corosync.conf", name=node.name)
         # The links to an absent member are down anyway, so they are judged only if all members are present.
         if facts.corosync and len(facts.corosync.members) == len(roster.members):

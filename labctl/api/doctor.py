@@ -92,14 +92,15 @@ def check_host(
 
 
 def _findings() -> list[HostFinding]:
-    """Examine the host: its basic requirements, its storage drivers, virtual machines and the families.
+    """Examine the host: its basic requirements, storage drivers, virtual machines and node distributions.
 
     The trials that start something need root, and are left out if a basic requirement is missing.
     """
-    # These keep labs from using LIO, the kernel's iSCSI target.
-    lio_obstacles = lio_host.lacks(lio_host.inspect("", labs_root(), ""))
+    # Find what the host lacks for LIO, the kernel's iSCSI target. This is about no particular lab or target.
+    lio_obstacles = lio_host.lacks(lio_host.inspect(lab="", root=labs_root(), target=""))
     # The findings about virtual machines assume the nodes of the default lab, and its iSCSI target.
-    guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in load_lab("doctor").nodes]
+    default_lab = load_lab(name="doctor")  # only read, and never created, so any name will do
+    guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in default_lab.nodes]
     vm_findings = vm_needs.findings(state_root(), [*guests, capacity.target_guest()])
     findings = doctor.examine(state_root())
     if os.geteuid() == 0 and not any(finding.blocks for finding in findings):

@@ -28,8 +28,8 @@ FENCE_AGENT = re.compile(r"\bstonith create \S+ (fence_\w+)")
 def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
     """Collect the units, paths, programs and agents that the built-in exercises need in a family's image.
 
-    Only the exercises that the family supports count. The result includes paths that an exercise creates
-    itself; image_contents.promised() drops those.
+    The result includes paths that an exercise creates itself; image_contents.promised() drops those.
+    family: the nodes' distribution. Only the exercises that it supports count.
     machines: include the exercises that need virtual machines.
     """
     supported = [
@@ -39,16 +39,19 @@ def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
     ]
     scripts = list(_scripts(supported))
     all_scripts = "\n".join(scripts)
+    # Exercises name a family's units and paths through the variables unit.NAME and path.NAME.
     used_variables = set(variables.used(all_scripts))
     checks = [check for exercise in supported for check in exercise.checks]
     used_variables |= {f"unit.{name}" for check in checks for name in texts_with_role(check, Role.UNIT)}
-    called_programs = frozenset(FENCE_AGENT.findall(all_scripts)).union(*map(programs, scripts))
+    called_programs = frozenset(program for script in scripts for program in programs(script))
+    fence_agents = frozenset(FENCE_AGENT.findall(all_scripts))
     providers_and_agents = [pair for pattern in AGENTS for pair in pattern.findall(all_scripts)]
     family_spec = load_family(family)
     return Contents(
         units=frozenset(unit for name, unit in family_spec.units.items() if f"unit.{name}" in used_variables),
         paths=frozenset(path for name, path in family_spec.paths.items() if f"path.{name}" in used_variables),
-        programs=called_programs - PACKAGE_TOOLS,  # a script names the package tools of all families
+        # A script names the package tools of all families.
+        programs=(called_programs | fence_agents) - PACKAGE_TOOLS,
         agents=frozenset(f"ocf:{provider}:{agent}" for provider, agent in providers_and_agents),
     )
 

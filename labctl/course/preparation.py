@@ -64,7 +64,8 @@ def declared_steps(exercise: Exercise) -> list[PrepareStep]:
 def suspected_steps(exercise: Exercise) -> list[PrepareStep]:
     """Return the preparation's steps that a reboot seems to undo, and that lack the key `volatile`.
 
-    A lesson (an exercise with an experiment) has none, because it has no task that a reboot could solve.
+    By undoing such a step, e.g. a stopped service, a reboot could solve a task for the student. A lesson (an
+    exercise with an experiment) has no such task, so its result is empty.
     """
     if exercise.experiment:
         return []
@@ -77,13 +78,13 @@ def is_volatile(exercise: Exercise) -> bool:
 
 
 def record_start(paths: LabPaths) -> None:
-    """Store the new attempt's start time twice: in the lab's content, and in its logs.
+    """Store the new attempt's start time twice: in a file that snapshots include, and in the lab's logs.
 
-    A restore replaces only the content, so is_replaced() can compare the two.
+    Restoring a snapshot replaces only the first file, so is_replaced() can compare the two.
     """
-    attempt = attempt_notes.preparation_time(paths)
-    save(paths, PreparationState(attempt=attempt))
-    files.write(paths.prepared, attempt)
+    start_time = attempt_notes.preparation_time(paths)  # it identifies the attempt
+    save(paths, PreparationState(attempt=start_time))
+    files.write(paths.prepared, start_time)
 
 
 def is_replaced(paths: LabPaths, exercise: Exercise) -> bool:
@@ -96,10 +97,13 @@ def is_replaced(paths: LabPaths, exercise: Exercise) -> bool:
     about_snapshots = any(step.on == (HOST,) for step in (*exercise.prepare, *exercise.solution))
     if not exercise.prepare or about_snapshots or exercise.experiment:
         return False
-    attempt = attempt_notes.preparation_time(paths)
-    # The attempt was noted in two places. A restore keeps the note in the logs, but replaces the other one.
-    is_noted_in_logs = files.read(paths.prepared) == attempt
-    return is_noted_in_logs and _stored(paths, attempt) is None
+    start_time = attempt_notes.preparation_time(paths)
+    # record_start() writes this time to the logs and to the state file. A restore replaces only the latter.
+    was_start_recorded = files.read(paths.prepared) == start_time
+    if not was_start_recorded:
+        return False
+    has_state_of_attempt = _stored(paths, start_time) is not None
+    return not has_state_of_attempt
 
 
 def load(paths: LabPaths) -> PreparationState:
@@ -133,9 +137,14 @@ def solved_checks(exercise: Exercise, results: Sequence[PointResult], before: Co
 
 
 def record_grade(paths: LabPaths, exercise: Exercise, results: Sequence[PointResult]) -> None:
-    """Remember what the student has solved, to tell it apart from what a later boot solves."""
-    # The boot file exists until the effects of a boot have been examined. That boot may have solved a check.
-    if not is_volatile(exercise) or paths.boot.exists():
+    """Store which checks the student has solved.
+
+    A later boot can undo the preparation, and so make other checks pass. Those are not the student's work.
+    """
+    if not is_volatile(exercise):
+        return
+    has_unexamined_boot = paths.boot.exists()
+    if has_unexamined_boot:  # that boot may be why a check passes now
         return
     state = load(paths)
     solved = tuple(sorted(solved_checks(exercise, results, state.solved)))
@@ -146,6 +155,7 @@ def record_grade(paths: LabPaths, exercise: Exercise, results: Sequence[PointRes
 def steps_to_repeat(exercise: Exercise, nodes: Collection[str], solved: Collection[str]) -> list[PrepareStep]:
     """Return the preparation's steps that a reboot of these nodes has undone, each limited to those nodes.
 
+    Only the steps that are declared `volatile` count.
     solved: the checks that the student has solved. A step that breaks one of them is not repeated.
     """
     steps = []

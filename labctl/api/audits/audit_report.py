@@ -24,13 +24,14 @@ Row = TypeVar("Row", ServicePrediction, ServiceSummary)
 def headline(result: Audit) -> str:
     """Return the sentence that says whether the audit has passed."""
     errors = [finding for finding in result.findings if finding.fails]
-    is_comparison = bool(result.against)
+    is_comparison = bool(result.against)  # the CIB that the result is compared with
     if errors and is_comparison:
         return Text("The change adds an error.")
     if errors:
-        worst_error = errors[0]
-        needs_a_failure = bool(worst_error.failure) or worst_error.id.startswith("fencing.")
-        if needs_a_failure:
+        worst_error = errors[0]  # the findings are sorted from worst to best
+        is_from_scenario = bool(worst_error.failure)
+        harms_only_after_failure = is_from_scenario or worst_error.id.startswith("fencing.")
+        if harms_only_after_failure:
             return Text("A single failure can harm a service.")
         return Text("A service cannot run.")
     if not result.ok:  # it was interrupted, or could not judge some service
@@ -107,28 +108,28 @@ def harmless_failures_text(result: Audit, most: int | None = None) -> str:
 
     most: the number of failures to name; by default all.
     """
-    # A failure is not harmless if it does harm after a failover. The result has a scenario after a failover
-    # only in that case.
-    first_failures = [scenario.failures[0] for scenario in result.scenarios]
-    harmful_after_failover = [
-        failure.model_copy(update={"failover_node": None})
-        for failure in first_failures
-        if failure.failover_node
-    ]
-    # Exclude them by description, because with two nodes, two scenarios describe the same split.
-    excluded = {
-        scenario.description
-        for scenario in result.scenarios
-        if scenario.failures[0] in harmful_after_failover
-    }
+    harmful_after_failover = _harmful_after_failover(result)
     descriptions = []
     for scenario in result.scenarios:
         outcomes = {service.outcome for service in scenario.services}
-        if outcomes == {"unaffected"} and scenario.description not in excluded:
+        if outcomes == {"unaffected"} and scenario.description not in harmful_after_failover:
             descriptions.append(scenario.description)
     if not descriptions:
         return ""
     return Text("No service is affected if {failures}.", failures=_first_clauses(descriptions, most))
+
+
+def _harmful_after_failover(result: Audit) -> set[str]:
+    """Return the descriptions of the scenarios whose failure does harm once the services have failed over.
+
+    The audit repeats some failures after a failover, and its result includes only the harmful repeats.
+    """
+    first_failures = [scenario.failures[0] for scenario in result.scenarios]
+    repeats = [failure for failure in first_failures if failure.failover_node]
+    # A repeat differs from the original failure only in its `failover_node`.
+    originals = [repeat.model_copy(update={"failover_node": None}) for repeat in repeats]
+    # Descriptions are returned because, with two nodes, two scenarios describe the same split.
+    return {scenario.description for scenario in result.scenarios if scenario.failures[0] in originals}
 
 
 def leading_findings(result: Audit) -> list[AuditFinding]:
@@ -159,14 +160,14 @@ def finding_ids(result: Audit, finding: AuditFinding) -> str:
 
 
 def other_failures(result: Audit, finding: AuditFinding, most: int) -> str:
-    """Describe the failures that have the cause of a finding, but that its message does not mention.
+    """Describe the further failures with the same cause as a finding, whose message names only the first.
 
-    These include the failures of the findings that are shown as part of it.
+    The failures of the findings that are shown as part of this finding are described, too.
     most: the number of further failures to name for each of those findings.
     """
     sentences = [_further_failures(finding, most)]
     for part in _parts(result, finding):
-        is_from_scenario = bool(part.failure)
+        is_from_scenario = bool(part.failure)  # the key of its first simulation; empty for a rule
         if is_from_scenario:
             sentences += [part.message, _further_failures(part, most)]
     return Joined(" ", filter(None, sentences))
@@ -207,7 +208,10 @@ def advice(finding: AuditFinding) -> str:
 
 
 def twin_setup(result: Audit) -> list[str]:
-    """Return the commands that create the twin, with which every finding's reproduction begins."""
+    """Return the commands that create the twin, a lab that is a copy of the audited cluster.
+
+    Every finding's reproduction begins with them.
+    """
     lines = []
     for finding in result.findings:
         lines += [line for line in finding.reproduce if line.startswith(TWIN_SETUP)]

@@ -46,13 +46,13 @@ def restart_from_copy(context: Context, arguments: Sequence[str]) -> None:
         copy = _provide_copy(copies)
     except (OSError, CommandFailed, TimedOut) as error:
         reason = error.strerror if isinstance(error, OSError) else error.details or error.message
-        context.warn(_without_copy(copies, str(reason).splitlines()[-1]))
+        context.warn(_no_copy_warning(copies, str(reason).splitlines()[-1]))
         return
     inherited = os.environ.get("PYTHONPATH", "")
     # This process is the result of a restart already, yet does not run from the copy, e.g. because the path
     # has a colon. Another restart would loop for ever.
     if inherited.startswith(str(copy)):
-        context.warn(_without_copy(copies, f"PYTHONPATH={inherited}"))
+        context.warn(_no_copy_warning(copies, f"PYTHONPATH={inherited}"))
         return
     search_path = os.pathsep.join(filter(None, (str(copy), inherited)))
     argv = run.python_module("labctl", *arguments)
@@ -61,7 +61,8 @@ def restart_from_copy(context: Context, arguments: Sequence[str]) -> None:
     os.execve(argv[0], argv, {**os.environ, "PYTHONPATH": search_path})  # noqa: S606 (no shell is wanted)
 
 
-def _without_copy(copies: Path, reason: str) -> Text:
+def _no_copy_warning(copies: Path, reason: str) -> Text:
+    """Return the warning for a server that cannot run from a copy in the directory `copies`."""
     return Text(
         "Cannot run from a copy of labctl in {path}, so restart this server after an update: {reason}",
         path=copies,
@@ -76,7 +77,7 @@ def _provide_copy(copies: Path) -> Path:
     """
     copies.mkdir(mode=0o700, parents=True, exist_ok=True)
     with files.locked(copies, Text("exclusive access to {path}", path=copies), timeout=2 * code.COPY_SECONDS):
-        # These are the files in which a copy records its commit and its origin, by name.
+        # A copy records its commit and its origin in two stamp files. This maps their names to their content.
         stamps = {revision.STAMP: revision.commit(), origin.STAMP: origin.public_url()}
         copy = copies / _copy_name(repr(stamps))
         for other in list(copies.iterdir()):
@@ -92,13 +93,14 @@ def _provide_copy(copies: Path) -> Path:
 
 
 def _copy_name(stamps: str) -> str:
-    """Return the name for a copy. It differs for another installation, and after any change of its files.
+    """Return the directory name for a copy: a hash of the paths, sizes and times of labctl's files.
 
-    It also differs after a reboot, because a crash may have left a copy with empty files.
+    The name also changes with a reboot, because a crash may have left a copy with empty files.
     stamps: labctl's commit and origin, as text.
     """
     digest = hashlib.sha256(f"{boot_id()} {stamps}".encode())
-    for source in (code.PACKAGE, *map(packaged.data_file, packaged.NAMES)):
+    data_files = [packaged.data_file(name) for name in packaged.NAMES]  # e.g. compose.yaml and images/
+    for source in (code.PACKAGE, *data_files):
         for path in sorted((source, *source.rglob("*"))):
             if "__pycache__" not in path.parts and path.is_file():
                 status = path.stat()

@@ -32,18 +32,22 @@ class AttemptState(Result):
 
 @operation
 def attempt_state(home: LabHandle) -> AttemptState:
-    """Return the state of the active attempt, from a few small files. The lab need not exist."""
+    """Return the state of the active attempt, from a few small files.
+
+    home: the student's main lab, which need not exist. The attempt may be in a second lab.
+    """
     lab = other_labs.working_lab(home)
     record = selection.load_record(lab)
     history = record.of(record.active)
     started = history.started if record.active else ""
-    # The revision leaves out the fields that every live grading may change.
+    # The revision is a hash that shows the caller whether the progress has changed. It leaves out the fields
+    # that every live grading may change.
     stable_json = record.model_dump_json(exclude={"exercises": {"__all__": {"failing", "ready", "updated"}}})
     return AttemptState(
         active=record.active or None,
         lab=lab.name if record.active else None,
         started=epoch(started) if started else None,
-        passed=bool(started) and not is_unfinished(history),
+        passed=bool(started) and not is_unfinished(history),  # only a pass finishes an attempt
         ready=history.ready,
         revision=hashlib.sha256(stable_json.encode()).hexdigest()[:12],
     )
@@ -71,10 +75,10 @@ def shop_view(lab: LabHandle) -> shop.ShopView | None:
 
 @operation
 def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
-    """Return the names of this lab and of the second labs that continue its course.
+    """Return the names of the home lab and of its second labs, which run exercises that it cannot run.
 
-    earlier: the names that a previous call has returned. `finish` removes a second lab's link to its home
-    lab, but a lab in `earlier` stays in the result until another student or home lab uses it.
+    earlier: the names that a previous call has returned. Such a lab stays in the result after its link to
+    the home lab is removed, until another student or home lab uses it.
     """
     student = selection.student_of(home)
     names = [home.name]
@@ -88,7 +92,7 @@ def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
 
 @operation
 def continues_active_exercise(course: Course, name: str) -> bool:
-    """Whether starting this exercise, day or path would only continue the active exercise."""
+    """Whether starting this exercise, day or path would keep the active exercise, and not replace it."""
     refuse_during_exam(course.lab)
     choice = starting.choose(course.lab, course.directories, name, reset=False)
     if choice.exercise is None:  # the lab can run nothing more of the day, so nothing would be replaced
@@ -102,7 +106,9 @@ def lab_change(
 ) -> LabOffer | None:
     """Return the lab that must be created or started for an exercise, or None if it can start at once.
 
-    That is a second lab, or the exercise's own lab if it is powered off.
+    That is a second lab if the student's lab cannot run the exercise, or else a lab that is powered off.
+    name: an exercise, a day or "path"; None for the active exercise.
+    other_lab: the name that the user has chosen for the second lab, if any.
     """
     refuse_during_exam(course.lab)
     choice = starting.choose(course.lab, course.directories, name, reset=reset)

@@ -55,7 +55,8 @@ def preparation_steps(exercise: Exercise) -> list[str]:
 
     An exercise with cases always gets it, so that the steps do not reveal which case was chosen.
     """
-    return ["prepare"] if exercise.prepare or exercise.experiment or exercise.cases else []
+    is_lesson = exercise.experiment is not None  # its preparation installs the sample shop
+    return ["prepare"] if exercise.prepare or is_lesson or exercise.cases else []
 
 
 class StartReport:
@@ -66,12 +67,12 @@ class StartReport:
 
     def __init__(self, home: LabHandle) -> None:
         self._home = home
-        self._briefing: results.Briefing | None = None
-        self._planned: set[str] = set()
-        self._entered: list[str] = []
+        self._briefing: results.Briefing | None = None  # the exercise's texts; None until announce()
+        self._planned: set[str] = set()  # keys of STEP_TITLES
+        self._entered: list[str] = []  # the steps that have begun, in order
         self._failed_step = ""
         self._advancing = threading.Lock()  # the nodes report their progress from several threads
-        self._notice = contextlib.ExitStack()
+        self._notice_cleanup = contextlib.ExitStack()  # deletes NOTICE_FILE, and releases its lock
         self._owns_notice = False
 
     def announce(self, env: ExerciseEnv, exercise: Exercise, steps: Sequence[str]) -> None:
@@ -87,16 +88,20 @@ class StartReport:
         self._publish(self._briefing)
 
     def follow(self, event: events.Event) -> None:
-        """Pass an event on to the caller. If its message begins a new step, report that step first."""
+        """Pass an event on to the caller. If its message begins a new step, report that step first.
+
+        No step is reported before announce() has set the briefing.
+        """
         if isinstance(event, events.Progress) and self._briefing:
-            step = STEP_OPENINGS.get(getattr(event.message, "template", ""))
+            template = getattr(event.message, "template", "")  # a Text has one, but a plain str does not
+            step = STEP_OPENINGS.get(template)
             with self._advancing:
                 if step and self._advance_to(step):
                     self._publish(self._briefing)
         self._home.context.emit(event)
 
     def close(self) -> None:
-        self._notice.close()
+        self._notice_cleanup.close()
 
     @property
     def _current_step(self) -> str:
@@ -122,7 +127,7 @@ class StartReport:
         return True
 
     def _steps(self) -> list[results.ResetStep]:
-        """Return the planned steps, each with its state."""
+        """Return the planned steps of the start, which the API calls a reset, each with its state."""
         names = [name for name in STEP_TITLES if name in self._planned]
         current = names.index(self._current_step) if self._current_step else 0
         steps = []
@@ -136,13 +141,13 @@ class StartReport:
         return steps
 
     def _publish(self, briefing: results.Briefing) -> None:
-        """Send the steps with their states to the caller, and write them to the notice for the web pages."""
+        """Send the steps with their states to the caller, and write them to NOTICE_FILE for the web pages."""
         steps = self._steps()
         title = next(step.title for step in steps if step.state == "current")
-        self._home.context.emit(results.ResetAdvanced(title, tuple(steps)))
+        self._home.context.emit(results.ResetAdvanced(title, tuple(steps)))  # the event for any step
         by_language = {
-            code: briefing.document(code) | {"steps": [step.document(code) for step in steps]}
-            for code in CODES
+            language: briefing.document(language) | {"steps": [step.document(language) for step in steps]}
+            for language in CODES
         }
         # The start continues without a notice if the disk is full, or another start has published one.
         with contextlib.suppress(OSError, TimedOut):
@@ -155,9 +160,9 @@ class StartReport:
         """
         logs = self._home.paths.logs
         if not self._owns_notice:
-            self._notice.enter_context(
+            self._notice_cleanup.enter_context(
                 files.locked(logs / NOTICE_LOCK, Text("exclusive access to the lab"), timeout=0)
             )
-            self._notice.callback((logs / NOTICE_FILE).unlink, missing_ok=True)
+            self._notice_cleanup.callback((logs / NOTICE_FILE).unlink, missing_ok=True)
             self._owns_notice = True
         files.write(logs / NOTICE_FILE, content)

@@ -29,7 +29,7 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
     """
     cancel = cancellation()
     last_observation: WatchedLab | None = None
-    timeline: results.Timeline | None = None
+    last_timeline: results.Timeline | None = None
     last_flags: dict[str, bool] = {}
     first_answers = _FirstAnswers()
     with contextlib.closing(Observer(lab.paths)) as observer, cancel.on_cancel(observer.changed.set):
@@ -39,22 +39,24 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
                 "connecting": first_answers.are_awaited(observation),
                 "concealed": lab.paths.concealed.exists(),  # an exercise hides the state from the student
             }
-            changed = (observation, flags) != (last_observation, last_flags)
+            has_state_changed = (observation, flags) != (last_observation, last_flags)
             # A failover can also end by a timeout, so the timeline is recomputed even without a change.
-            is_failing_over = timeline and not all(failover.done for failover in timeline.failovers)
-            if changed or is_failing_over:
-                last_timeline = timeline
+            if has_state_changed or _is_failing_over(last_timeline):
                 timeline = _timeline(observation)
                 if flags["connecting"]:  # until all nodes have answered, a split brain looks like a failover
                     timeline = timeline.model_copy(update={"failovers": []})
-                if changed or timeline != last_timeline:
+                if has_state_changed or timeline != last_timeline:
                     state = live_state(lab.name, observation).model_copy(update=flags)
                     on_update(results.Update(state=state, timeline=timeline))
-                last_observation = observation
-                last_flags = flags
+                last_observation, last_flags, last_timeline = observation, flags, timeline
                 cancel.sleep(MIN_PAUSE_SECONDS)
             cancel.check()
             observer.changed.wait(TICK_SECONDS)
+
+
+def _is_failing_over(timeline: results.Timeline | None) -> bool:
+    """Whether the timeline has a failover that is still in progress."""
+    return timeline is not None and not all(failover.done for failover in timeline.failovers)
 
 
 class _FirstAnswers:
@@ -90,11 +92,9 @@ def _timeline(observation: WatchedLab) -> results.Timeline:
     # What happens on a machine outside all clusters is no failover.
     in_clusters = {name for roster, _ in observation.clusters if roster.found for name in roster.machines}
     outside_clusters = observation.machines.keys() - in_clusters
-    cluster_events = [
-        event
-        for event in (*observation.history.events, *observation.events)
-        if event.node not in outside_clusters
-    ]
+    # The lab's history of injected faults is used only to recognize failovers, and not for the event list.
+    all_events = (*observation.history.events, *observation.events)
+    cluster_events = [event for event in all_events if event.node not in outside_clusters]
     cluster_events.sort(key=lambda event: event.at)
     timeout_factor = observation.known.timeout_factor if observation.known else 1.0
     recognized = failovers(

@@ -244,7 +244,7 @@ def _votes(corosync: Corosync) -> results.Votes:
 
 
 def _live_storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
-    """Return the state of the target, and for each shared disk, the nodes that see it and their mounts."""
+    """Return the iSCSI target's state, and for each shared disk, the nodes that see it and their mounts."""
     disks = []
     for disk in lab.storage.disks:
         path = stable_path(lab, disk.name)
@@ -265,9 +265,9 @@ def _live_storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
 
 
 def _live_fault(active: ActiveFault) -> results.LiveFault:
-    """Convert an active fault.
+    """Convert an active fault for the web page.
 
-    It gets its end time instead of a countdown, which would change all the time.
+    The result has the fault's end time instead of a countdown, which would change all the time.
     """
     duration = active.fault.seconds  # None if the fault stays until it is healed
     until = active.since + duration if duration is not None else None

@@ -29,15 +29,18 @@ def leads(evidence: CheckEvidence) -> Iterator[Lead]:
             has_same_form = ("set" in typed) == ("set" in command)
             if not has_same_form or typed.index(first) < typed.index(second):
                 continue
-            subject = frozenset(evidence.work.context(edit))
+            topic_words = frozenset(evidence.work.context(edit))  # they show what the command is about
             if failure := evidence.failure_for(subcommand):
                 place = describe_place(edit, [edit.node])
-                # The text gives the student's order, which is the reverse.
+                typed_first, typed_second = second, first
                 text = Text(
-                    "{place} has `{first}` before `{second}`", place=place, first=second, second=first
+                    "{place} has `{first}` before `{second}`",
+                    place=place,
+                    first=typed_first,
+                    second=typed_second,
                 )
-                yield Lead(failure.id, text, is_mistake=True, subject=subject)
-                break
+                yield Lead(failure.id, text, is_mistake=True, subject=topic_words)
+                break  # one lead for each command of the solution
 
 
 def _last_attempt(evidence: CheckEvidence, start: list[str], names: set[str]) -> StudentEdit | None:

@@ -26,22 +26,25 @@ def of_failed_services(evidence: CheckEvidence, failure: FailedCheck) -> list[Cl
     errors = []
     for node, work in evidence.work.nodes.items():
         for unit, log in work.unit_logs.items():
-            if node not in failure.passed_on and unit.removesuffix(".service") in needed:
-                # Of equally telling lines, the latest one still holds, so it comes first.
+            has_check_passed_here = node in failure.passed_on
+            if not has_check_passed_here and unit.removesuffix(".service") in needed:
+                # Newest first, because the first of equally telling lines is quoted.
                 errors += [(node, line) for line in reversed(_error_lines(log))]
     return [_quote_most_telling(errors)] if errors else []
 
 
 def leads(evidence: CheckEvidence) -> Iterator[Lead]:
     """Yield the most telling error that a service has logged while a check was using it."""
-    if not evidence.work.edits:  # before the student has begun, an error only gives the task away
-        return
+    if not evidence.work.edits:
+        return  # the student has changed nothing yet, so an error would only reveal what there is to do
     for failure in evidence.failures:
-        if not failure.check.uses_service or failure.diagnosis:
+        is_explained_by_cluster = bool(failure.diagnosis)
+        if not failure.check.uses_service or is_explained_by_cluster:
             continue
         errors = []
         for node, work in evidence.work.nodes.items():
-            # If the check has passed nowhere, the server may be on any node.
+            # Search the nodes on which the check has failed. If it has passed on none, search all nodes,
+            # because the server may be on any of them.
             if node in failure.nodes or not failure.passed_on:
                 errors += [
                     (node, line)
@@ -74,12 +77,16 @@ def _error_lines(journal: Sequence[str]) -> list[LogLine]:
 def _is_involved(evidence: CheckEvidence, failure: FailedCheck, line: LogLine) -> bool:
     """Whether the check uses the line's program, or the line has a path or a name from the check's task.
 
-    Pacemaker's lines about resources and nodes are left to the diagnosis, which knows what still holds.
+    Of Pacemaker's lines, only those about alerts count. Resources and nodes are left to the diagnosis of the
+    cluster, which knows whether an error still applies.
     """
-    if is_pacemaker(line.program):  # the diagnosis does not cover alerts
+    if is_pacemaker(line.program):
         return "alert" in line.message.lower() and evidence.vocabulary.is_about(failure.check, "alert")
-    names = evidence.vocabulary.task_names.get(failure.check.task or 0, set()) & words(line.message)
+    task_number = failure.check.task or 0  # tasks count from 1, so a check without a task gets no names
+    names = evidence.vocabulary.task_names.get(task_number, set()) & words(line.message)
     has_name = any(len(name) >= SHORTEST_NAME for name in names - evidence.node_names)
+    if line.program == "systemd":  # it logs about every unit, so its lines count only with a name
+        return has_name
     program_names = {line.program, DAEMON_SUFFIX.sub("", line.program)}
-    is_used = not program_names.isdisjoint(evidence.vocabulary.check_words[failure.id])
-    return has_name or (is_used and line.program != "systemd")
+    uses_program = not program_names.isdisjoint(evidence.vocabulary.check_words[failure.id])
+    return has_name or uses_program

@@ -43,7 +43,7 @@ def with_reports(outcome: PointResult, reports: Sequence[ClusterReport], lab: st
 
 
 def with_lead(outcome: PointResult, lead: Lead | None, lab: str) -> PointResult:
-    """Give a result its lead, unless it has one."""
+    """Add a lead (a possible cause) to the result of a failed check, unless the result already has one."""
     if lead is None or outcome.lead:
         return outcome
     hint = for_lab(lab, lead.command) if lead.command else outcome.hint

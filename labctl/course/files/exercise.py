@@ -232,13 +232,14 @@ class Exercise(Frozen):
         return f"{self.id}/{self.case}" if self.case else self.id
 
     def in_case(self, name: str) -> Exercise:
-        """Return the exercise merged with one of its cases, whose lists and aim extend the common ones.
+        """Return the exercise merged with one of its cases (variants).
 
-        The result keeps only an empty case of that name, so merging it again changes nothing.
+        The case's aim and its lists, such as `prepare`, are appended to the exercise's. The result keeps only
+        an empty case of that name, so merging it again changes nothing.
         """
         case = self.cases[name]
-        # A pydantic model iterates over its fields. Those of a case that are tuples are its lists.
-        extended = {key: (*getattr(self, key), *items) for key, items in case if isinstance(items, tuple)}
+        case_lists = {key: value for key, value in dict(case).items() if isinstance(value, tuple)}
+        extended = {key: (*getattr(self, key), *items) for key, items in case_lists.items()}
         aim = self.aim.followed_by(case.aim) if case.aim else self.aim
         merged = self.model_copy(update={**extended, "aim": aim, "cases": {name: Case()}})
         # Going through JSON fills the variables {case.name} and {case.names} in every text and command.

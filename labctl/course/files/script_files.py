@@ -19,7 +19,7 @@ from labctl.base.yamlfile.tree import Item, MappingEntry
 from labctl.course.files.check_types import CHECK_TYPES, ExerciseService
 from labctl.course.files.roles import command_keys
 
-KEY: Final = "script"
+SCRIPT_KEY: Final = "script"
 SHELL, PYTHON = ".sh", ".py"
 STEP_COMMAND_KEYS: Final = ("run", "unless", "until")
 STEP_LISTS: Final = ("prepare", "solution", "cleanup", "steps", "recover", "failure")
@@ -67,11 +67,11 @@ class _Expander:
         for key in _command_keys(original, path):
             if key in entries:
                 entries[key] = self._with_includes(entries[key], (*path, key))
-        if script := entries.pop(KEY, None):
+        if script := entries.pop(SCRIPT_KEY, None):
             if "run" in entries:
-                self._report(script, (*path, KEY), Text("cannot be combined with `run`"))
+                self._report(script, (*path, SCRIPT_KEY), Text("cannot be combined with `run`"))
             else:
-                entries["run"] = self._script_entry(script, (*path, KEY))
+                entries["run"] = self._script_entry(script, (*path, SCRIPT_KEY))
         return entries
 
     def _with_includes(self, entry: MappingEntry, path: KeyPath) -> MappingEntry:
@@ -98,8 +98,9 @@ class _Expander:
             python_call = " ".join(filter(None, ["python3 -", arguments, f"<<'{delimiter}'"]))
             return self._command_entry(entry, path, f"{python_call}\n{source}\n{delimiter}", entry.where)
         set_arguments = f"set -- {arguments}\n" if arguments else ""
-        # Errors point into the script file. If `set` is the command's first line, that counts as line 0.
-        where = Where(str(Path(entry.where.file).parent / name), 0 if set_arguments else 1)
+        # Errors give line numbers of the script file, so an added `set` line comes before line 1.
+        first_line_number = 0 if set_arguments else 1
+        where = Where(str(Path(entry.where.file).parent / name), first_line_number)
         return self._command_entry(entry, path, set_arguments + source, where)
 
     def _command_entry(self, entry: MappingEntry, path: KeyPath, command: str, where: Where) -> MappingEntry:
@@ -176,7 +177,7 @@ def commands(item: Item, path: KeyPath = ()) -> list[tuple[KeyPath, Item]]:
 def _commands_of_step_or_check(
     entries: Mapping[str, MappingEntry], keys: Sequence[str], path: KeyPath
 ) -> list[tuple[KeyPath, Item]]:
-    """List the commands under these keys, and those of a proof's `service`."""
+    """List the commands under these keys, and those under `service`, which an `again` check can have."""
     found = [((*path, key), entries[key].item) for key in keys if key in entries]
     service = entries["service"].item.value if "service" in entries else None
     if isinstance(service, Mapping):

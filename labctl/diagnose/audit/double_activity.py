@@ -26,10 +26,11 @@ def risk_verdict(
     baseline = played.baseline
     allowed_count = max(1, service.promoted_max)  # one instance, or promoted-max
     for part in _exclusive_parts(baseline, service):
-        first_nodes, second_nodes = (
+        nodes_by_side = [
             _active_nodes(baseline, side, partition, part, promoted=service.is_promoted)
             for side, partition in zip(sides_before_fencing, played.partitions, strict=True)
-        )
+        ]
+        first_nodes, second_nodes = nodes_by_side  # a split has exactly two sides
         nodes = first_nodes | second_nodes
         # Each side can run its own copy of a guest node, so a guest on both sides counts twice.
         doubled_guests = first_nodes & second_nodes & baseline.cluster.guest_providers.keys()

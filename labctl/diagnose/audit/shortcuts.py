@@ -18,7 +18,7 @@ from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict, ServiceVer
 from labctl.pacemaker.cib.elements import INFINITY
 
 LOCAL_RESPONSES = ("restart", "stop", "block", "ignore")  # the values of on-fail that leave the node alone
-INDIFFERENT = ".//rsc_colocation[@influence]", ".//nvpair[@name='critical']"
+INFLUENCE_XPATHS = ".//rsc_colocation[@influence]", ".//nvpair[@name='critical']"
 
 
 class OutcomePlan:
@@ -27,9 +27,9 @@ class OutcomePlan:
     def __init__(self, baseline: Baseline, scenarios: Sequence[Failures]) -> None:
         """Group the scenarios so that few of them have to be simulated.
 
-        Failed stops that get the same node fenced have one outcome. Failures that leave their node alone can
-        share a simulation if they are on different islands: sets of primitives that do not affect each other.
-        All other scenarios are simulated alone.
+        Failed stops that get the same node fenced have one outcome. Failures that affect only a resource and
+        its dependents can share a simulation if they are on different islands: sets of primitives that do
+        not affect each other. Every other scenario needs a simulation of its own.
         """
         self._scenarios = scenarios
         self._islands = _islands(baseline)
@@ -45,7 +45,7 @@ class OutcomePlan:
                 by_island.setdefault(self._islands[failure.target], []).append(failure)
             else:
                 self._alone.append(failures)
-        self._combined = _one_of_each(by_island.values())
+        self._combined = _one_of_each(by_island.values())  # scenarios with at most one failure per island
 
     def __len__(self) -> int:
         """Return the number of scenarios to play, unless some have to be repeated."""
@@ -75,16 +75,18 @@ class OutcomePlan:
 
         All of them get the node fenced, so they have the same outcome.
         """
-        run.complete([scenarios[0] for scenarios in self._by_fenced_node.values()])
-        for examined, *others in self._by_fenced_node.values():
-            for failures in others:
-                run.verdicts[failures] = replace(run.verdicts[examined], failures=failures)
+        first_scenarios = [scenarios[0] for scenarios in self._by_fenced_node.values()]
+        run.complete(first_scenarios)  # simulates them, and stores the results in run.verdicts
+        for scenarios in self._by_fenced_node.values():
+            for scenario in scenarios[1:]:
+                run.verdicts[scenario] = replace(run.verdicts[scenarios[0]], failures=scenario)
 
     def _separate_verdicts(self, run: AuditRun, played: PlayedScenario) -> list[ScenarioVerdict]:
         """Derive a verdict for each of several unrelated failures that were simulated together.
 
-        A failure only gets one if each service that it affects recovers, or was already down before the fix
-        that is being verified. The other failures must be simulated alone.
+        A failure only gets one if every service that it affects recovers, or has a known outage. An outage is
+        known if this run verifies a proposed fix, and the audit without that fix has already found it.
+        The other failures must be simulated alone.
         """
         if played.fenced or played.loses_quorum:  # that affects all services, so no failure can be blamed
             return []
@@ -92,10 +94,10 @@ class OutcomePlan:
         if verdicts_by_failure is None:  # some harm cannot be attributed to a failure
             return []
         scenario_verdicts = []
-        for failure, verdicts in verdicts_by_failure.items():
+        for failure, service_verdicts in verdicts_by_failure.items():
             down_before_fix = run.down_before((failure,))
-            recoveries = [verdict for verdict in verdicts if verdict.outcome == "recovers"]
-            harmed = [verdict for verdict in verdicts if verdict.outcome != "recovers"]
+            recoveries = [verdict for verdict in service_verdicts if verdict.outcome == "recovers"]
+            harmed = [verdict for verdict in service_verdicts if verdict.outcome != "recovers"]
             if all(verdict.outcome == "down" and verdict.service in down_before_fix for verdict in harmed):
                 known_outages = [down_before_fix[verdict.service] for verdict in harmed]  # with their causes
                 scenario_verdicts.append(ScenarioVerdict((failure,), (*known_outages, *recoveries)))
@@ -117,10 +119,12 @@ class OutcomePlan:
         for service in run.baseline.services:
             verdict = judge.outcome(service)
             failure_on_island = failure_by_primitive.get(service.parts[0])  # all parts share one island
-            if failure_on_island and verdict.outcome != "unaffected":
+            if failure_on_island is None:
+                is_harmed = verdict.outcome not in SURVIVED
+                if is_harmed:
+                    return None
+            elif verdict.outcome != "unaffected":
                 affected[failure_on_island].append(verdict)
-            elif verdict.outcome not in SURVIVED:
-                return None
         return affected
 
 
@@ -137,9 +141,9 @@ def _islands(baseline: Baseline) -> dict[str, frozenset[str]]:
     resources do change the nodes' load, but that only decides between nodes with equal scores (Pacemaker
     Explained, "Utilization and Placement Strategy").
     """
-    # The load matters after all with utilization, and with the options `influence` and `critical`, by which
-    # a resource may be placed without regard to those that must follow it.
-    uses_influence_options = any(baseline.cluster.cib.find(path) is not None for path in INDIFFERENT)
+    # There are no islands if the load can decide more. It can with a placement strategy, and with the options
+    # `influence` and `critical`, which let a resource be placed without regard to those that must follow it.
+    uses_influence_options = any(baseline.cluster.cib.find(path) is not None for path in INFLUENCE_XPATHS)
     if baseline.has_placement_strategy or uses_influence_options:
         return {}
     islands: dict[str, frozenset[str]] = {}
@@ -189,7 +193,9 @@ def _is_local(baseline: Baseline, failure: InjectedFailure) -> bool:
     if not failure.is_operation:
         return False
     if failure.kind == "start" and baseline.simulation.start_tries(failure.target) >= INFINITY:
-        return False  # it is never banned from the node, so the load of other resources decides if it moves
+        # No number of failed starts bans the resource from its node. Whether it moves then depends on the
+        # nodes' load, and so on unrelated resources.
+        return False
     response = failure.on_fail(baseline, failure.kind)
     if response == "fence":  # without fencing, Pacemaker only stops or blocks the resource
         return not baseline.fencer.setup.enabled

@@ -11,7 +11,7 @@ from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.nodes.facts import Facts
 from labctl.pacemaker.fencer import FencerModel
 
-LEVELS, UNUSED = OF_LAB = ("fencing.levels", "fencing.unused")
+LEVELS, UNUSED = OF_LAB = ("fencing.levels", "fencing.unused")  # the ids of this module's checks
 
 
 def check_all(roster: Roster, facts: Facts) -> list[CheckResult]:
@@ -23,6 +23,7 @@ def check_all(roster: Roster, facts: Facts) -> list[CheckResult]:
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
     reporting_machine, cib = fence_setup
     fencer = fencer_of(roster, facts, reporting_machine, cib)
+    # Pacemaker fences a guest node by stopping its resource, and not with a device.
     nodes = [node for node in roster.entries if node.machine and node.kind != "guest"]
     return [
         _check_levels(fencer, nodes, reporting_machine),
@@ -38,8 +39,8 @@ def _check_levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str)
     members = {node.name for node in nodes if node.kind == "member"}
     problems = []
     doubts = []
-    look = in_node(machine, "pcs", "stonith", "config")
-    hint = look
+    details_command = in_node(machine, "pcs", "stonith", "config")
+    fix_command = details_command  # unless a real fix is found below
     for node in nodes:
         # The other members carry out the fencing. A node fences itself only if it is the only member.
         other_members = members - {node.name}
@@ -48,14 +49,17 @@ def _check_levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str)
             doubts.append(attempt.obstacle)
         elif not attempt.succeeds:
             devices = fencer.candidates(node.name)
-            after = of_name("fencing", node.name).union(*(of_name("device", name) for name in devices))
-            problems.append(CheckProblem(attempt.obstacle, after=after))
+            # If another check finds one of these parts broken, that explains this problem.
+            possible_causes = of_name("fencing", node.name)
+            for device in devices:
+                possible_causes |= of_name("device", device)
+            problems.append(CheckProblem(attempt.obstacle, after=possible_causes))
             if disabled := [name for name in devices if fencer.is_disabled(name)]:
-                hint = in_node(machine, "pcs", "stonith", "enable", *disabled)
+                fix_command = in_node(machine, "pcs", "stonith", "enable", *disabled)
     good = Text("Each node has a fencing level or device that can succeed.")
     if doubts:
         good = Text("Each node has a fence device, but {doubts}.", doubts=listed(doubts))
-    return judged(LEVELS, None, problems, good=good, hint=hint, look=look)
+    return judged(LEVELS, None, problems, good=good, hint=fix_command, look=details_command)
 
 
 def _check_unused_devices(fencer: FencerModel, nodes: list[ClusterMember], machine: str) -> CheckResult:
@@ -68,40 +72,51 @@ def _check_unused_devices(fencer: FencerModel, nodes: list[ClusterMember], machi
     commands: list[tuple[str, ...]] = []
     unused = fencer.unused()
     for node in nodes:
-        labs_device = next(
-            (name for name, device in fencer.devices.items() if is_labs(device, node.machine)), ""
-        )
-        levels = fencer.levels(node.name)
-        # These are the user's devices that the lab's device may displace.
-        users_devices = [
-            name
-            for name in fencer.enabled_for(node.name)
-            if name != labs_device and (name in unused or not levels)
-        ]
-        # Only a device that can fence the node alone, unlike fence_kdump, can replace the lab's.
-        replacements = [name for name in users_devices if fencer.is_sufficient(name)]
-        values = {"devices": listed(users_devices), "host": node.name, "device": labs_device}
-        is_labs_the_only_level = levels == ((labs_device,),)
-        is_labs_enabled = bool(labs_device) and not fencer.is_disabled(labs_device)
-        if users_devices and is_labs_the_only_level:
-            text = Text(
-                "{devices} is never used, because the only fencing level of {host} names {device}", **values
-            )
-            if replacements:
-                target = fencer.setup.target_of(node.name) or node.name
-                commands.append(("pcs", "stonith", "level", "clear", "target", target))
-        elif replacements and not levels and is_labs_enabled:  # without levels, the fencer may use any device
-            text = Text("the lab's device {device} may fence {host} instead of {devices}", **values)
-        else:
-            continue
-        # If one of the user's devices has failed, that failure is the root cause, to be repaired first.
-        after = frozenset(part for name in users_devices for part in of_name("resource", name))
-        problems.append(CheckProblem(text, breaks=of_name("fencing", node.name), after=after))
-        if replacements and not fencer.is_disabled(labs_device):
-            commands.append(("pcs", "stonith", "disable", labs_device))
+        if displacement := _find_displacement(fencer, node, unused):
+            problem, node_commands = displacement
+            problems.append(problem)
+            commands += node_commands
     good = Text("Every enabled fence device is in use.")
     if unused:
         good = Text("No fencing level uses these devices: {devices}.", devices=listed(unused))
-    look = in_node(machine, "pcs", "stonith", "level")
-    hint = in_node(machine, *in_order(commands)) if commands else look
-    return judged(UNUSED, None, problems, good=good, hint=hint, look=look)
+    details_command = in_node(machine, "pcs", "stonith", "level")
+    fix_command = in_node(machine, *in_order(commands)) if commands else details_command
+    return judged(UNUSED, None, problems, good=good, hint=fix_command, look=details_command)
+
+
+def _find_displacement(
+    fencer: FencerModel, node: ClusterMember, unused: list[str]
+) -> tuple[CheckProblem, list[tuple[str, ...]]] | None:
+    """If the lab's device displaces a user's device for a node, return that problem and its fix commands.
+
+    unused: the enabled devices that no fencing level names.
+    """
+    # The device that labctl has created for this node; empty if there is none.
+    lab_device = next((name for name, device in fencer.devices.items() if is_labs(device, node.machine)), "")
+    levels = fencer.levels(node.name)
+    user_devices = [name for name in fencer.enabled_for(node.name) if name != lab_device]
+    if levels:  # a device that is in a level cannot be displaced
+        user_devices = [name for name in user_devices if name in unused]
+    # Only a device that can fence the node alone, unlike fence_kdump, can replace the lab's.
+    has_replacement = any(fencer.is_sufficient(name) for name in user_devices)
+    values = {"devices": listed(user_devices), "host": node.name, "device": lab_device}
+    is_lab_device_the_only_level = levels == ((lab_device,),)
+    is_lab_device_enabled = bool(lab_device) and not fencer.is_disabled(lab_device)
+    if user_devices and is_lab_device_the_only_level:
+        text = Text(
+            "{devices} is never used, because the only fencing level of {host} names {device}", **values
+        )
+    elif has_replacement and not levels and is_lab_device_enabled:  # the fencer may then use any device
+        text = Text("the lab's device {device} may fence {host} instead of {devices}", **values)
+    else:
+        return None
+
+    commands: list[tuple[str, ...]] = []
+    if has_replacement and is_lab_device_the_only_level:
+        target = fencer.setup.target_of(node.name) or node.name
+        commands.append(("pcs", "stonith", "level", "clear", "target", target))
+    if has_replacement and not fencer.is_disabled(lab_device):
+        commands.append(("pcs", "stonith", "disable", lab_device))
+    # If one of the user's devices has failed, that failure is the root cause, to be repaired first.
+    possible_causes = frozenset(part for name in user_devices for part in of_name("resource", name))
+    return CheckProblem(text, breaks=of_name("fencing", node.name), after=possible_causes), commands

@@ -49,7 +49,7 @@ class KernelLimit:
 def missing_kernel_features(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
     """Find the kernel features that enabled resources need, and that their container nodes lack.
 
-    facts: those of the cluster's reference node.
+    facts: those of the node whose view of the cluster counts.
     """
     view = facts.cluster
     lab = roster.lab
@@ -61,7 +61,7 @@ def missing_kernel_features(roster: Roster, facts: NodeFacts) -> list[KernelLimi
     for resource in view.resources:
         name = primitive_of(resource.id)
         feature = feature_of(resource.agent, mounts.get(name, {}))
-        is_stub = f":{STUB_PROVIDER}:" in resource.agent
+        is_stub = f":{STUB_PROVIDER}:" in resource.agent  # an agent that only stands in for the real one
         if feature is None or is_stub or resource.disabled:
             continue
         fails_in_container = not containers.isdisjoint(_failing_nodes(view, resource))
@@ -72,7 +72,7 @@ def missing_kernel_features(roster: Roster, facts: NodeFacts) -> list[KernelLimi
             affected.setdefault(feature, {})[name] = resource
     kernel_limits = []
     for feature, resources in affected.items():
-        # No resource starts on a node before its unfencing, so such a device blocks all others.
+        # No resource starts on a node before its unfencing, so a device that cannot unfence blocks them all.
         blocker = next((name for name, resource in resources.items() if resource.agent in UNFENCING), "")
         kernel_limits.append(KernelLimit(feature, tuple(resources), feature.command(lab), blocker))
     return kernel_limits
@@ -99,13 +99,14 @@ def check(roster: Roster, facts: NodeFacts) -> CheckResult:
     kernel_limits = missing_kernel_features(roster, facts)
     problems = []
     for limit in kernel_limits:
-        breaks: frozenset[Part] = frozenset()
+        # A problem lists the parts that it breaks, so that it can explain the failures of other checks.
+        broken_parts: frozenset[Part] = frozenset()
         for name in limit.resources:
-            breaks |= of_name("resource", name) | of_name("kernel", name)
+            broken_parts |= of_name("resource", name) | of_name("kernel", name)
         if limit.blocker:  # a fence device that cannot unfence the nodes
-            breaks |= of_cluster(roster.name, "unfencing")
-        problems.append(CheckProblem(limit.text, breaks))
-    hint = kernel_limits[0].command if kernel_limits else ""
-    look = f"labctl why {kernel_limits[0].resources[0]}" if kernel_limits else ""
+            broken_parts |= of_cluster(roster.name, "unfencing")
+        problems.append(CheckProblem(limit.text, breaks=broken_parts))
+    fix_command = kernel_limits[0].command if kernel_limits else ""
+    details_command = f"labctl why {kernel_limits[0].resources[0]}" if kernel_limits else ""
     good = Text("No resource needs a kernel feature that its nodes lack.")
-    return judged("resources.kernel", None, problems, good=good, hint=hint, look=look)
+    return judged("resources.kernel", None, problems, good=good, hint=fix_command, look=details_command)

@@ -36,12 +36,12 @@ class Aftermath:
             self._node_joined_at[node] = max(record.at, self._node_joined_at.get(node, 0))
         self._last_active_at = max(self._resource_active_at.values(), default=0)
         self._quorum_gained_at = {record.host: record.at for record in index.all(events.QuorumGained)}
-        work_times = [record.at for kind in SIGNS_OF_WORK for record in index.all(kind)[-1:]]
-        self._last_work_at = max(work_times, default=0)
+        records_by_sign = [index.all(kind) for kind in SIGNS_OF_WORK]
+        self._last_work_at = max((records[-1].at for records in records_by_sign if records), default=0)
         # For incidents_near(): each incident's period, widened by LOOKBACK_SECONDS on both sides.
         self._period_starts = [draft.steps[0].at - LOOKBACK_SECONDS for draft in drafts]
         period_ends = [draft.last + LOOKBACK_SECONDS for draft in drafts]
-        self._latest_end_so_far = list(accumulate(period_ends, max))
+        self._latest_end_so_far = list(accumulate(period_ends, max))  # item N: the latest end of periods 0-N
 
     @property
     def has_worked(self) -> bool:
@@ -74,6 +74,7 @@ class Aftermath:
 
     def is_during_startup(self, host: str, at: float) -> bool:
         """Whether a host was starting at this time. Every start logs warnings, and lacks quorum."""
+        # Look for a logged start such that `at` is shortly after it, or shortly before it.
         start, end = at - AFTER_START_SECONDS, at + BEFORE_START_SECONDS
         if self._index.between(start, end, events.NodeStarted, host):
             return True
@@ -89,7 +90,8 @@ class Aftermath:
     def has_started_up(self, host: str, at: float) -> bool:
         """Whether a host was starting at this time, and that start has succeeded.
 
-        It has succeeded if the cluster has shown a sign of work afterwards, and before the next fault.
+        That requires a successful operation or a completed transition afterwards. If a fault follows soon,
+        one of these must come before the fault.
         """
         if not (self.has_worked_after(at) and self.is_during_startup(host, at)):
             return False

@@ -53,6 +53,7 @@ def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
 
     # Why has the scheduler stopped or moved resources?
     if _begins_with_planned_change(draft):
+        # An incident is intended if its first cause is this change, and not a fault during the change.
         _explain_change(verdict, draft.plans[0], open_plan, is_cause=draft.is_intended)
 
     # Would the scheduler have reacted in the same way without the fault or shutdown?
@@ -73,7 +74,10 @@ def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
 
 
 def _begins_with_planned_change(draft: IncidentDraft) -> bool:
-    """Whether an incident begins with a planned stop or move that is not the recovery from a failure."""
+    """Whether an incident begins with a planned stop or move that is not the recovery from a failure.
+
+    Although the change is the first step, a failure in a later step can be the first cause (`draft.origin`).
+    """
     if not draft.plans or not isinstance(draft.steps[0].event, CHANGES):
         return False
     plans_recovery = any(action.verb == "Recover" for action in draft.plans[0].disruptions)
@@ -119,8 +123,8 @@ def _confirm_fault(
 ) -> None:
     """Mark the verdict as confirmed if the scheduler plans fewer disruptions without the incident's fault.
 
-    saved: the cluster in the input of `plan`. The fault is looked up there as suspects, which the scheduler's
-    second run leaves out.
+    saved: the cluster in the input of `plan`. The scheduler runs on it twice: unchanged, and without the
+    suspects (possible causes in the CIB, such as a recorded failure) that stand for the fault.
     """
     inquiry, origin = saved.inquiry, draft.origin
     if isinstance(origin.event, OperationFailed):
@@ -154,9 +158,9 @@ def _confirm_fault(
 
 
 def _suspects_of_failure(saved: SavedCluster, failure: OperationFailed) -> tuple[list[Suspect], str]:
-    """Find the suspects that stand for a failed operation in the scheduler's input.
+    """Find the suspects (possible causes in the scheduler's input) that stand for a failed operation.
 
-    The second result is the sentence to show if the scheduler decides differently without them.
+    The second result is a sentence to follow "the scheduler decides: ...", if it does not without them.
     """
     of_resource = saved.inquiry.suspects.of([failure.resource])
     suspects = [
@@ -166,9 +170,9 @@ def _suspects_of_failure(saved: SavedCluster, failure: OperationFailed) -> tuple
 
 
 def _suspects_of_absence(saved: SavedCluster, nodes: list[str]) -> tuple[list[Suspect], str]:
-    """Find the suspects that stand for these nodes' absence, or for lost quorum, in the scheduler's input.
+    """Find the suspects (possible causes in the scheduler's input) for these nodes' absence or lost quorum.
 
-    The second result is the sentence to show if the scheduler decides differently without them.
+    The second result is a sentence to follow "the scheduler decides: ...", if it does not without them.
     """
     suspects = []
     short_names = []
@@ -177,7 +181,7 @@ def _suspects_of_absence(saved: SavedCluster, nodes: list[str]) -> tuple[list[Su
         if is_absence or suspect.code == "quorum":
             suspects.append(suspect)
             short_names += [saved.inquiry.cluster.short_name(node) for node in suspect.nodes]
-    if short_names:
+    if short_names:  # the suspect for lost quorum has no nodes
         return suspects, Text("With {nodes} online and healthy, it does not.", nodes=listed(short_names))
     return suspects, Text("With quorum, it does not.")
 
@@ -286,21 +290,26 @@ def _cause_of_action(
     causes = _confirmed_causes(saved.of_resource(resource))
     if not causes:
         return None
-    # A cause that applies to the node that the resource leaves says more than one that excludes another node.
-    # A cause without nodes applies to all.
-    left_node = action.node
-    on_left_node = [
-        (name, suspect) for name, suspect in causes if not suspect.nodes or left_node in suspect.nodes
-    ]
-    affected_resource, suspect = on_left_node[0] if on_left_node else causes[0]
+    old_node = action.node  # the node that the resource leaves
+    affected_resource, suspect = _most_relevant_cause(causes, old_node)
     if suspect.removal_command:
         verdict.remedies.append(suspect.removal_command)
     # A constraint lacks a removal command only if it protects the service, as a connectivity rule does.
     is_protection = suspect.code in ("constraint", "preference") and not suspect.removal_command
     if is_protection or suspect.code in UNPLANNED:
         verdict.is_reaction = True
-    node = left_node if left_node in suspect.nodes else next(iter(suspect.nodes), "")
+    first_node = suspect.nodes[0] if suspect.nodes else ""
+    node = old_node if old_node in suspect.nodes else first_node
     return IncidentCause(code=suspect.code, message=suspect.text, resource=affected_resource, node=node)
+
+
+def _most_relevant_cause(causes: list[tuple[str, Suspect]], old_node: str) -> tuple[str, Suspect]:
+    """Choose the first cause that applies to the node that a resource leaves, or else the first of all."""
+    for resource, suspect in causes:
+        applies_to_all_nodes = not suspect.nodes
+        if applies_to_all_nodes or old_node in suspect.nodes:
+            return resource, suspect
+    return causes[0]
 
 
 def _explain_stop(verdict: SchedulerVerdict, resource: str, account: ResourceAccount | None) -> None:

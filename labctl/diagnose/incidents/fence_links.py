@@ -42,7 +42,8 @@ class FenceLinker:
                 target.fence_requests[SCHEDULER_AS_CLIENT] = self._graph.add(record, link, is_trigger=True)
             case events.FenceRequested() if events.outside_program(event.client):
                 link = target.link_to_absence(at) or target.link_to_crash(at)
-                # A trigger is a step to which the cluster reacts. For a healthy node, only the result is.
+                # A trigger is a step to which the cluster is expected to react. If the target is healthy,
+                # the cluster does not react to the request, but only to its result.
                 has_target_failed = link is not None
                 step = self._graph.add(record, link, is_trigger=has_target_failed)
                 target.fence_requests[event.client] = step
@@ -60,7 +61,9 @@ class FenceLinker:
     def _cause_of_decision(self, record: LogRecord, reason: str) -> CauseLink | None:
         """Link a DC's decision to fence a node to the step that has led to it; None if there is none.
 
-        reason: the scheduler's words for the decision. The first rule that applies wins.
+        reason: the scheduler's words for the decision.
+        The first rule that applies wins. A link also names what the two steps have in common: a "resource",
+        the "membership", a "fencing", or with link_by_time() only the time.
         """
         target = self._nodes[node_of(record)]
         dc = self._nodes[record.host]
@@ -77,6 +80,13 @@ class FenceLinker:
         # The target is lost, shuts down, or is already being fenced.
         if link := target.link_to_absence(at):
             return link
+        return self._indirect_cause_of_decision(record)
+
+    def _indirect_cause_of_decision(self, record: LogRecord) -> CauseLink | None:
+        """Link a DC's decision to fence a node that is not known to be absent; None if no rule applies."""
+        target = self._nodes[node_of(record)]
+        dc = self._nodes[record.host]
+        at = record.at
         # The other nodes have just lost or fenced this DC, whose own report of the split is missing.
         if link := link_by_time(dc.fenced or dc.loss, at, SAME_LOSS_SECONDS):
             return link
@@ -142,9 +152,9 @@ class FenceLinker:
             self._graph.add(record, link)
 
     def _on_late_device_success(self, record: LogRecord) -> None:
-        """Add a device's success that comes after its fencing was reported as failed, as after a timeout.
+        """Add a device's success to the incident of a fencing that was already reported as failed.
 
-        The fencer does not stop the agent, so the device can still take the node down.
+        After a timeout the fencer does not stop the agent, so the device can still take the node down.
         """
         target, at = self._nodes[node_of(record)], record.at
         if target.link_to_absence(at):
@@ -152,7 +162,7 @@ class FenceLinker:
         if not _failed_result(target.fence_result):
             return
         if link := link_by_time(target.fence_result, at, PEERS_NOTICE_SECONDS):
-            # Noted as a crash, so that the coming loss of the node is linked to this step.
+            # The cluster will lose the node as if it had crashed. `crash` links that loss to this step.
             target.crash = self._graph.add(record, link)
 
     def _on_result(self, record: LogRecord, result: events.FenceResult) -> None:
@@ -162,19 +172,18 @@ class FenceLinker:
         client = result.client if events.outside_program(result.client) else SCHEDULER_AS_CLIENT
         request = target.fence_requests.pop(client, None)
         link = link_by("fencing", request) or self._cause_of_unrequested_result(result, record.at)
-        # The cluster reacts neither to a further result for a fenced node nor to a failed outside request.
         was_already_fenced = target.fenced is not None
         is_failed_outside_request = client != SCHEDULER_AS_CLIENT and bool(result.error)
-        is_trigger = not (was_already_fenced or is_failed_outside_request)
-        target.fence_result = self._graph.add(record, link, is_trigger=is_trigger)
+        cluster_reacts = not was_already_fenced and not is_failed_outside_request
+        target.fence_result = self._graph.add(record, link, is_trigger=cluster_reacts)
         if not result.error:
             self._mark_fenced(result.target, target.fence_result)
 
     def _cause_of_unrequested_result(self, result: events.FenceResult, at: float) -> CauseLink | None:
         """Find the cause of a fencing whose request is not in the logs, or already has a result."""
         target = self._nodes[result.target]
-        # The result may repeat the same client's last one. A failure can be a retry, which takes a while.
-        # A success can only be another node's copy of the report, which comes at once.
+        # The result may repeat the same client's last result. A failed fencing may have been retried, which
+        # takes a while. A successful one is only repeated by another node's report, which comes at once.
         max_seconds = PEERS_NOTICE_SECONDS if result.error else DUPLICATE_REPORT_SECONDS
         last_result = if_recent(target.fence_result, at, max_seconds)
         if last_result and _is_result_for_client(last_result, result.client):
@@ -182,7 +191,8 @@ class FenceLinker:
         if link := target.link_to_absence(at) or target.link_to_local_fault(at):
             return link
         # Only Pacemaker itself fences a node for an earlier loss or for a failed operation.
-        if not events.outside_program(result.client):
+        is_client_pacemaker = not events.outside_program(result.client)
+        if is_client_pacemaker:
             if link := target.link_to_former_loss(at):
                 return link
             if link := link_by_time(target.failure, at, PEERS_NOTICE_SECONDS):  # as with on-fail=fence
@@ -217,11 +227,12 @@ class FenceLinker:
         self._tracker.node_died(name, step.at, step)
 
         # The fencing decides a split: the nodes on the other side have won, and no longer count as lost.
-        loss = node.loss_reports
-        if loss and loss.kind == "split":
-            for other_name in loss.affected:
-                if loss.has_reported_loss(other_name, name):
-                    self._nodes[other_name].loss = None
+        loss_reports = node.loss_reports
+        if loss_reports and loss_reports.kind == "split":
+            for lost_node in loss_reports.affected:  # these can be the nodes of both sides
+                is_on_other_side = loss_reports.has_reported_loss(observer=lost_node, node=name)
+                if is_on_other_side:
+                    self._nodes[lost_node].loss = None
 
 
 def _is_result_for_client(step: IncidentStep | None, client: str) -> bool:

@@ -60,19 +60,19 @@ class IncidentFormatter:
         context: Sequence[ContextLine],
         verdict: SchedulerVerdict,
     ) -> Incident:
-        """Put an incident into words.
+        """Put an incident into words, with the passwords in its texts masked.
 
-        reasons: the symptoms that may explain its steps.  context: the warnings that were logged at that
-        time.
+        reasons: the symptoms that may explain its steps.
+        context: the warnings that were logged at that time.
         verdict: what the scheduler says about it. A cause in the verdict replaces the one from the logs.
         """
         zone = draft.origin.record.zone
         warnings = _without_reasons(context, reasons)
         logged_cause = self._logged_cause(draft, reasons, warnings)
         cause = verdict.cause or logged_cause
-        is_intended = draft.is_restore or _is_orderly(draft, cause.code, reasons, verdict)
-        if is_intended and cause.code != "unknown":  # an intended change with a known cause needs neither
-            reasons, warnings = [], []
+        is_shown_as_intended = draft.is_restore or _is_orderly(draft, cause.code, reasons, verdict)
+        if is_shown_as_intended and cause.code != "unknown":
+            reasons, warnings = [], []  # nothing is left for them to explain
         message = with_reason(cause.message, draft, reasons)
         steps = listed_steps(draft, self.devices)
         consequences = [self._consequence(entry, zone) for entry in steps]
@@ -88,7 +88,7 @@ class IncidentFormatter:
             nodes=_affected_nodes(draft, cause.node, consequences),
             resources=_affected_resources(draft, cause.resource, consequences),
             summary=self.mask(summary(message, logged_cause.fencing, draft, reasons)),
-            intended=is_intended,
+            intended=is_shown_as_intended,
             cause=IncidentCause(
                 code=cause.code, message=self.mask(message), resource=cause.resource, node=cause.node
             ),
@@ -179,10 +179,14 @@ class IncidentFormatter:
         return transitions
 
     def _twin_command(self, draft: IncidentDraft) -> str:
-        """Give the command that imports the state before the incident; empty without that input."""
-        if not (draft.before and self.offers_twin):
+        """Give the command that imports the cluster as it was before the incident, to rebuild it as a lab.
+
+        The result is empty unless `labctl import` can read the input of the last transition before it.
+        """
+        previous_plan = draft.before
+        if previous_plan is None or not self.offers_twin:
             return ""
-        input_name = self.input_name(draft.before)
+        input_name = self.input_name(previous_plan)
         return shlex.join(["labctl", "import", input_name]) if input_name else ""
 
     def fault(self, repeats: Sequence[LogRecord], rank: int) -> LoggedFault:
@@ -220,8 +224,10 @@ def _is_orderly(
     draft: IncidentDraft, code: str, reasons: Sequence[StepReason], verdict: SchedulerVerdict
 ) -> bool:
     """Whether an incident is a stop, move or shutdown without any fault. code: the code of its cause."""
-    if draft.has_fault or verdict.is_reaction or code in UNPLANNED:
+    if draft.has_fault:
         return False
+    if verdict.is_reaction or code in UNPLANNED:
+        return False  # the change follows from the cluster's state, and no administrator has asked for it
     losses = [step.loss for step in draft.steps if step.loss]
     if any(loss.kind != "node-left" for loss in losses):
         return False  # a node has gone silent or was cut off, and has not left cleanly
@@ -281,8 +287,8 @@ def _cited_records(
         records.append(draft.plans[0].saved)
     records += [entry.step.record for entry in steps]
     records += [reason.record for reason in reasons]
-    # The summary quotes these, although they may be repeats of a listed step.
-    records += draft.of(events.FenceDeviceActed)[:1]
+    # The incident's summary can rest on the following records, which `steps` may have left out as repeats.
+    records += draft.of(events.FenceDeviceActed)[:1]  # only the first success of a fence device
     records += draft.of(events.SelfReset)
     if fence_failure := telling_fence_failure(draft):
         records.append(fence_failure)

@@ -114,9 +114,12 @@ def _occurrences(index: RecordIndex, ids: Mapping[int, str]) -> list[Occurrence]
     joins_and_losses = membership_changes(index, ids)
     occurrences: list[Occurrence] = [*find_failures(index), *find_losses(index, joins_and_losses)]
     occurrences += [record for record in joins_and_losses if has_event(record, events.PeerJoined)]
-    occurrences += [record for record in index.logs.records if not isinstance(record.event, COMBINED)]
+    single_records = [record for record in index.logs.records if not isinstance(record.event, COMBINED)]
+    occurrences += single_records
     occurrences += find_plans(index)
-    return with_plans_before_fencings(with_plans_before_stops(sorted(occurrences, key=ORDER)))
+    occurrences.sort(key=ORDER)
+    # In logs with whole seconds, a stop or a fencing can be sorted before the plan that has caused it.
+    return with_plans_before_fencings(with_plans_before_stops(occurrences))
 
 
 def _is_unfinished_change(draft: IncidentDraft, index: RecordIndex) -> bool:

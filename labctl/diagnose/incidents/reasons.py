@@ -67,17 +67,19 @@ def symptom_key(record: SymptomRecord) -> tuple[str, ...]:
 
 
 def root_cause_order(symptom: Symptom) -> tuple[int, int, bool]:
-    """Give the key that sorts the more basic symptoms first.
+    """Give the key that sorts the symptoms closest to a root cause first, e.g. hardware before agent errors.
 
-    Among those of one code, the more telling words come first, and then those that name a subject.
+    Among those of one code, the more informative messages come first, and then those that name a subject,
+    such as a device or a process.
     """
-    if symptom.code in ("agent-output", *UNKNOWN_ERRORS):  # only the words show how severe these are
-        strength = weight(symptom.words)
-    else:
-        strength = int(names_cause(symptom.words))
-    # These two codes are equally basic, so that their strength decides between them.
+    message = symptom.words
+    if symptom.code in ("agent-output", *UNKNOWN_ERRORS):  # only the message shows how severe these are
+        message_score = weight(message)
+    else:  # prefer a message that states a cause, such as "Permission denied"
+        message_score = 1 if names_cause(message) else 0
+    # These two codes share a position, so that the message decides between them.
     code = "other-error" if symptom.code == "system-error" else symptom.code
-    return DEPTH[code], -strength, not symptom.subject
+    return DEPTH[code], -message_score, not symptom.subject
 
 
 class ReasonFinder:
@@ -102,10 +104,11 @@ class ReasonFinder:
         self._index, self._devices = index, devices
         self._candidates_by_incident: dict[IncidentDraft, list[StepReason]] = {}
         self._proven_symptoms: set[SymptomRecord] = set()
-        self.explained: set[SymptomRecord] = set()
+        self.explained: set[SymptomRecord] = set()  # the symptoms that belong to some incident
         for draft in windows:
             self._add_candidates(draft, windows[draft])
-        self._routine_keys = self._routine_symptoms()
+        self._routine_keys = self._routine_symptoms()  # counts the symptoms that are no candidates
+        # The repeats of a candidate during its incident belong to that incident, too.
         for draft in windows:
             self.explained.update(self._repeats_during(draft))
 
@@ -133,13 +136,12 @@ class ReasonFinder:
 
     def _repeats_during(self, draft: IncidentDraft) -> list[SymptomRecord]:
         """List the symptoms during an incident that repeat one of its candidate reasons."""
-        keys = {symptom_key(reason.record) for reason in self._candidates_by_incident[draft]}
-        if not keys:
+        candidates = self._candidates_by_incident[draft]
+        if not candidates:
             return []
+        keys = {symptom_key(reason.record) for reason in candidates}
+        codes = {reason.code for reason in candidates}  # tested first, because a key is slower to compute
         symptoms = self._index.between(draft.steps[0].at, draft.last + LOG_DELAY_SECONDS, Symptom)
-        codes = {
-            reason.code for reason in self._candidates_by_incident[draft]
-        }  # quicker to compare than the keys
         return [record for record in symptoms if record.event.code in codes and symptom_key(record) in keys]
 
     def reasons(self, draft: IncidentDraft) -> list[StepReason]:
@@ -171,15 +173,15 @@ class ReasonFinder:
     def _symptoms_in(self, window: FaultWindow) -> Iterator[StepReason]:
         """Find the symptoms in a window's period that can explain the window's step.
 
-        A ban (the scheduler bars the resource from a node) follows its failure. So it counts from the step
-        on, and for OPERATION_TIMEOUT_SECONDS beyond the period.
+        A ban (the scheduler bars the resource from a node) is logged after the failure that causes it, so
+        bans are searched for in a later period.
         """
         step = window.step
         for record in self._index.between(window.start, window.end + OPERATION_TIMEOUT_SECONDS, Symptom):
             code = record.event.code
-            if code in BAN_CODES and record.at < step.at - LOG_DELAY_SECONDS:
-                continue
-            if code not in BAN_CODES and record.at > window.end:
+            is_ban_before_step = code in BAN_CODES and record.at < step.at - LOG_DELAY_SECONDS
+            is_other_symptom_after_window = code not in BAN_CODES and record.at > window.end
+            if is_ban_before_step or is_other_symptom_after_window:
                 continue
             if window.kind not in SYMPTOM_MEANINGS[code].explains:
                 continue
@@ -204,19 +206,18 @@ class ReasonFinder:
         if isinstance(step_event, events.OperationFailed):
             return self._proves_failure(record, window, step_event)
         if isinstance(step_event, events.DaemonFailed):
-            # the kernel keeps 15 characters of a name
+            # The kernel keeps only 15 characters of a process's name.
             names_daemon = symptom.subject == step_event.daemon[:15]
             return is_on_step_node and is_just_before and (names_daemon or symptom.code == "corosync-killed")
         if isinstance(step_event, events.SelfReset):
-            is_of_same_program = symptom.code.startswith(RESET_REASONS.get(step_event.program, ()))
+            code_prefixes = RESET_REASONS.get(step_event.program, ())  # of the program that reset the node
+            is_of_same_program = symptom.code.startswith(code_prefixes)
             return is_on_step_node and is_just_before and is_of_same_program
         if isinstance(step_event, events.FencingEvent) and window.kind is StepKind.FENCING:
-            if symptom.node == step_event.target:
-                return True
-            is_from_agent_host = (
-                isinstance(step_event, events.FenceDeviceFailed) and record.host == step.record.host
-            )
-            return is_from_agent_host and is_just_before and symptom.code == "fence-agent-error"
+            names_target = symptom.node == step_event.target
+            is_device_failure = isinstance(step_event, events.FenceDeviceFailed)
+            is_agent_error_on_host = symptom.code == "fence-agent-error" and record.host == step.record.host
+            return names_target or (is_device_failure and is_agent_error_on_host and is_just_before)
         if isinstance(step_event, events.ActionPlanned):
             disrupted_resources = {action.resource for action in step.incident.plans[0].disruptions}
             is_of_this_plan = abs(age) <= LOG_DELAY_SECONDS and symptom.resource in disrupted_resources
@@ -257,14 +258,21 @@ class ReasonFinder:
         is_of_other_resource = symptom.resource not in ("", resource)
         if is_of_other_resource and symptom.code != "connectivity":
             return False
-        if symptom.code == "fence-agent-error" and resource and self._devices:
+        is_step_of_resource, are_devices_known = bool(resource), bool(self._devices)
+        if symptom.code == "fence-agent-error" and is_step_of_resource and are_devices_known:
             return resource in self._devices  # a fence agent cannot make a service fail
         is_on_survivor = step.loss is not None and node_of(record) not in step.loss.affected
         if is_on_survivor and symptom.code not in NETWORK_SYMPTOMS:
             return False  # on a surviving node, only a network fault can explain the loss of another node
-        if symptom.code in SCHEDULER_STATES:  # logged in every run, so only the step's own run counts
+        return self._fits_by_time(record, step)
+
+    def _fits_by_time(self, record: SymptomRecord, step: IncidentStep) -> bool:
+        """Whether a symptom (`record`) may still have applied at the time of a step."""
+        code = record.event.code
+        if code in SCHEDULER_STATES:  # logged in every run of the scheduler, so only the step's run counts
             return abs(step.at - record.at) <= LOG_DELAY_SECONDS
-        if symptom.code in PEER_EFFECTS and step.since - record.at > OPERATION_TIMEOUT_SECONDS:
+        seconds_until_first_sign = step.since - record.at
+        if code in PEER_EFFECTS and seconds_until_first_sign > OPERATION_TIMEOUT_SECONDS:
             return False  # a failed link has its effect at once, or not at all
         return not self._has_restarted_between(record, step)
 
@@ -322,9 +330,10 @@ def last_agent_lines(
         return []  # the agent has stated why it failed
     if any(reason.is_proven and reason.step is origin and reason.code in AGENT_WORDS for reason in reasons):
         return []
-    start = origin.at - max(OPERATION_TIMEOUT_SECONDS, stated_timeout(failure) + 1)
-    remarks = index.between(start, origin.at, events.AgentRemark)
+    longest_duration = max(OPERATION_TIMEOUT_SECONDS, stated_timeout(failure) + 1)  # with a margin of 1 s
+    remarks = index.between(origin.at - longest_duration, origin.at, events.AgentRemark)
     of_resource = [remark for remark in remarks if remark.event.resource == failure.resource]
+    # A line without a host may be any node's.
     on_failed_node = [remark for remark in of_resource if not remark.host or remark.host == failure.node]
     return on_failed_node[-MAX_ALIKE:]
 
@@ -342,7 +351,8 @@ def _is_ban_of_step(ban: SymptomRecord, window: FaultWindow) -> bool:
     """
     step = window.step
     banned_name = ban.event.resource
-    if isinstance(step.event, events.ActionPlanned):  # the step stands for its whole plan
+    if isinstance(step.event, events.ActionPlanned):
+        # Such a step begins its incident, and stands for all actions of the incident's first plan.
         actions = step.incident.plans[0].disruptions
         return any(action.resource in banned_name and action.node == node_of(ban) for action in actions)
     resource = resource_of(step.record)
@@ -362,6 +372,6 @@ def _adds_nothing(reason: StepReason) -> bool:
         is_its_timeout = symptom.code == "operation-timeout" and step.event.is_timeout
         return is_its_timeout or symptom.words in step.event.outcome
     if step.loss and step.loss.pause and symptom.code in PEER_EFFECTS:
-        return True  # the pause itself has interrupted the links
+        return True  # corosync was paused, and that has interrupted the links
     # Corosync logs "Token has not been received" before every loss of a node.
     return symptom.words.startswith("Token has not")

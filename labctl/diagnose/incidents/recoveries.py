@@ -124,15 +124,12 @@ def _recovery(
     noticed_at = detection.at if detection else origin.at
 
     loss = next((step.loss for step in draft.steps if step.loss), None)
-    sides = _Sides(draft, loss, index, noticed_at)  # of the lost nodes and of the others
+    sides = _Sides(draft, loss, index, noticed_at)
     if loss and detection:
-        # Add the starts that replace a lost node's resources, but are not yet steps. That happens without
-        # fencing, because no log then shows that those resources have ended.
-        for record in index.between(noticed_at, noticed_at + MAX_GAP_SECONDS, events.OperationSucceeded):
-            is_unlinked_start = record.event.operation in ("start", "promote") and record not in step_records
-            is_reaction = is_unlinked_start and record.at <= sides.idle_at(record.event.node)
-            if is_reaction and resource_of(record) not in resources.devices:
-                timeline_events += _as_events([record])
+        # Without fencing, no log shows that a lost node's resources have stopped. The starts that replace
+        # them are then no steps of the incident, and have to be added.
+        starts = _service_starts_until_idle(index, sides, noticed_at, resources.devices)
+        timeline_events += _as_events(record for record in starts if record not in step_records)
 
     # If the incident begins with a node's restart, as after a restore, that is not the time of the fault.
     first_sign = noticed_at if isinstance(origin.event, events.NodeStarted) else origin.since
@@ -144,7 +141,7 @@ def _recovery(
         if event.kind in NODE_EVENT_KINDS or event.at <= settled_at + SKEW_SECONDS
     ]
     return Recovery(
-        start=draft.fault_at or first_sign,
+        start=draft.fault_at or first_sign,  # fault_at is known only if labctl has caused the fault
         last=draft.last,
         events=tuple(sorted(kept_events, key=TIME)),
         detection=detection,
@@ -156,6 +153,19 @@ def _recovery(
         settled_at=None if settled_at == math.inf else settled_at,
         is_intended=draft.is_intended,
     )
+
+
+def _service_starts_until_idle(
+    index: RecordIndex, sides: _Sides, noticed_at: float, fence_devices: frozenset[str]
+) -> list[LogRecord]:
+    """List the starts and promotions after a loss of nodes, until the DC of their node's side was idle."""
+    starts: list[LogRecord] = []
+    for record in index.between(noticed_at, noticed_at + MAX_GAP_SECONDS, events.OperationSucceeded):
+        is_start = record.event.operation in ("start", "promote")
+        is_service = resource_of(record) not in fence_devices
+        if is_start and is_service and record.at <= sides.idle_at(record.event.node):
+            starts.append(record)
+    return starts
 
 
 def _detection_event(draft: IncidentDraft, timeline_events: Sequence[LogEvent]) -> LogEvent | None:
@@ -221,7 +231,7 @@ class _Sides:
         return math.inf
 
     def all_idle_at(self) -> float:
-        """Find when the DC of the winning side was first idle; if no side has won, when those of all were.
+        """Find when the DC of the winning side was first idle. If no side has won, every side's DC counts.
 
         Without a loss of nodes there is nothing to wait for, so this is the time when the incident was
         noticed.
@@ -230,5 +240,6 @@ class _Sides:
             return self._since
         fenced_nodes = {record.event.target for record in self._draft.fencings}
         survivors = set(self._loss.observers) - fenced_nodes
+        # `affected` has the nodes that are out of the cluster. In an undecided split, that is both sides.
         winners = survivors.difference(self._loss.affected)
         return max(map(self.idle_at, winners or survivors), default=self._since)

@@ -17,23 +17,20 @@ class Suspects:
     """Everything in a cluster that might keep a resource off a node. A search tests which does."""
 
     def __init__(self, cluster: ExplainedCluster) -> None:
-        """Collect all suspects of a cluster, and index them by the resources to which they apply."""
+        """Collect all suspects (possible causes) in a cluster, and index them by their resources."""
         self.cluster = cluster
         self.links = DependencyGraph(cluster)
         self.locations = list(cluster.locations())
-        self.all = [
-            *of_cluster(cluster),
-            *of_resources(cluster),
-            *(
-                suspect
-                for location in self.locations
-                for suspect in suspects_constraints.of_location(cluster, location)
-            ),
-            *(suspect for node in cluster.nodes for suspect in of_history(cluster, node)),
-            *(suspect for node in cluster.nodes.values() for suspect in of_node(cluster, node)),
-            *suspects_constraints.of_opt_in(cluster, self.locations),
-            *(suspect for link in self.links.all for suspect in suspects_constraints.of_link(cluster, link)),
-        ]
+        self.all = [*of_cluster(cluster), *of_resources(cluster)]
+        for location in self.locations:
+            self.all += suspects_constraints.of_location(cluster, location)
+        for node_name in cluster.nodes:
+            self.all += of_history(cluster, node_name)
+        for node in cluster.nodes.values():
+            self.all += of_node(cluster, node)
+        self.all += suspects_constraints.of_opt_in(cluster, self.locations)
+        for link in self.links.all:
+            self.all += suspects_constraints.of_link(cluster, link)
         self._by_resource: dict[str, list[Suspect]] = {}
         for suspect in self.all:
             # The key "" has the suspects that apply to every resource.
@@ -43,12 +40,14 @@ class Suspects:
     @property
     def general(self) -> list[Suspect]:
         """The suspects that apply to every resource, including failures that disabled a whole node."""
-        # A failure disables its node through on-fail=standby (`failed_there`), or by having it fenced.
+        # A failure disables its node through on-fail=standby (`failed_there`), or by having it fenced. A node
+        # that awaits such a fencing is unclean but, unlike a lost one, still online.
         out_of_service = {
             name
             for name, node in self.cluster.nodes.items()
             if node.failed_there or (node.unclean and node.online)
         }
+        # The suspect for a failure has exactly one node.
         failures = [
             suspect
             for suspect in self.all

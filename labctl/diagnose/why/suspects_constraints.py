@@ -26,7 +26,10 @@ def _protections(cluster: ExplainedCluster) -> Protections:
 
 
 def _with_protection_advice(suspect: Suspect, protection: Protection | None) -> Suspect:
-    """If a suspect is a protective constraint, replace the command that would delete it by advice."""
+    """If a constraint protects data or a service, replace its suspect's command to delete it by advice.
+
+    protection: what the constraint guards against, e.g. lost connectivity; None for an ordinary constraint.
+    """
     if protection is None or not suspect.removal_command:
         return suspect
     if suspect.code == "preference":  # it keeps the resource off no node, so it needs no advice
@@ -56,6 +59,7 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
     edits = (Edit(location.element),)  # an edit without changes deletes its element
     concerns_promotion = location.role == "promoted"
     if banned := [node for node, score in location.scores.items() if score < 0]:
+        applies_to_all_roles = not location.role
         yield Suspect(
             "ban" if is_left_by_command else "constraint",
             describe_location(cluster, location, banned),
@@ -64,7 +68,8 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
             nodes=tuple(banned),
             id=location.id,
             removal_command=argv,
-            keeps_off_nodes=location.is_certain and not location.role,
+            # Unless `is_certain`, it is unknown whether the constraint's rule selects these nodes.
+            keeps_off_nodes=location.is_certain and applies_to_all_roles,
             is_about_promotion=concerns_promotion,
         )
     elif preferred := [node for node, score in location.scores.items() if score > 0]:
@@ -78,6 +83,11 @@ def _location_suspects(cluster: ExplainedCluster, location: LocationScores) -> I
             rank=Rank.PREFERENCE,
             is_about_promotion=concerns_promotion,
         )
+    yield from _exclusive_discovery_suspects(cluster, location)
+
+
+def _exclusive_discovery_suspects(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:
+    """Yield a suspect if a constraint has resource-discovery=exclusive, and does not select every node."""
     unselected_nodes = tuple(node for node in cluster.nodes if node not in location.scores)
     if location.constraint.get("resource-discovery") == "exclusive" and unselected_nodes:
         text = Text(
@@ -195,16 +205,24 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
     if link.kind == "group":
         # A group has a link between each two neighbors. Only the first yields a suspect, for the whole group.
         if link.primaries[0] == cluster.primitives_in(link.id)[0]:
-            edit = overriding_options(
-                link.element, "meta_attributes", {"ordered": "false", "collocated": "false"}
-            )
-            text = Text("the members of the group {id} must start in order on one node", id=link.id)
-            yield Suspect("with", text, (edit,), (link.id,), id=link.id, rank=Rank.LINK)
-        return
+            yield _group_suspect(link.id, link.element)
+    else:
+        yield _constraint_suspect(cluster, link, link.element)
+
+
+def _group_suspect(name: str, group: ET.Element) -> Suspect:
+    """Make the suspect for the order and colocation within a group. It has a colocation's code, "with"."""
+    edit = overriding_options(group, "meta_attributes", {"ordered": "false", "collocated": "false"})
+    text = Text("the members of the group {id} must start in order on one node", id=name)
+    return Suspect("with", text, (edit,), (name,), id=name, rank=Rank.LINK)
+
+
+def _constraint_suspect(cluster: ExplainedCluster, link: ResourceLink, constraint: ET.Element) -> Suspect:
+    """Make the suspect for a colocation or an ordering. constraint: the link's element in the CIB."""
     suspect = Suspect(
         code="apart" if link.score < 0 else link.kind,
         text=describe_link(link, listed(link.dependents), listed(link.primaries)),
-        edits=(Edit(link.element),),
+        edits=(Edit(constraint),),  # an edit without changes deletes its element
         resources=link.dependents,
         id=link.id,
         rank=Rank.LINK if link.score >= INFINITY else Rank.PREFERENCE,
@@ -212,21 +230,20 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
     )
     primary_nodes = _nodes_of_primaries(cluster, link)
     if link.score >= 0 or not primary_nodes:
-        yield suspect
-        return
+        return suspect
     # A negative colocation acts like a ban from the nodes on which its primaries run.
     where = listed([cluster.short_name(node) for node in primary_nodes])
+    is_mandatory = link.score <= -INFINITY
+    compares_node_names = "node-attribute" not in constraint.attrib  # and not e.g. the nodes' sites
     obstacle = replace(
         suspect,
         text=Text("{link}, which runs on {where}", link=suspect.text, where=where),
         nodes=primary_nodes,
         removal_command=("pcs", "constraint", "delete", link.id),
         rank=Rank.OBSTACLE,
-        keeps_off_nodes=link.score <= -INFINITY
-        and not link.affects_only_promotion
-        and "node-attribute" not in link.element.attrib,
+        keeps_off_nodes=is_mandatory and compares_node_names and not link.affects_only_promotion,
     )
-    yield _with_protection_advice(obstacle, _protections(cluster).of_link(link))
+    return _with_protection_advice(obstacle, _protections(cluster).of_link(link))
 
 
 def _nodes_of_primaries(cluster: ExplainedCluster, link: ResourceLink) -> tuple[str, ...]:

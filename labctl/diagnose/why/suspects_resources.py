@@ -32,7 +32,8 @@ def of_resources(cluster: ExplainedCluster) -> Iterator[Suspect]:
             yield from _bundle_limits(cluster, name, element)
         if cluster.outermost(name) == name:  # it is not inside a group, clone or bundle
             yield from _stickiness_suspects(cluster, name, element)
-            if cluster.promoted_max(name) is not None:
+            is_promotable = cluster.promoted_max(name) is not None
+            if is_promotable:
                 yield from _promotion_score_suspects(cluster, name, element)
     yield from _multiple_active(cluster)
 
@@ -46,6 +47,7 @@ def _option_suspects(
     is_shared: the attribute belongs to a template or to a referenced set, and not to the resource itself.
     """
     key, value = pair.name, pair.value
+    asks_for_default = "default" in value  # the value "default" or "#default"
     argv: tuple[str, ...]
     if key == "target-role" and value.lower() == "stopped":
         code, normal_value = "disabled", "Started"
@@ -55,7 +57,7 @@ def _option_suspects(
         code, normal_value = "target-role", "Started"
         argv = ("pcs", pcs_noun, "meta", name, "target-role=")
         text = Text("{name} may not be promoted (target-role={role})", name=name, role=value)
-    elif key == "is-managed" and not is_true(value) and "default" not in value:
+    elif key == "is-managed" and not is_true(value) and not asks_for_default:
         code, normal_value = "unmanaged", "true"
         argv = ("pcs", "resource", "manage", name)
         text = Text("{name} is unmanaged (is-managed=false)", name=name)
@@ -103,8 +105,21 @@ def _limit_suspect(name: str, key: str, value: int, edit: Edit, rank: Rank = Ran
 def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     """Yield a suspect for each option that restricts a clone's instances, with the edit that lifts the limit.
 
-    A limit of 0 is an obstacle. Any other maximum is probably intended, so it mostly gets a later rank, with
-    which the search tries it only after the obstacles.
+    The search for causes tries suspects by rank: OBSTACLE (the default), then PREFERENCE, then LINK.
+    """
+    yield from _instance_limits(cluster, name, element)
+    yield from _promotion_limits(cluster, name, element)
+    clone_min = cluster.numeric_meta(name, "clone-min", default=0)
+    if len(cluster.scheduled_nodes(name)) < clone_min:
+        text = Text("{name} has fewer active instances than clone-min={value}", name=name, value=clone_min)
+        edits = (overriding_options(element, META, {"clone-min": "0"}),)
+        yield Suspect("limit", text, edits, (name,), id="clone-min", rank=Rank.LINK)
+
+
+def _instance_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    """Yield the suspects for a clone's clone-max and clone-node-max.
+
+    A limit of 0 is an obstacle. Any other is probably intended, so its rank has it tried later.
     """
     node_count = len(cluster.nodes)
     clone_max = cluster.numeric_meta(name, "clone-max", default=node_count)
@@ -121,6 +136,9 @@ def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> 
         edit = overriding_options(element, META, {"clone-node-max": str(clone_max)})
         yield _limit_suspect(name, "clone-node-max", clone_node_max, edit, Rank.LINK)
 
+
+def _promotion_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
+    """Yield the suspects for a clone's promoted-max and promoted-node-max."""
     for key, former_key in (("promoted-max", "master-max"), ("promoted-node-max", "master-node-max")):
         if cluster.numeric_meta(name, key, former_key, default=1) == 0:
             yield _limit_suspect(name, key, 0, overriding_options(element, META, {key: "1"}))
@@ -131,20 +149,15 @@ def _clone_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> 
         edit = overriding_options(element, META, {"promoted-max": str(promoted_count)})
         yield _limit_suspect(name, "promoted-max", promoted_max, edit)
 
-    clone_min = cluster.numeric_meta(name, "clone-min", default=0)
-    if len(cluster.scheduled_nodes(name)) < clone_min:
-        text = Text("{name} has fewer active instances than clone-min={value}", name=name, value=clone_min)
-        edits = (overriding_options(element, META, {"clone-min": "0"}),)
-        yield Suspect("limit", text, edits, (name,), id="clone-min", rank=Rank.LINK)
-
 
 def _bundle_limits(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     """Yield a suspect if replicas-per-host may be what keeps some replicas of a bundle stopped."""
     for container in element:  # only the <podman> or <docker> child has these attributes
-        replicas = score(container.get("replicas", "1"))
+        replicas = score(container.get("replicas", "1"))  # score() parses a number of the CIB
         per_host = score(container.get("replicas-per-host", "1"))
         if per_host < replicas and not cluster.runs(name):
             edit = Edit(container, {"replicas-per-host": str(replicas)})
+            # With the rank LINK, this suspect is among the last that are tried.
             yield _limit_suspect(name, "replicas-per-host", per_host, edit, Rank.LINK)
 
 
@@ -162,10 +175,10 @@ def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Eleme
         text = Text(
             "resource-stickiness={value} is too low to keep {name} on its node", name=name, value=value
         )
-        owners = [part for part in element.iter() if part.tag == "primitive" or part is element]
-        edits = [overriding_options(owner, META, {"resource-stickiness": "INFINITY"}) for owner in owners]
-        # The edits of several suspects are tried together. Those of a failure delete the resource's history
-        # on its node, and with it the effect of stickiness. A small preference for that node replaces it.
+        resources = [part for part in element.iter() if part is element or part.tag == "primitive"]
+        edits = [overriding_options(part, META, {"resource-stickiness": "INFINITY"}) for part in resources]
+        # Stickiness needs the resource's history on its node. The suspect for a failure deletes that history,
+        # and may be tried together with this one. So also add a small preference for the current nodes.
         section = cluster.configuration.section("constraints")
         for node in current_nodes:
             preference = ET.Element("rsc_location", id="labctl-why", rsc=name, node=node, score="1")
@@ -176,7 +189,7 @@ def _stickiness_suspects(cluster: ExplainedCluster, name: str, element: ET.Eleme
             tuple(edits),
             (name,),
             id="resource-stickiness",
-            rank=Rank.LINK,
+            rank=Rank.LINK,  # the rank that is tried last
             may_be_consequence=True,
         )
 
@@ -188,9 +201,13 @@ def promotion_score(cluster: ExplainedCluster, name: str, node: str) -> int | No
     """
     score_attributes = {f"master-{member}" for member in cluster.primitives_in(cluster.outermost(name))}
     if node in cluster.guest_providers and _stores_attributes_on_host(cluster, name):
-        node = _host_of_guest(cluster, node)
+        node = _host_of_guest(cluster, node)  # empty if the guest runs nowhere
     node_attributes = cluster.attributes(node) if node in cluster.nodes else {}
-    scores = [score(value) for key, value in node_attributes.items() if primitive_of(key) in score_attributes]
+    scores = []
+    for attribute, value in node_attributes.items():
+        without_number = primitive_of(attribute)
+        if without_number in score_attributes:
+            scores.append(score(value))
     if not scores:
         return None
     return max(-INFINITY, min(INFINITY, sum(scores)))
@@ -235,6 +252,8 @@ def _promotion_score_suspects(cluster: ExplainedCluster, name: str, element: ET.
             text = Text(
                 "the promotion score of {name} is only {score} on {nodes} (attribute {attribute})", **values
             )
+        has_positive_score = value is not None and value > 0
+        runs_on_node = node in cluster.current_placement.any_nodes(primitives)
         yield Suspect(
             "promotion",
             text,
@@ -242,10 +261,10 @@ def _promotion_score_suspects(cluster: ExplainedCluster, name: str, element: ET.
             resources=(name,),
             nodes=(node,),
             id=attributes[0],
-            rank=Rank.PREFERENCE if (value or 0) > 0 else Rank.OBSTACLE,
+            rank=Rank.PREFERENCE if has_positive_score else Rank.OBSTACLE,
             is_about_promotion=True,
-            # Only a running agent sets a score. Elsewhere, its lack follows from what stops the instance.
-            may_be_consequence=node not in cluster.current_placement.any_nodes(primitives),
+            # Only a running instance sets a score, so the real cause may be whatever keeps it stopped.
+            may_be_consequence=not runs_on_node,
         )
 
 

@@ -23,8 +23,8 @@ def loose_parts(run: AuditRun, used_storage: Collection[str]) -> Iterator[RuleBr
     baseline = run.baseline
     behaviors = baseline.agents.behaviors
     addresses = {name for name, behavior in behaviors.items() if behavior.is_address}
-    storage = {name for name, behavior in behaviors.items() if behavior.provides}
-    # The neighbors of a service are its own primitives, and those that are colocated with it.
+    storage = {name for name, behavior in behaviors.items() if behavior.provides}  # it provides paths
+    # The neighbors of a service are its own primitives, and those that are colocated with it, in any role.
     neighbors = {
         service: colocated(baseline, service.id, least_score=1).running for service in baseline.services
     }
@@ -32,7 +32,7 @@ def loose_parts(run: AuditRun, used_storage: Collection[str]) -> Iterator[RuleBr
     # These are the services to which a loose address or loose storage may belong.
     applications_without_address = [other for other in applications if addresses.isdisjoint(neighbors[other])]
     applications_without_storage = [other for other in applications if storage.isdisjoint(neighbors[other])]
-    bare_storage = [
+    storage_only_services = [
         other for other in baseline.services if not other.is_cloned and neighbors[other] <= storage
     ]
     for service in baseline.services:
@@ -44,17 +44,17 @@ def loose_parts(run: AuditRun, used_storage: Collection[str]) -> Iterator[RuleBr
             if applications and _is_lone_replica(baseline, service, used_storage):
                 yield _lone_replica(service, applications)
         elif addresses.intersection(service.parts):
-            is_bare_address = neighbors[service] <= addresses
-            # Without applications, the address may belong to storage that an unmanaged server exports.
-            owners = bare_storage if is_bare_address and not applications else applications_without_address
+            owners = applications_without_address
+            has_only_addresses = neighbors[service] <= addresses
+            if has_only_addresses and not applications:
+                # The address may belong to storage that a server outside the cluster's control exports.
+                owners = storage_only_services
             # The rule constraint.role covers an address that is ordered after a promotion.
             starts_after_promotion = bool(started_before(baseline, service.id).promoted)
             if owners and not starts_after_promotion:
                 yield _lone_address(baseline, service, owners)
-        elif applications_without_storage and _is_unclaimed(baseline, service, used_storage):
-            only_supports_another_service = run.designs.get(service.id) == "auxiliary"
-            if not only_supports_another_service:
-                yield _lone_storage(service, applications_without_storage)
+        elif applications_without_storage and _is_loose_storage(run, service, used_storage):
+            yield _lone_storage(service, applications_without_storage)
 
 
 def late_storage(baseline: Baseline, used_storage: Collection[str]) -> Iterator[RuleBreach]:
@@ -66,7 +66,8 @@ def late_storage(baseline: Baseline, used_storage: Collection[str]) -> Iterator[
         if service.is_cloned:
             continue
         for position, part in enumerate(service.parts):
-            is_storage = bool(baseline.agents.behavior(part).provides)
+            provided_paths = baseline.agents.behavior(part).provides
+            is_storage = bool(provided_paths)
             if not is_storage or part in used_storage:
                 continue
             earlier_applications = [
@@ -80,7 +81,8 @@ def late_storage(baseline: Baseline, used_storage: Collection[str]) -> Iterator[
                     other=part,
                 )
                 fix = Text("Put {other} earlier in the group.", other=part)
-                yield may_not_work(application, RuleBreach(application, text, fix))
+                breach = RuleBreach(application, text, fix)
+                yield may_not_work(application, breach)  # marks the application as unreliable
                 break  # one report for each group is enough
 
 
@@ -105,11 +107,12 @@ def _is_known_application(baseline: Baseline, primitive: str) -> bool:
     if agent.standard != "ocf":  # a system service, e.g. of systemd
         return True
     behavior = baseline.agents.behavior(primitive)
-    is_known_agent = bool(behavior.source)
+    is_known_agent = bool(behavior.source)  # where labctl's facts about the agent come from
     if not is_known_agent:  # it may prepare storage, as the agents for iSCSI, RAID and encryption do
         return False
     sets_node_attributes = bool(behavior.attributes)  # e.g. ping
-    return not _is_supporting(baseline, primitive) and not sets_node_attributes
+    is_address_or_storage = _is_supporting(baseline, primitive)
+    return not is_address_or_storage and not sets_node_attributes
 
 
 def _has_dependent_application(baseline: Baseline, primitive: str) -> bool:
@@ -124,6 +127,13 @@ def _is_unclaimed(baseline: Baseline, storage: AuditedService, used_storage: Col
     if storage.parts[-1] in used_storage:
         return False
     return all(_is_supporting(baseline, name) for name in baseline.linked([storage.id]))
+
+
+def _is_loose_storage(run: AuditRun, storage: AuditedService, used_storage: Collection[str]) -> bool:
+    """Tell whether a storage service has no known user, and is not known to support another service."""
+    if not _is_unclaimed(run.baseline, storage, used_storage):
+        return False
+    return run.designs.get(storage.id) != "auxiliary"
 
 
 def _is_lone_replica(baseline: Baseline, clone: AuditedService, used_storage: Collection[str]) -> bool:
@@ -156,9 +166,9 @@ def _lone_address(
     )
 
 
-def _lone_replica(clone: AuditedService, owners: Sequence[AuditedService]) -> RuleBreach:
-    """Report replicated storage without a constraint, with the services that may need it."""
-    names = [service.id for service in owners]
+def _lone_replica(clone: AuditedService, possible_owners: Sequence[AuditedService]) -> RuleBreach:
+    """Report replicated storage that is tied to no service. possible_owners: those that may need it."""
+    names = [service.id for service in possible_owners]
     text = Text(
         "No constraint ties the storage {subjects} to a service, so it can be promoted on a node without"
         " {names}.",

@@ -63,7 +63,7 @@ def _option_suspects(
         text = Text("{name} is unmanaged (is-managed=false)", name=name)
     elif key == "maintenance" and is_true(value):
         code, normal_value = "unmanaged", "false"
-        argv = ("pcs", "resource", "meta", name, "maintenance=")
+        argv = ("pcs", pcs_noun, "meta", name, "maintenance=")
         text = Text("{name} is in maintenance mode (maintenance=true)", name=name)
     else:
         return

@@ -133,7 +133,7 @@ def require_answers(facts: Facts, *, fix: str) -> None:
             may_be_running = node_facts.state in ("", State.ON)  # "" is an unknown power state
             reason = node_facts.reason if may_be_running else ""
         else:
-            crm_mon_error = node_facts.silent.get("crm_mon", "")
+            crm_mon_error = node_facts.tool_errors.get("crm_mon", "")
             reason = f"crm_mon: {crm_mon_error}" if TIMED_OUT in crm_mon_error else ""
         if reason:
             raise ActionFailed(

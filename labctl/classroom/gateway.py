@@ -67,7 +67,7 @@ class Gateway:
         self._student_by_id: dict[str, Student] = {}
         self._read_error = ""
         self._load()
-        self._backend = labs.place_of(store, self._record)
+        self._backend = labs.backend_of(store, self._record)
         self._teacher = teacher.Teacher(store, self._backend, self._context)
 
     @property

@@ -16,7 +16,7 @@ from labctl.base.paths import class_flag
 from labctl.base.text import Text
 from labctl.base.times import epoch
 from labctl.classroom import exercises, process
-from labctl.classroom.labs import place_of
+from labctl.classroom.labs import backend_of
 from labctl.classroom.place import ClassBackend, PlacedLab
 from labctl.classroom.record import ClassRecord, Store, Student
 from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, Progress, StudentStatus
@@ -48,7 +48,7 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
     if gateway and not gateway.runs_from_copy:
         advice = Text("The gateway is from before the update, so its pages may fail. Restart it: {command}")
         context.warn(advice.with_values(command=f"labctl class up{class_flag(name)}"))
-    backend = place_of(store, record)
+    backend = backend_of(store, record)
     labs_by_student, problem = labs or survey(context, store, backend)
     return ClassStatus(
         name=name,

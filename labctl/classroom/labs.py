@@ -33,7 +33,7 @@ from labctl.classroom.tasks import (
 Action = StartExerciseTask | SubmitExamTask | Inject | Heal | Reset
 
 
-def place_of(store: Store, record: ClassRecord) -> ClassBackend:
+def backend_of(store: Store, record: ClassRecord) -> ClassBackend:
     """Return the backend that runs the class's labs: Incus or this host."""
     return OnIncus(store, record, record.incus) if record.incus else ThisHost(store)
 
@@ -58,7 +58,7 @@ def act(
     store = Store(name)
     record = store.load()
     chosen = record.select(students)
-    backend = place_of(store, record)
+    backend = backend_of(store, record)
     if isinstance(action, StartExerciseTask):
         require_known(action.name, record.courses)
     if dry_run:
@@ -123,7 +123,7 @@ def start_exam(
     store = Store(name)
     record = store.load()
     chosen = record.select(students)
-    backend = place_of(store, record)
+    backend = backend_of(store, record)
     require_valid(seed, minutes)
     exam = read_exam(file, record.courses).without_solution()
 
@@ -148,7 +148,7 @@ def copy(_context: Context, name: str, students: Sequence[str] = (), *, dry_run:
     store = Store(name)
     record = store.load()
     chosen = record.select(students)
-    backend = place_of(store, record)
+    backend = backend_of(store, record)
     if not isinstance(backend, OnIncus):
         raise UsageError(
             Text("Class {name} runs on this host, so there is no other host to copy its labs to.", name=name),

@@ -12,7 +12,7 @@ from labctl.base.errors import Busy, TimedOut, UsageError
 from labctl.base.paths import DEFAULT_CLASS, class_flag
 from labctl.base.text import Text
 from labctl.classroom import class_file, exercises, process
-from labctl.classroom.labs import place_of
+from labctl.classroom.labs import backend_of
 from labctl.classroom.place import PlacedLab, outcome
 from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, new_token
 from labctl.classroom.results import ClassStarted, Outcomes, StudentLink, StudentLinks, StudentOutcome
@@ -64,7 +64,7 @@ def up(
             package_group = "incus" if record.incus else "up"
             packages.install_missing([package_group])
 
-        backend = place_of(store, record)  # Incus or this host
+        backend = backend_of(store, record)  # Incus or this host
         pending = backend.pending(record)  # the labs to start, by their students' ids
         backend.check(record, pending, overcommit=overcommit)
         warn_of_new_links(context, before, record)
@@ -174,7 +174,7 @@ def down(
         if not students:  # the whole class ends
             process.stop(store)
         return Outcomes(
-            name=name, dry_run=False, students=place_of(store, record).end(record, chosen, keep=keep)
+            name=name, dry_run=False, students=backend_of(store, record).end(record, chosen, keep=keep)
         )
 
 

@@ -121,7 +121,7 @@ class Catalog:
 
     def find_started(self, word: str, record: CourseProgress, lab: LabSpec) -> Exercise:
         """Find an exercise as find() does, in the case that was started last, and fitted to the lab."""
-        return sizes.fitted(cases.last_started(self.find(word), record), lab)
+        return sizes.fitted(cases.in_last_started_case(self.find(word), record), lab)
 
     def is_day(self, word: str) -> bool:
         return word in (*self.days, PATH)

@@ -33,7 +33,7 @@ NEED_SCENARIO = {
     "booth": Text("two sites and an arbitrator"),
 }
 # The lab file or LABCTL_STORAGE may name `userspace`, which virtual machines refuse.
-MACHINES = {"mode": "vm", "storage": "auto"}
+VM_OPTIONS = {"mode": "vm", "storage": "auto"}
 FOUR_NODES = frozenset({"node1", "node2", "node3", "node4"})  # the cluster of the built-in lab
 NUMBERED_NODE = re.compile(r"node\d+")
 # The labs of this host by name; None for one that cannot be used.
@@ -147,7 +147,7 @@ def other_lab(
     kind, options = _kind_and_options(exercise, lab)
     if needs_vms(exercise) and not scenario_of(exercise):
         # These options fit only this exercise. Replace them, so that the others of its day fit, too.
-        options = {**MACHINES, **_shared_size(exercise, course)}
+        options = {**VM_OPTIONS, **_shared_size(exercise, course)}
     for_vms = options.get("mode") == "vm"
     options["family"] = family_with(exercise.needs, lab.family, is_auto=is_auto, for_vms=for_vms)
     suggested = second_lab_name(lab.name, kind)
@@ -165,7 +165,7 @@ def other_lab(
     return OtherLab(name, {} if name in taken else options)  # an existing lab needs no options
 
 
-def proven_lab(exercise: Exercise, lab: LabSpec) -> OtherLab | None:
+def fallback_lab(exercise: Exercise, lab: LabSpec) -> OtherLab | None:
     """Plan a second lab for the exercise, with a proven family: one that the course was tested with.
 
     Returns None if no proven family meets the exercise's needs, or if this lab's family is proven or `auto`.
@@ -219,7 +219,7 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
     scenario = scenario_of(exercise)  # a predefined layout of machines, such as "qdevice"; or ""
     if needs_vms(exercise):
         kinds.append("vm")
-        options |= MACHINES  # the options that select virtual machines
+        options |= VM_OPTIONS  # the options that select virtual machines
         if exercise.memory:
             options["vm_memory"] = exercise.memory
         if not scenario:
@@ -228,7 +228,7 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
         kinds.append("disks")
         # Containers get the storage driver `userspace`: `auto` may choose no disks again, and only one lab
         # of a host can use `lio`.
-        options |= MACHINES if lab.has_vms else {"storage": "userspace"}
+        options |= VM_OPTIONS if lab.has_vms else {"storage": "userspace"}
     if scenario:
         kinds.append(scenario)
         options["scenario"] = scenario

@@ -11,7 +11,7 @@ from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import HOST, Exercise, ExerciseStep
-from labctl.course.needs import proven_lab
+from labctl.course.needs import fallback_lab
 from labctl.course.step_output import StepOutput
 from labctl.labfile.family import load_family
 from labctl.nodes.engine.flush import flush_system_disks
@@ -55,7 +55,7 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
             run_step(env, exercise, step)
     except StepFailed as error:
         # If this lab's family is untested, a second lab with a tested family can be suggested.
-        if tested_lab := proven_lab(exercise, env.lab):
+        if tested_lab := fallback_lab(exercise, env.lab):
             error.fix = tested_lab.command(exercise)
             advice = Text(
                 "The course has not been tested with {family}. The command below runs the exercise in a"
@@ -82,7 +82,7 @@ def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) 
         return run_step(env, exercise, step)
     except StepFailed as error:
         # If this lab's family is untested, a second lab with a tested family can be suggested.
-        if tested_lab := proven_lab(exercise, env.lab):
+        if tested_lab := fallback_lab(exercise, env.lab):
             advice = Text(
                 "If the solution also fails right after a reset, that is not your mistake: the course has not"
                 " been tested with {family}. Do the exercise in a second lab then: {command}",

@@ -159,8 +159,8 @@ def _problems(example: WorkedExample, variables: Collection[str] | None) -> Iter
         # run `labctl snapshot list`.
         is_preparation = where[0] == "prepare"
         allowed = crosscheck.HOST_COMMANDS if is_preparation else HOST_COMMANDS
-        yield from crosscheck.host_step(where, step, allowed)
-        yield from crosscheck.step_nodes(where, step, example.nodes)
+        yield from crosscheck.host_step_problems(where, step, allowed)
+        yield from crosscheck.step_node_problems(where, step, example.nodes)
     if variables is not None:
         known = frozenset(variables)
         for where, text in _texts_with_variables(example, steps):

@@ -238,7 +238,7 @@ class Diagnostician:
 
 def _placement_state(view: ClusterView) -> object:
     """The parts of a status that the scheduler's answer depends on, in a fixed order."""
-    history = view.failures, view.counts, view.fencings
+    history = view.failures, view.fail_counts, view.fencings
     return view.quorate, view.nodes, view.attributes, view.resources, history, sorted(view.tickets)
 
 

@@ -191,7 +191,7 @@ def _problem(check: str, node: NodeSpec, error: str) -> CheckProblem:
     reason = Text("the password was rejected") if error == REJECTED else error
     message = Text("{login} failed: {reason}", login=LOGINS[check], reason=reason)
     # Only the login by key comes from the host, so only that can fail because the node is unreachable.
-    return CheckProblem(message, after=of_machine(node.name, "reach") if check == KEY else frozenset())
+    return CheckProblem(message, explained_by=of_machine(node.name, "reach") if check == KEY else frozenset())
 
 
 def _suggested_command(

@@ -103,7 +103,7 @@ def lab_state(lab: LabSpec, states: set[State], facts: Facts, clusters: Sequence
     answers = _answering_nodes(lab, facts)
     if len(answers) < len(lab.nodes) or states != {State.ON}:
         return "degraded"
-    if clusters and not any(answer.corosync_conf or answer.cluster for answer in answers):
+    if clusters and not any(answer.has_corosync_conf or answer.cluster for answer in answers):
         return "nodes"
     return "up" if all(_is_healthy(roster, facts) for roster in clusters) else "degraded"
 
@@ -205,7 +205,7 @@ def _cluster_status(
     member_facts = _answering_nodes(roster.lab, facts)
     is_configured = None  # unknown if no member answers
     if member_facts:
-        is_configured = any(member.corosync_conf or member.cluster for member in member_facts)
+        is_configured = any(member.has_corosync_conf or member.cluster for member in member_facts)
     return ClusterStatus(
         name=name,
         quorate=view.quorate if view else False,

@@ -43,7 +43,7 @@ def _wait_for_starting_pcsd(engine: Engine, facts: Facts) -> bool:
     waited = False
     for name, answer in facts.items():
         # `silent` lists the queries that failed; without "units", the state of pcsd is unknown.
-        if isinstance(answer, NodeFacts) and "units" not in answer.silent and not answer.runs("pcsd"):
+        if isinstance(answer, NodeFacts) and "units" not in answer.tool_errors and not answer.runs("pcsd"):
             try:
                 waited |= await_pcsd(engine.node(name))
             except LabError:  # the checks report it

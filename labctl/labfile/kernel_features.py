@@ -133,7 +133,7 @@ FEATURES = (
 NEED_VM = frozenset(feature.need for feature in FEATURES)
 
 
-def all_limits() -> Text:
+def why_containers_do_not_suffice() -> Text:
     return Text(
         "These features need a kernel per node, which only virtual machines have: {features}.",
         features=", ".join(sorted((feature.name for feature in FEATURES), key=str.lower)),

@@ -1,7 +1,7 @@
 """The facts of a node, parsed from the JSON document of labctl.guest.scripts.probe, and of the shared disks.
 
 A missing tool or an unresponsive daemon raises no exception. Its facts stay empty or None, and
-`NodeFacts.silent` has the reason.
+`NodeFacts.tool_errors` has the reason.
 """
 
 from __future__ import annotations
@@ -177,7 +177,7 @@ class NodeFacts:
     mounts: Mapping[str, tuple[str, str]] = field(default_factory=dict)  # mount point → (type, source)
     stratum: int | None = None  # chronyd's own; None if it does not answer
     sources: tuple[TimeSource, ...] = ()
-    corosync_conf: bool = False
+    has_corosync_conf: bool = False
     corosync: Corosync | None = None
     cluster: ClusterView | None = None
     controller: str = ""  # the state of pacemaker-controld; "S_IDLE" only on a DC with nothing to do
@@ -188,13 +188,13 @@ class NodeFacts:
     pcs_hosts: tuple[str, ...] | None = None  # None if there is no such file
     disks: Mapping[str, DiskFacts] = field(default_factory=dict)
     power: Mapping[str, str] = field(default_factory=dict)  # by its BMC: "on", "off" or "no answer: REASON"
-    silent: Mapping[str, str] = field(default_factory=dict)  # tool → why it failed
+    tool_errors: Mapping[str, str] = field(default_factory=dict)  # tool → why it failed
     configuration: ClusterPolicy | None = None
     clones: tuple[Clone, ...] = ()
     pcsd: Mapping[str, str] = field(default_factory=dict)  # by host; see pcsd() in the probe
     qnetd: Mapping[str, str] = field(default_factory=dict)  # by address: "" if it answered, else the reason
     at_boot: frozenset[str] = frozenset()  # the units that systemd starts by itself
-    filters: bool = False  # whether the node has packet filter rules
+    has_firewall_rules: bool = False
     conf: str = ""  # corosync.conf
     empty_files: tuple[str, ...] = ()  # of corosync.conf and both authkeys
     empty_pcs_files: tuple[str, ...] = ()  # pcs's known-hosts, if it is empty
@@ -306,7 +306,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         mounts={point: (kind, source) for point, kind, source in document["mounts"]},
         stratum=_stratum(output_if_ok.get("tracking", "")),
         sources=_sources(output_if_ok.get("sources", "")),
-        corosync_conf=bool(document["corosync_conf"]),
+        has_corosync_conf=bool(document["corosync_conf"]),
         corosync=corosync,
         cluster=cluster,
         controller=controller,
@@ -315,14 +315,14 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         pcs_hosts=None if document["pcs_hosts"] is None else tuple(document["pcs_hosts"]),
         disks={str(disk["name"]): _disk(disk, commands) for disk in document.get("disks", ())},
         power=_power_states(commands),
-        silent=_failures(commands),
+        tool_errors=_failures(commands),
         configuration_xml=cib,
         whole_cib=whole_cib,
         configuration=policy,
         pcsd=dict(document.get("pcsd", {})),
         qnetd=dict(document.get("qnetd", {})),
         at_boot=frozenset(str(unit).removesuffix(".service") for unit in document.get("at_boot", ())),
-        filters=any("drop" in line or "reject" in line for line in _rows(output_if_ok, "filter")),
+        has_firewall_rules=any("drop" in line or "reject" in line for line in _rows(output_if_ok, "filter")),
         conf=str(document.get("conf", "")),
         empty_files=tuple(document.get("empty_files", ())),
         empty_pcs_files=tuple(document.get("empty_pcs_files", ())),

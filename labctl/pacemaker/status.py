@@ -178,7 +178,7 @@ class ClusterView:
     resources: tuple[Resource, ...] = ()
     failures: tuple[ActionFailure, ...] = ()
     being_fenced: tuple[str, ...] = ()
-    counts: tuple[FailCount, ...] = ()
+    fail_counts: tuple[FailCount, ...] = ()
     fencings: tuple[FenceEvent, ...] = ()
     no_quorum: str = "stop"
     stops_all: bool = False
@@ -219,7 +219,9 @@ class ClusterView:
 
     def has_failed(self, resource: str) -> bool:
         """Whether the resource has a failure that a cleanup would remove."""
-        failed = {action.resource for action in self.failures} | {count.resource for count in self.counts}
+        failed = {action.resource for action in self.failures} | {
+            count.resource for count in self.fail_counts
+        }
         return resource in failed
 
     @property
@@ -264,7 +266,7 @@ def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
         resources=tuple(_resources(root.find("resources"), ())),
         failures=tuple(_failure(item) for item in root.findall("failures/failure")),
         being_fenced=tuple(fencing.target for fencing in fencings if fencing.status == "pending"),
-        counts=tuple(_counts(root)),
+        fail_counts=tuple(_counts(root)),
         fencings=fencings,
         no_quorum=options.get("no-quorum-policy", "stop") if options is not None else "stop",
         stops_all=options is not None and _flag(options, "stop-all-resources"),

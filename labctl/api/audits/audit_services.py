@@ -149,7 +149,7 @@ class ServiceVerdicts:
         service has no such node or several, or if that failure was not simulated.
         """
         baseline = self._run.baseline
-        current_nodes = baseline.home(service)
+        current_nodes = baseline.nodes_of_service(service)
         if len(current_nodes) != 1:
             return "", None
         power_loss = (InjectedFailure("node", target=current_nodes[0], nodes=current_nodes),)

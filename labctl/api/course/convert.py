@@ -20,7 +20,7 @@ from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.host import vm_needs
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.family import fallback_family
-from labctl.labfile.kernel_features import all_limits, vm_command
+from labctl.labfile.kernel_features import vm_command, why_containers_do_not_suffice
 from labctl.labfile.model import LabSpec
 
 # The slide's own heading, in Korean or in capitals, in parentheses at the end of an exercise's `slide`.
@@ -96,10 +96,10 @@ def _vm_note(lab: str, description: LabSpec | None) -> str:
     if description and not description.has_containers:
         return ""
     if error := vm_needs.unsupported():
-        return Joined(" ", [all_limits(), error.message])
+        return Joined(" ", [why_containers_do_not_suffice(), error.message])
     command = vm_command(lab, description.family) if description else vm_command(lab)
     offer = Text("Their exercises offer to create a second lab, as `{command}` does.", command=command)
-    return Joined(" ", [all_limits(), offer])
+    return Joined(" ", [why_containers_do_not_suffice(), offer])
 
 
 def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) -> results.Assignment:

@@ -22,7 +22,7 @@ from labctl.course.files.exercise import Exercise
 from labctl.lab import memory_use
 from labctl.lab.up.options import LabOptions
 from labctl.lab.up.vm_forecast import forecast
-from labctl.labfile.kernel_features import all_limits
+from labctl.labfile.kernel_features import why_containers_do_not_suffice
 from labctl.labfile.other_lab import second_lab_name
 
 NO_MEMORY = "host.not_enough_memory"
@@ -102,7 +102,7 @@ def _estimate_new_machines(home: LabHandle, plan: needs.OtherLab, freed_mib: int
     Raises HostLacks if they do not fit, even after other labs have freed `freed_mib` of memory.
     """
     lab_spec = LabOptions.checked(**plan.options).describe(plan.name)
-    why_vms = all_limits()  # names the features that containers lack
+    why_vms = why_containers_do_not_suffice()  # names the features that containers lack
     resource_use = forecast(lab_spec, home.paths.root, freed_mib).text
     return Joined(" ", [why_vms, resource_use])
 

@@ -128,7 +128,7 @@ def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeo
     except ActionFailed as error:
         # If the new lab has the home lab's family and the course is untested on that, offer a tested family.
         home_spec = home.description()
-        if options["family"] == home_spec.family and (tested_lab := needs.proven_lab(exercise, home_spec)):
+        if options["family"] == home_spec.family and (tested_lab := needs.fallback_lab(exercise, home_spec)):
             _add_offer(error, exercise, tested_lab)
         raise
     if options["family"] == AUTO:  # the notes say which family was chosen, and why

@@ -133,7 +133,7 @@ def first_briefing(lab: LabHandle, name: str, directories: Sequence[Path]) -> re
         return None
     # Adapt the exercise to the lab's nodes, and choose one of its variants (cases), as the start will do.
     fitted = sizes.fitted(exercise, env.lab)
-    return briefing(env, cases.to_start(fitted, progress))
+    return briefing(env, cases.in_case_to_start(fitted, progress))
 
 
 def contents(context: Context) -> BookContents:

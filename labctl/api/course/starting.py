@@ -235,7 +235,7 @@ def _provide_lab(
 def _announce_boot(lab: LabHandle, report: StartReport, exercise: Exercise) -> None:
     """Show the texts of a lab's active exercise before the lab boots."""
     sized_for_lab = sizes.fitted(exercise, lab.description())
-    active_variant = cases.last_started(sized_for_lab, selection.load_record(lab))
+    active_variant = cases.in_last_started_case(sized_for_lab, selection.load_record(lab))
     report.announce(environment_of(lab), active_variant, steps=["boot"])
 
 
@@ -246,7 +246,7 @@ def _announce_creation(choice: Choice, report: StartReport, exercise: Exercise, 
     lab = LabHandle(plan.name, choice.home.context)
     env = expected_environment(lab, plan.options)
     sized_for_lab = sizes.fitted(exercise, env.lab)
-    next_variant = cases.to_start(sized_for_lab, selection.load_record(lab, choice.student))
+    next_variant = cases.in_case_to_start(sized_for_lab, selection.load_record(lab, choice.student))
     report.announce(env, next_variant, steps=["create", *preparation_steps(next_variant)])
 
 
@@ -396,7 +396,7 @@ def _resume_attempt(choice: Choice, lab: LabHandle, exercise: Exercise) -> dict[
     lab.require_running()
     record = selection.load_record(lab)
     progress_fields = _track_and_home_fields(choice, exercise, lab, record)
-    active_variant = cases.last_started(exercise, record)
+    active_variant = cases.in_last_started_case(exercise, record)
     resuming.after_boot(lab, active_variant)  # does nothing unless the lab has booted meanwhile
     if any(getattr(record, field) != value for field, value in progress_fields.items()):
         progress.update(lab.paths, **progress_fields)
@@ -462,7 +462,7 @@ def _begin_attempt(
     record = selection.load_record(lab)  # of the previous exercise's owner, who may be another student
     progress_fields = {"assigned": record.assigned, **_track_and_home_fields(choice, exercise, lab, record)}
     student_record = selection.load_record(lab, choice.student)
-    exercise = cases.to_start(exercise, student_record)  # selects the variant, if it has several
+    exercise = cases.in_case_to_start(exercise, student_record)  # selects the variant, if it has several
     steps = [] if is_new else reset_steps(exercise)
     report.announce(environment_of(lab), exercise, [*steps, *preparation_steps(exercise)])
     # It saves the work that the new attempt replaces, and brings that work back if the block fails.

@@ -48,7 +48,7 @@ class LabChoice(LabOptions):
         given = self.model_dump(exclude_defaults=True)
         needed = needs.options_for(exercise, self._default_lab)
         if self.mode == "vm":
-            given |= needs.MACHINES  # also selects a storage driver that works with VMs
+            given |= needs.VM_OPTIONS  # also selects a storage driver that works with VMs
             # Drop the exercise's own memory size, and its node count unless it needs more than the default,
             # so that the exercises can share one lab of VMs.
             needed.pop("vm_memory", None)

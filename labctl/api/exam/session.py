@@ -285,7 +285,7 @@ class LabExam:
                     )
                 except StepFailed as error:
                     # If the course is untested on this lab's family, suggest a lab with a tested one.
-                    proven = needs.proven_lab(exercise, env.lab)
+                    proven = needs.fallback_lab(exercise, env.lab)
                     error.fix = _start_in(proven) if proven else f"labctl exam start --reset{lab.flag}"
                     raise
                 refresh_advice(env)

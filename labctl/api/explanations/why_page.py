@@ -13,7 +13,7 @@ from labctl.api.explanations.why_text import (
     OverviewText,
     TextSection,
     change_lists,
-    faults_of,
+    incidents_with_faults,
     shown,
     stopped_line,
 )
@@ -105,7 +105,7 @@ def _incident_index(formatter: OverviewText, overview: Overview) -> Iterator[str
 
     The incidents with a fault come first, and then those that are only stops, moves or shutdowns.
     """
-    if fault_incidents := faults_of(overview):
+    if fault_incidents := incidents_with_faults(overview):
         heading = Text("{count} incidents, the worst first", count=len(fault_incidents))
         yield from _incident_list(
             formatter, heading if len(fault_incidents) > 1 else Text("Incident"), fault_incidents

@@ -127,7 +127,7 @@ class OverviewText:
         They say that no incident was found, name the main fault outside the incidents with its advice, and
         say which files could not be judged or read.
         """
-        has_incident_with_fault = bool(faults_of(overview))
+        has_incident_with_fault = bool(incidents_with_faults(overview))
         if has_incident_with_fault:
             return
         main_fault = _main_fault(overview)
@@ -166,7 +166,7 @@ class OverviewText:
         faults = overview.other_faults
         cited = {(fault.evidence.file, fault.evidence.line) for fault in faults}
         warnings = [self.quoted(line) for line in overview.warnings if (line.file, line.line) not in cited]
-        has_incident_with_fault = bool(faults_of(overview))
+        has_incident_with_fault = bool(incidents_with_faults(overview))
         faults_label = Text("Other faults") if has_incident_with_fault else Text("Faults")
         sections = [
             TextSection(faults_label, [self._fault_line(fault) for fault in faults]),
@@ -260,7 +260,7 @@ def is_change(incident: Incident) -> bool:
     return incident.intended and (has_ended(incident) or incident.cause.code != "unknown")
 
 
-def faults_of(overview: Overview) -> list[tuple[int, Incident]]:
+def incidents_with_faults(overview: Overview) -> list[tuple[int, Incident]]:
     """The incidents that have a fault, by impact, each with its number."""
     return [(number, incident) for number, incident in by_impact(overview) if not is_change(incident)]
 

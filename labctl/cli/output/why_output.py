@@ -10,8 +10,8 @@ from labctl.api.explanations.why_text import (
     OverviewText,
     TextSection,
     change_lists,
-    faults_of,
     has_ended,
+    incidents_with_faults,
     next_step,
     shown,
     stopped_line,
@@ -53,7 +53,7 @@ def _headline(text: OverviewText, overview: Overview, number: int) -> str:
 
 def _print_headlines(text: OverviewText, overview: Overview) -> None:
     """Print the worst incident with its advice, and then a line for each other incident and change."""
-    faults = faults_of(overview)
+    faults = incidents_with_faults(overview)
     if len(faults) > 1:
         console.heading(Text("{count} incidents, the worst first", count=len(faults)))
     if faults:
@@ -78,7 +78,7 @@ def _print_details(text: OverviewText, overview: Overview) -> None:
         if not is_single:
             console.line("")
             console.heading(_headline(text, overview, number))
-        printed = [next_step(incident)] if is_single and faults_of(overview) else []
+        printed = [next_step(incident)] if is_single and incidents_with_faults(overview) else []
         for section in text.sections(incident):
             if list(section.lines) != printed:
                 _print_section(section, "  ", MAX_LINES)

@@ -244,8 +244,7 @@ class CauseFinder:
         if bans := list(self._bans_from_machines(roster, primitive_and_parents, machines)):
             return bans
         # Before the student has changed a setting or caused a failure, the reason would give the task away.
-        has_fail_counts = bool(view.counts)
-        has_begun = bool(self._work.new_settings) or has_fail_counts
+        has_begun = bool(self._work.new_settings or view.fail_counts)
         if not thorough or not has_begun:
             return []
         expected_nodes = [node.name for node in view.nodes if roster.machine_of(node.name) in machines]

@@ -41,7 +41,7 @@ def _of_node(facts: NodeFacts) -> dict[str, Any]:
         ),
         # A container sees every loop device of the host, other labs' as well.
         "blocks": {name: size for name, size in sorted(facts.blocks.items()) if not name.startswith("loop")},
-        "corosync_conf": facts.corosync_conf,
+        "corosync_conf": facts.has_corosync_conf,
         "nodelist": sorted(name for name, _ in corosync.nodelist.values()) if corosync else [],
         "online": sorted(view.online) if view else [],
         "resources": sorted(resource.id for resource in view.resources) if view else [],

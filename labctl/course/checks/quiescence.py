@@ -143,7 +143,7 @@ def too_slow(observed: ExerciseFacts) -> list[str]:
     slow_nodes = []
     for name, fact in observed.facts_by_responding_node.items():
         has_check_timed_out = name in observed.late
-        tool_errors = fact.silent.values()
+        tool_errors = fact.tool_errors.values()
         if has_check_timed_out or any(TIMED_OUT in error for error in tool_errors):
             slow_nodes.append(name)
     return slow_nodes
@@ -230,12 +230,12 @@ def _is_synchronising(observed: ExerciseFacts, failed_checks: Sequence[Check]) -
 def _is_joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
     """Whether the node's Pacemaker has just started or is about to, and is not online yet."""
     daemon = fact.unit("pacemaker")
-    crm_mon_error = fact.silent.get("crm_mon", "")  # why it failed when the facts were collected
+    crm_mon_error = fact.tool_errors.get("crm_mon", "")  # why it failed when the facts were collected
     lacks_crm_mon = os.strerror(errno.ENOENT) in crm_mon_error
     if daemon is None or lacks_crm_mon:
         return False  # the node would never be seen online, so waiting is useless
     if daemon.active not in ("active", "activating"):
-        starts_at_boot = fact.corosync_conf and daemon.enabled == "enabled"
+        starts_at_boot = fact.has_corosync_conf and daemon.enabled == "enabled"
         return starts_at_boot and fact.uptime < scaled(CLUSTER_STARTS, observed)
     if daemon.active == "active" and daemon.age >= scaled(CLUSTER_STARTS, observed):
         return False  # it has had enough time to join

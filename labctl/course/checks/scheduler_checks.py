@@ -25,7 +25,15 @@ from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib import elements
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.scheduler.simulation import Simulation, live_cib, simulate
-from labctl.pacemaker.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
+from labctl.pacemaker.scheduler.what_if import (
+    can_run,
+    forget,
+    forget_failures,
+    forget_history,
+    monitor_failure_options,
+    move,
+    stop,
+)
 
 PARALLEL_SIMULATIONS = 2  # they share one node's processors
 
@@ -131,7 +139,7 @@ class _Evaluation:
         failure_options: list[str] = []  # for crm_simulate
         if check.failed is not None:
             failed = resource_of(cib, check.failed, PRIMITIVES)
-            failure_options = failure(cib, failed)
+            failure_options = monitor_failure_options(cib, failed)
             if not failure_options:  # no failure can be simulated, so the expectations would prove nothing
                 yield Text("{resource} is not running with a monitor operation", resource=failed)
                 return
@@ -157,7 +165,7 @@ class _Evaluation:
         """
         resource = resource_of(self._cib, moved)
         # Clear its failures, because the ban after a failed start would hide a wrong constraint.
-        never_failed(self._cib, resource)
+        forget_failures(self._cib, resource)
         runs_somewhere = False
         for name in self._observed.nodes:
             cib = copy.deepcopy(self._cib)
@@ -198,7 +206,7 @@ class _Evaluation:
         for name in dict.fromkeys([*self._check.watched, *self._check.every]):
             resource = resource_of(self._cib, name, PRIMITIVES)
             cib = copy.deepcopy(self._cib)
-            never_ran(cib, resource)  # removes the resource's operation history
+            forget_history(cib, resource)  # removes the resource's operation history
             simulation = simulate(self._node, cib)
             if not simulation.where.get(resource):  # disabled or unmanaged, whatever its operations are
                 yield Text("{resource} would run nowhere", resource=name)
@@ -220,7 +228,7 @@ class _Evaluation:
         for name in self._check.restarts:
             resource = resource_of(self._cib, name, PRIMITIVES)
             # These options make crm_simulate fail the active monitor. There are none without such a monitor.
-            failure_options = failure(self._cib, resource)
+            failure_options = monitor_failure_options(self._cib, resource)
             if not failure_options:
                 yield Text("{resource} is not running with a monitor operation", resource=resource)
                 continue

@@ -102,7 +102,7 @@ def select_case(exercise: Exercise, word: str) -> Exercise:
     return exercise.in_case(word)
 
 
-def last_started(exercise: Exercise, known: CourseProgress) -> Exercise:
+def in_last_started_case(exercise: Exercise, known: CourseProgress) -> Exercise:
     """Return the exercise in the case that the student started last; unchanged if there is no such case."""
     last = known.cases.get(exercise.id, "")
     return exercise.in_case(last) if last in exercise.cases else exercise
@@ -115,11 +115,11 @@ def is_active(exercise: Exercise, known: CourseProgress) -> bool:
     active_case = known.cases.get(exercise.id, "")
     # Requesting a case removes all others from the exercise. So `selected` is in the requested case if there
     # is one, and otherwise in the active case.
-    selected = last_started(exercise, known)
+    selected = in_last_started_case(exercise, known)
     return selected.case == active_case
 
 
-def to_start(exercise: Exercise, known: CourseProgress) -> Exercise:
+def in_case_to_start(exercise: Exercise, known: CourseProgress) -> Exercise:
     """Return the exercise in the case to start: the requested one, else the active one, else the next one."""
     if not exercise.cases:
         return exercise

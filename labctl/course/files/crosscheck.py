@@ -69,7 +69,7 @@ def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] |
     yield from _problems_in_preparation(exercise)
     yield from _unlisted_nodes(exercise, strings_in_checks)
     for where, step in _all_steps(exercise):
-        yield from host_step(where, step, HOST_COMMANDS)
+        yield from host_step_problems(where, step, HOST_COMMANDS)
     if variables is not None:
         known = frozenset(variables)
         yield from _unknown_in_lab(exercise, strings_in_checks, known)
@@ -210,7 +210,7 @@ def _unknown_in_lab(
 def _unlisted_nodes(exercise: Exercise, check_strings: Sequence[CheckString]) -> Iterator[Problem]:
     """Report names of nodes that are not in the exercise's key `nodes`."""
     for where, step in _all_steps(exercise):
-        yield from step_nodes(where, step, exercise.nodes)  # the problems in the step's key `on`
+        yield from step_node_problems(where, step, exercise.nodes)  # the problems in the step's key `on`
     unlisted = [
         (where, name)
         for where, role, name in check_strings
@@ -231,7 +231,7 @@ def _unlisted_nodes(exercise: Exercise, check_strings: Sequence[CheckString]) ->
         yield _wrong_node(where, name, exercise.nodes)
 
 
-def step_nodes(where: KeyPath, step: ExerciseStep, nodes: Collection[str]) -> Iterator[Problem]:
+def step_node_problems(where: KeyPath, step: ExerciseStep, nodes: Collection[str]) -> Iterator[Problem]:
     """Report the names in a step's key `on` that are not among `nodes`. `all` and `host` must stand alone."""
     if step.on not in ((ALL,), (HOST,)):
         yield from (_wrong_node((*where, "on"), name, nodes) for name in step.on if name not in nodes)
@@ -242,7 +242,7 @@ def _wrong_node(where: KeyPath, name: str, nodes: Collection[str]) -> Problem:
     return where, "node", Text("{name!r} is not one of this exercise's nodes{near}", name=name, near=near)
 
 
-def host_step(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> Iterator[Problem]:
+def host_step_problems(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> Iterator[Problem]:
     """If a step runs on the host, report a command that is not allowed there, and keys that need a node.
 
     allowed: the commands, in which NAME stands for any word.

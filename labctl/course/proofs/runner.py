@@ -182,7 +182,7 @@ class Prover:
             return check_result(before, check, None, [text])
         if self._service_proof is None:
             self._service_proof = ServiceProof(
-                self._env, service, client, members, fails_finally=self._fails_permanently, say=self._say
+                self._env, service, client, members, fails_permanently=self._fails_permanently, say=self._say
             )
         try:
             problems = self._service_proof.problems(check, partial(self._recheck, check))

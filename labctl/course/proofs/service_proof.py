@@ -53,19 +53,19 @@ class ServiceProof:
         client: str,
         members: Sequence[str],
         *,
-        fails_finally: FinalTest,
+        fails_permanently: FinalTest,
         say: ProgressCallback,
     ) -> None:
         """Prepare the proofs of a service.
 
-        fails_finally: tells whether one of a proof's checks fails on a node in a way that waiting cannot end.
+        fails_permanently: tells whether a proof's check fails on a node in a way that waiting cannot end.
         """
         self.service = service
         self.client_node = client
         self.has_lost_writes = False
         self._env = env
         self._members = members
-        self._is_failure_permanent = fails_finally
+        self._is_failure_permanent = fails_permanently
         self._say = say
         self._client = ProofClient(env, client, service)
         self._tour: ResourceTour | None = None

@@ -32,7 +32,7 @@ def power_loss(baseline: Baseline, node: str) -> Failures:
 
     It is empty if it would show no harm: if fencing is disabled, or no service runs only on this node.
     """
-    hosts_a_service = any(baseline.home(service) == (node,) for service in baseline.services)
+    hosts_a_service = any(baseline.nodes_of_service(service) == (node,) for service in baseline.services)
     if not (baseline.fencer.setup.enabled and hosts_a_service):
         return ()
     device_failures = [

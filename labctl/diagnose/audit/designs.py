@@ -61,7 +61,7 @@ def _is_confined(baseline: Baseline, service: AuditedService) -> bool:
 
     reach = Reach(baseline.cluster, service.parts)
     reach.extend(mandatory_colocations)  # follows them transitively from the service's primitives
-    colocated_primitives = list(reach.steps)  # its keys are the primitives that were reached
+    colocated_primitives = list(reach.step_by_primitive)  # its keys are the primitives that were reached
     allowed_nodes = baseline.cluster.nodes.keys() - baseline.cluster.guest_providers.keys()
     for obstacle in baseline.suspects.of(colocated_primitives):
         if obstacle.code in LOCATION_CAUSES and obstacle.keeps_off_nodes:

@@ -56,9 +56,13 @@ def _may_gain_a_service(baseline: Baseline, node: str) -> bool:
     state = baseline.cluster.nodes[node]
     if state.standby or state.maintenance:
         return False
-    return any(node not in baseline.home(service) for service in baseline.services)
+    return any(node not in baseline.nodes_of_service(service) for service in baseline.services)
 
 
 def _has_arrived(before: Baseline, after: Baseline, service: AuditedService, node: str) -> bool:
     """Tell whether a service runs on a node after the failover, but did not before."""
-    return service in before.services and node in after.home(service) and node not in before.home(service)
+    return (
+        service in before.services
+        and node in after.nodes_of_service(service)
+        and node not in before.nodes_of_service(service)
+    )

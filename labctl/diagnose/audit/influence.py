@@ -37,7 +37,7 @@ class AgentInfluence:
         for service in baseline.services:
             reach = Reach(baseline.cluster, service.parts)
             reach.extend(baseline.links.primaries)  # follows the dependencies transitively
-            needed = set(reach.steps.keys())  # the keys are the primitives that were reached
+            needed = set(reach.step_by_primitive)
             self.needs[service.id] = needed
             self.undescribed_attributes[service.id] = _undescribed_attributes(
                 baseline, needed, attributes_by_resource

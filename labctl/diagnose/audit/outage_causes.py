@@ -279,7 +279,7 @@ def _with_stopped_dependencies(
 
     search = Reach(cluster, primitives)  # a breadth-first search that starts at these primitives
     search.extend(stopped_dependencies)
-    return list(search.steps.keys())  # the primitives that it has reached
+    return list(search.step_by_primitive)
 
 
 def _nodes_of_primary(cluster: ExplainedCluster, step: DependencyStep) -> set[str]:

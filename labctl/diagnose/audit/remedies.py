@@ -89,7 +89,7 @@ def fence_delay(baseline: Baseline) -> list[CibChange]:
     """Return the changes that delay the fencing of the busiest node, so that it wins a fence race."""
     fencer = baseline.fencer
     # A node is listed once for each service that runs, or is promoted, on it.
-    service_nodes = [node for service in baseline.services for node in baseline.home(service)]
+    service_nodes = [node for service in baseline.services for node in baseline.nodes_of_service(service)]
     busiest_node = max(baseline.quorum.nodes, key=service_nodes.count)
     changes: list[CibChange] = []
     for name in fencer.enabled_for(busiest_node):

@@ -78,9 +78,9 @@ def _interruptions(
 
 def _moved_services(old: Baseline, new: Baseline) -> set[str]:
     """Return the services that run on other nodes after a fix, and those that depend on them."""
-    old_homes = {service.id: set(old.home(service)) for service in old.services}
+    old_homes = {service.id: set(old.nodes_of_service(service)) for service in old.services}
     moved: set[str] = set()
     for service in new.services:
-        if old_homes.get(service.id) != set(new.home(service)):
+        if old_homes.get(service.id) != set(new.nodes_of_service(service)):
             moved |= new.services_that_need(service.id)
     return moved

@@ -25,7 +25,7 @@ def equal_nodes(baseline: Baseline, service: AuditedService, side: ClusterSide, 
         return []
     if baseline.has_placement_strategy or service.is_cloned:
         return []  # merits() below covers neither utilization nor a service that runs on several nodes
-    home = baseline.home(service)
+    home = baseline.nodes_of_service(service)
     if chosen in home:  # the service has not moved
         return []
     linked = baseline.linked([service.id])

@@ -29,7 +29,6 @@ def check_qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
         if error:
             members_by_error.setdefault(error, []).append(member)
     values = {"host": host.name, "port": PORT}
-    # `breaks` names what a problem breaks, and `after` the parts of the lab whose failure would explain it.
     problems = [
         CheckProblem(
             Text(
@@ -40,7 +39,7 @@ def check_qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
             ),
             breaks=QUORUM_DEVICE,
             # Either end may be unreachable, or the daemon may be down.
-            after=of_machines([host.name, *nodes], "reach") | of_unit(host.name, "corosync-qnetd"),
+            explained_by=of_machines([host.name, *nodes], "reach") | of_unit(host.name, "corosync-qnetd"),
         )
         for reason, nodes in members_by_error.items()
     ]

@@ -43,10 +43,9 @@ def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
             text = Text(
                 "{asker} cannot read the power state of {node} from the BMC at {address}: {answer}.", **values
             )
-            has_firewall_rules = asker_facts.filters
-            hint = in_node(asker, "nft", "list", "ruleset") if has_firewall_rules else RESTART
+            hint = in_node(asker, "nft", "list", "ruleset") if asker_facts.has_firewall_rules else RESTART
             link_to_bmc = of_link(lab.fencing.network, asker)  # if it is broken, it explains this problem
-            problem = CheckProblem(text, breaks=bmc_part, after=link_to_bmc)
+            problem = CheckProblem(text, breaks=bmc_part, explained_by=link_to_bmc)
             return failed(CHECK, node.name, problem, hint)
         if is_powered and answer == "off":
             text = Text(

@@ -1,8 +1,8 @@
 """Tells root causes from their consequences among failed checks.
 
 Each problem that a check finds names two sets of parts of the lab: those that it `breaks`, and those whose
-failure would explain it (`after`). A failed check is a consequence if earlier checks explain all of its
-problems. The functions of_*() create these parts.
+failure would explain it (`explained_by`). A failed check is a consequence if earlier checks explain all of
+its problems. The functions of_*() create these parts.
 """
 
 from __future__ import annotations
@@ -71,8 +71,8 @@ def of_name(aspect: NameAspect, name: str) -> frozenset[Part]:
 def with_root_causes(results: Sequence[CheckResult]) -> list[CheckResult]:
     """Return the results in the same order, with `cause` set on each failure that follows from another.
 
-    A problem lists the parts of the lab that it `breaks`, and in `after` those whose failure would explain
-    it. A failure is a consequence if the checks before it in ORDER explain all of its problems.
+    A problem lists the parts of the lab that it `breaks`, and in `explained_by` those whose failure would
+    explain it. A failure is a consequence if the checks before it in ORDER explain all of its problems.
     """
 
     def rank(index: int) -> tuple[int, int]:
@@ -91,7 +91,7 @@ def with_root_causes(results: Sequence[CheckResult]) -> list[CheckResult]:
     for index in sorted(failed_indexes, key=rank):
         result = results[index]
         roots_per_problem = [
-            [root for part, root in root_by_broken_part.items() if part in problem.after]
+            [root for part, root in root_by_broken_part.items() if part in problem.explained_by]
             for problem in result.problems
         ]
         is_consequence = bool(result.problems) and all(roots_per_problem)

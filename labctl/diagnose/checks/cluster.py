@@ -60,7 +60,7 @@ def abnormal_states_of(node: ClusterNode) -> str:
     return Joined(", ", [state for state, applies in states.items() if applies])
 
 
-def any_pacemaker(roster: Roster) -> frozenset[Part]:
+def parts_needed_by_pacemaker(roster: Roster) -> frozenset[Part]:
     """Return the parts whose failure would explain that a member's Pacemaker is missing from the cluster."""
     return any_ring(roster) | of_machines((member.machine for member in roster.members), "pacemaker")
 
@@ -70,8 +70,7 @@ def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
     names = []
     for node in roster.lab.nodes:
         node_facts = facts.get(node.name)
-        # `silent` has the error of each tool that has given no answer.
-        error = node_facts.silent.get("crm_mon", "") if isinstance(node_facts, NodeFacts) else ""
+        error = node_facts.tool_errors.get("crm_mon", "") if isinstance(node_facts, NodeFacts) else ""
         if error.startswith("crm_mon: No such"):
             names.append(node.name)
     return names
@@ -80,19 +79,19 @@ def _without_crm_mon(roster: Roster, facts: Facts) -> list[str]:
 def check_dc(roster: Roster, facts: Facts) -> CheckResult:
     """dc: a DC is elected, and Pacemaker on every running member reports the same one."""
     view_by_node = views_by_node(roster.lab, facts)
-    pacemaker_parts = any_pacemaker(roster)  # corosync's ring, and the Pacemaker of each member
+    pacemaker_parts = parts_needed_by_pacemaker(roster)  # corosync's ring, and the Pacemaker of each member
     if not view_by_node:
         # These parts now count as broken (`breaks`). If another check finds one of them broken, that failure
-        # is the cause of this one (`after`).
+        # is the cause of this one.
         if lacking := _without_crm_mon(roster, facts):
             text = Text(
                 "Pacemaker cannot be queried, because {nodes} lack crm_mon.", nodes=", ".join(lacking)
             )
             install = Text("install pacemaker-cli-utils (Debian, Ubuntu) or pacemaker-cli (Enterprise Linux)")
             return failed(
-                "dc", None, CheckProblem(text, breaks=pacemaker_parts, after=pacemaker_parts), install
+                "dc", None, CheckProblem(text, breaks=pacemaker_parts, explained_by=pacemaker_parts), install
             )
-        problem = CheckProblem(NO_CLUSTER, breaks=pacemaker_parts, after=pacemaker_parts)
+        problem = CheckProblem(NO_CLUSTER, breaks=pacemaker_parts, explained_by=pacemaker_parts)
         return failed("dc", None, problem, "labctl up")
     dc_by_node = {name: view.dc for name, view in view_by_node.items()}
     not_responding = list(_silent_pacemakers(roster, facts))
@@ -107,17 +106,17 @@ def check_dc(roster: Roster, facts: Facts) -> CheckResult:
 def _silent_pacemakers(roster: Roster, facts: Facts) -> Iterator[CheckProblem]:
     """Report each running node on which Pacemaker does not respond.
 
-    Another failure of that node's Pacemaker or corosync ring would explain the problem (`after`).
+    Another failure of that node's Pacemaker or corosync ring would explain the problem.
     """
     for node in roster.lab.nodes:
         node_facts = facts.get(node.name)
         if isinstance(node_facts, NodeFacts) and node_facts.cluster is None:
-            tool_error = node_facts.silent.get("crm_mon", Text("crm_mon printed nothing"))
+            tool_error = node_facts.tool_errors.get("crm_mon", Text("crm_mon printed nothing"))
             text = Text("Pacemaker is not responding on {node} ({said})", node=node.name, said=tool_error)
             yield CheckProblem(
                 text,
                 breaks=of_machine(node.name, "pacemaker"),
-                after=of_machine(node.name, "pacemaker", "ring"),
+                explained_by=of_machine(node.name, "pacemaker", "ring"),
             )
 
 
@@ -135,12 +134,12 @@ def _dc_problems(dc_by_node: Mapping[str, str], after: frozenset[Part]) -> Itera
             "the nodes disagree about which node is the DC (Designated Controller): {named}",
             named=Joined(", ", reports),
         )
-        yield CheckProblem(text, after=after)
+        yield CheckProblem(text, explained_by=after)
         return
     for name, dc in dc_by_node.items():
         if not dc:
             text = Text("{node} reports no DC (Designated Controller)", node=name)
-            yield CheckProblem(text, breaks=of_machine(name, "pacemaker"), after=after)
+            yield CheckProblem(text, breaks=of_machine(name, "pacemaker"), explained_by=after)
 
 
 def check_nodes_online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> CheckResult:
@@ -153,7 +152,10 @@ def check_nodes_online(roster: Roster, *, set_up: bool, intended: Intent = NO_IN
     view = roster.view
     if reference is None or view is None:
         return failed(
-            "nodes.online", None, CheckProblem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up"
+            "nodes.online",
+            None,
+            CheckProblem(NO_CLUSTER, explained_by=parts_needed_by_pacemaker(roster)),
+            "labctl up",
         )
     expected = [entry for entry in roster.entries if entry.kind != "guest"]  # a guest is judged as a resource
     if set_up:
@@ -203,8 +205,8 @@ def _node_problems(
         for node in view.nodes
         if not (node.remote or node.online or node.name in corosync_names)
     ]
-    # The problems that another failure may explain (`after`) go last.
-    problems_and_fixes.sort(key=lambda pair: bool(pair[0].after))
+    # The problems that another failure may explain go last.
+    problems_and_fixes.sort(key=lambda pair: bool(pair[0].explained_by))
     if view.maintenance:
         maintenance = CheckProblem(
             Text("the whole cluster is in maintenance mode"), breaks=of_cluster(roster.name, "maintenance")
@@ -219,7 +221,7 @@ def _not_online(
 ) -> tuple[CheckProblem, str | Fix] | None:
     """Return a node's problem and the command for it, or None if the node is online.
 
-    A problem names the parts of the lab that it `breaks`, and those whose failure would explain it (`after`).
+    A problem names the parts of the lab that it `breaks`, and those whose failure would explain it.
     A command is a Fix if `up` may run it, and otherwise only a hint.
     reference: the machine that has reported `view`, and on which commands are to run.
     entry: the expected node.
@@ -229,13 +231,13 @@ def _not_online(
     outage_parts = node_part | of_machine(entry.machine, "ring", "pacemaker")
     if node is None:
         text = Text("{host} is not in the cluster's node list", host=entry.name)
-        return CheckProblem(text, breaks=node_part, after=outage_parts), "labctl up"
+        return CheckProblem(text, breaks=node_part, explained_by=outage_parts), "labctl up"
     abnormal_states = abnormal_states_of(node)
     if not abnormal_states:
         return None
     text = Text("node {name} is {found} instead of online", name=entry.name, found=abnormal_states)
     independent_problem = CheckProblem(text, breaks=node_part)  # no outage would explain it
-    outage_problem = CheckProblem(text, breaks=node_part, after=outage_parts)
+    outage_problem = CheckProblem(text, breaks=node_part, explained_by=outage_parts)
     is_only_standby_or_maintenance = node.online and not (node.unclean or node.pending)
     if is_only_standby_or_maintenance:
         undo = _out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", entry.name)
@@ -247,7 +249,9 @@ def _not_online(
         return independent_problem, in_node(reference, "pcs", "resource", "enable", entry.name)
     if view.has_failed(entry.name):
         return outage_problem, Fix(reference, ("pcs", "resource", "cleanup", entry.name))
-    problem = CheckProblem(text, breaks=node_part, after=outage_parts | any_pacemaker(roster))
+    problem = CheckProblem(
+        text, breaks=node_part, explained_by=outage_parts | parts_needed_by_pacemaker(roster)
+    )
     return problem, in_node(reference, "pcs", "status", "--full")
 
 

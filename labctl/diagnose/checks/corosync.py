@@ -40,7 +40,9 @@ def check_links(
             if link.number < len(peer.addresses):  # the nodelist may lack the peer's address on this link
                 addresses.append(_resolved_address(peer.addresses[link.number], answer))
             if _is_filtered(facts.get(peer.machine), answer, addresses):
-                hint = in_node(node.name if answer.filters else peer.machine, "nft", "list", "ruleset")
+                hint = in_node(
+                    node.name if answer.has_firewall_rules else peer.machine, "nft", "list", "ruleset"
+                )
                 text = Text(
                     "corosync link {number} to {peer} is {state}, although the peer responds to ping and"
                     " runs corosync: a packet filter blocks UDP port {port}",
@@ -186,7 +188,7 @@ def check_quorum(roster: Roster, facts: Facts) -> CheckResult:
 def _lack_of_voters(roster: Roster, text: str) -> CheckProblem:
     """Return a problem that breaks quorum, and that a failed member or quorum device would explain."""
     return CheckProblem(
-        text, breaks=of_cluster(roster.name, "quorum"), after=any_ring(roster) | QUORUM_DEVICE
+        text, breaks=of_cluster(roster.name, "quorum"), explained_by=any_ring(roster) | QUORUM_DEVICE
     )
 
 
@@ -242,24 +244,24 @@ def _absent_member_text(peer: ClusterMember) -> str:
 def _lost_contact(text: str, node: NodeSpec, peer: ClusterMember) -> CheckProblem:
     """Return the problem that a node has lost contact with a peer.
 
-    Several nodes report the same loss. Their problems break the same parts that also explain them (`after`),
+    Several nodes report the same loss. Their problems break the same parts that also explain them,
     so the first report counts as the root cause, and the others as its consequences.
     """
     parts = of_machines([node.name, peer.machine], "ring") if peer.machine else of_name("node", peer.name)
-    return CheckProblem(text, breaks=parts, after=parts)
+    return CheckProblem(text, breaks=parts, explained_by=parts)
 
 
 def _not_responding(check: str, node: NodeSpec) -> CheckResult:
     """Return the failure of a check on a node whose corosync does not respond.
 
     Several checks report this. Each marks the node's contact with its peers ("ring") as broken (`breaks`),
-    and counts as a mere consequence if an earlier check has already done so (`after`).
+    and counts as a mere consequence if an earlier check has already done so.
     """
     ring = of_machine(node.name, "ring")
     return failed(
         check,
         node.name,
-        CheckProblem(Text("corosync is not responding."), breaks=ring, after=ring),
+        CheckProblem(Text("corosync is not responding."), breaks=ring, explained_by=ring),
         f"labctl logs {node.name}",
     )
 
@@ -278,6 +280,6 @@ def _is_filtered(
     """
     if not isinstance(peer_facts, NodeFacts) or peer_facts.corosync is None:
         return False
-    if not (node_facts.filters or peer_facts.filters):
+    if not (node_facts.has_firewall_rules or peer_facts.has_firewall_rules):
         return False
     return any(node_facts.reach.get(address, False) for address in peer_addresses)

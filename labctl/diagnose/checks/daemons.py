@@ -37,10 +37,10 @@ def check_daemons(
     roster: the machine's cluster, if it is in one.
     set_up: the lab was brought up beyond bare nodes.
     """
-    if error := answer.silent.get("units"):  # why the node could not list its units
+    if error := answer.tool_errors.get("units"):  # why the node could not list its units
         message = Text("systemd is not responding: {reason}", reason=error)
         return failed(CHECK, node.name, message, f"labctl logs {node.name}")
-    if roster and _is_member(node, roster) and not answer.corosync_conf and answer.corosync is None:
+    if roster and _is_member(node, roster) and not answer.has_corosync_conf and answer.corosync is None:
         return failed(CHECK, node.name, _without_conf(node, roster), "labctl up")
     # Each service is a tuple of the names that its unit has in different distributions.
     services: list[tuple[str, ...]] = [SSH, CHRONY] if Service.TIME in node.services else [SSH]
@@ -77,8 +77,9 @@ def check_daemons(
         else Text("These services are active: {units}.", units=service_names)
     )
     hint = _systemctl_hint(node, units_by_verb, set_up=set_up)
-    # A problem's `after` has the failures that would explain it.
-    is_only_cluster_stopped = bool(problems) and all(problem.after & stopped_cluster for problem in problems)
+    is_only_cluster_stopped = bool(problems) and all(
+        problem.explained_by & stopped_cluster for problem in problems
+    )
     if roster and is_only_cluster_stopped:
         hint = _cluster_start_hint(node, answer, roster) or hint
     return judged(CHECK, node.name, problems, good=good, hint=hint)
@@ -96,7 +97,7 @@ def _cluster_start_hint(node: NodeSpec, node_facts: NodeFacts, roster: Roster) -
 def _unit_problem(
     text: str, node: NodeSpec, name: str, unit: Unit | None, stopped_cluster: frozenset[Part]
 ) -> CheckProblem:
-    """Return the problem of the unit `name`, with its effects (`breaks`) and possible causes (`after`).
+    """Return the problem of the unit `name`, with its effects and its possible causes.
 
     Both are sets of parts of the lab, such as a unit or a node's corosync files.
     unit: its state, or None if it is not installed.
@@ -109,7 +110,7 @@ def _unit_problem(
     # Every member reports a stop of the cluster. As both an effect and a cause, it makes the first report
     # the root cause of the others.
     possible_causes = stopped_cluster | of_machine(node.name, "files")
-    return CheckProblem(text, breaks=breaks | stopped_cluster, after=possible_causes)
+    return CheckProblem(text, breaks=breaks | stopped_cluster, explained_by=possible_causes)
 
 
 def _systemctl_hint(node: NodeSpec, units_by_verb: dict[str, list[str]], *, set_up: bool) -> str | Fix:
@@ -160,10 +161,10 @@ def _without_conf(node: NodeSpec, roster: Roster) -> CheckProblem:
         text = Text("Cluster {name} lists this node, but the node has no corosync.conf.", name=roster.name)
         return CheckProblem(text, breaks)
     # Every member reports this. The stopped cluster is both its effect (`breaks`) and its possible cause
-    # (`after`), so only the first report counts as the root cause.
+    # (`explained_by`), so only the first report counts as the root cause.
     whole_cluster = of_cluster(roster.name, "stopped")
     text = Text("There is no cluster: no node has a corosync.conf.")
-    return CheckProblem(text, breaks=breaks | whole_cluster, after=whole_cluster)
+    return CheckProblem(text, breaks=breaks | whole_cluster, explained_by=whole_cluster)
 
 
 def _is_stopped(roster: Roster, facts: Facts) -> bool:

@@ -86,7 +86,7 @@ def _as_target_problems(texts: Sequence[str]) -> list[CheckProblem]:
 def _as_disk_problems(node: NodeSpec, texts: Sequence[str]) -> list[CheckProblem]:
     """Turn texts into problems of a node's shared disks, which a broken target would explain."""
     of_disks = of_machine(node.name, "disks")
-    return [CheckProblem(text, breaks=of_disks, after=of_disks | TARGET) for text in texts]
+    return [CheckProblem(text, breaks=of_disks, explained_by=of_disks | TARGET) for text in texts]
 
 
 def check_session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
@@ -226,7 +226,7 @@ def check_unknown_initiator(storage: StorageFacts) -> CheckResult:
     if trial.untried:
         return skipped("storage.stranger", None, Text("Not tested: {reason}.", reason=trial.untried))
     login_report = trial.stranger  # empty if the target has rejected the login
-    problems = [CheckProblem(login_report, after=TARGET)] if login_report else []
+    problems = [CheckProblem(login_report, explained_by=TARGET)] if login_report else []
     good = Text("The iSCSI target rejects an initiator that is not in its ACL.")
     return judged("storage.stranger", None, problems, good=good, hint=TARGET_LOG)
 
@@ -248,7 +248,7 @@ def check_shared_data(storage: StorageFacts) -> CheckResult:
     good = Text("{reader} read back the data that {writer} wrote to the shared test disk.", **values)
     # A broken iSCSI target, or broken disks on either node, would explain the problem.
     possible_causes = TARGET | of_machines([trial.writer, trial.reader], "disks")
-    problems = [CheckProblem(text, after=possible_causes)] if write_error or read_error else []
+    problems = [CheckProblem(text, explained_by=possible_causes)] if write_error or read_error else []
     return judged("storage.data", None, problems, good=good, hint=TARGET_LOG)
 
 

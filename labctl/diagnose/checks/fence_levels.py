@@ -53,7 +53,7 @@ def _check_levels(fencer: FencerModel, nodes: list[ClusterMember], machine: str)
             possible_causes = of_name("fencing", node.name)
             for device in devices:
                 possible_causes |= of_name("device", device)
-            problems.append(CheckProblem(attempt.obstacle, after=possible_causes))
+            problems.append(CheckProblem(attempt.obstacle, explained_by=possible_causes))
             if disabled := [name for name in devices if fencer.is_disabled(name)]:
                 fix_command = in_node(machine, "pcs", "stonith", "enable", *disabled)
     good = Text("Each node has a fencing level or device that can succeed.")
@@ -119,4 +119,4 @@ def _find_displacement(
         commands.append(("pcs", "stonith", "disable", lab_device))
     # If one of the user's devices has failed, that failure is the root cause, to be repaired first.
     possible_causes = frozenset(part for name in user_devices for part in of_name("resource", name))
-    return CheckProblem(text, breaks=of_name("fencing", node.name), after=possible_causes), commands
+    return CheckProblem(text, breaks=of_name("fencing", node.name), explained_by=possible_causes), commands

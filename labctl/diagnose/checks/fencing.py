@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_cluster, of_machines, of_name
-from labctl.diagnose.checks.cluster import NO_CLUSTER, any_pacemaker
+from labctl.diagnose.checks.cluster import NO_CLUSTER, parts_needed_by_pacemaker
 from labctl.diagnose.checks.node_names import misnaming_device
 from labctl.diagnose.checks.obstacles import BUSY
 from labctl.diagnose.checks.resource_state import names_of
@@ -91,7 +91,7 @@ def to_write(roster: Roster, cib: FenceSetup) -> dict[str, str]:
     }
 
 
-def has_own_order(node: ClusterMember, cib: FenceSetup) -> bool:
+def has_users_device(node: ClusterMember, cib: FenceSetup) -> bool:
     """Whether a device that the user has added takes part in fencing this node.
 
     If so, adding the lab's fencing level would change the order in which the devices are used.
@@ -135,7 +135,9 @@ def check_enabled(roster: Roster, facts: Facts) -> CheckResult:
         return skipped(check, None, FENCING_IS_OFF)
     fence_setup = reported_fence_setup(roster, facts)
     if fence_setup is None:
-        return failed(check, None, CheckProblem(NO_CIB, after=any_pacemaker(roster)), "labctl up")
+        return failed(
+            check, None, CheckProblem(NO_CIB, explained_by=parts_needed_by_pacemaker(roster)), "labctl up"
+        )
     reporting_machine, cib = fence_setup
     property_name = cib.switch  # stonith-enabled, or its newer name fencing-enabled
     problem = Text("the cluster property {name} is false, but must be true", name=property_name)
@@ -166,8 +168,8 @@ def check_devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckRes
     problems: list[CheckProblem] = []
     if device_ids:
         device_by_id = {device.id: device for device in cib.devices}
-        has_users_device = has_own_order(node, cib)
-        needs_level = not ids_in_levels and not has_users_device
+        is_fenced_by_user = has_users_device(node, cib)
+        needs_level = not ids_in_levels and not is_fenced_by_user
         for name in device_ids:
             problem = _device_problem(node, name, device_by_id.get(name), needs_level=needs_level)
             if problem:
@@ -186,10 +188,10 @@ def check_devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckRes
         return failed(check, node.machine, CheckProblem(text, breaks=node_fencing), show_device)
     else:
         # One `up` adds all missing devices, so only the first node that lacks one is to be the root cause.
-        # Its problem `breaks` this shared part, which then explains the later nodes' problems (`after`).
+        # Its problem `breaks` this shared part, which then explains the later nodes' problems.
         all_devices = of_cluster(roster.name, "devices")
         text = Text("no fence device is configured to fence {host}", host=node.name)
-        problems.append(CheckProblem(text, breaks=all_devices | node_fencing, after=all_devices))
+        problems.append(CheckProblem(text, breaks=all_devices | node_fencing, explained_by=all_devices))
     # `up` can write the node's fencing again, unless the user has set it up or the lab has its own CIB.
     restorable = _lab_provides_device(node, cib) and not roster.lab.cib_text
     hint = _devices_hint(roster, cib, node, reporting_machine, restorable=restorable)
@@ -268,13 +270,15 @@ def check_devices_running(roster: Roster, facts: Facts) -> CheckResult:
         is_banned_from_active_nodes = active_nodes <= set(device.banned)
         if status and (banned := _banned_everywhere(reporting_machine, facts, status, device)):
             reason, command = banned
-            problems.append(CheckProblem(reason, breaks=device_part, after=of_name("constraint", device.id)))
+            problems.append(
+                CheckProblem(reason, breaks=device_part, explained_by=of_name("constraint", device.id))
+            )
             hint = command or hint
         elif status and not status.runs and not status.disabled and is_banned_from_active_nodes:
             continue  # it has no node to run on at present, but can still fence
         elif text := _state_problem(device, status, is_labs_device=is_labs_device):
             possible_causes = _parts_stopping(roster, cib, view, status)
-            problems.append(CheckProblem(text, breaks=device_part, after=possible_causes))
+            problems.append(CheckProblem(text, breaks=device_part, explained_by=possible_causes))
             look = f"labctl why {device.id}"
             restorable = restorable or is_labs_device
             repair = _repair_command(view, status) if status else ()
@@ -298,7 +302,9 @@ def _missing_device_problems(roster: Roster, cib: FenceSetup) -> list[CheckProbl
     """Return one problem if the cluster has neither a fence device nor a watchdog, and otherwise none."""
     if cib.devices or cib.watchdog:
         return []
-    return [CheckProblem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))]
+    return [
+        CheckProblem(Text("no fence device is configured"), explained_by=of_cluster(roster.name, "devices"))
+    ]
 
 
 def _status_by_id(view: ClusterView) -> dict[str, Resource]:
@@ -317,7 +323,7 @@ def _pending_fencing_problem(roster: Roster, view: ClusterView, target: str) -> 
         text = Text("{host} is being unfenced", host=target)
     else:
         text = Text("{host} is being fenced", host=target)
-    return CheckProblem(text, after=of_name("node", target) | of_cluster(roster.name, "unfencing"))
+    return CheckProblem(text, explained_by=of_name("node", target) | of_cluster(roster.name, "unfencing"))
 
 
 def _is_needed(roster: Roster, fencer: FencerModel, device: FenceDevice) -> bool:

@@ -73,7 +73,9 @@ def _missing_instances(view: ClusterView, config: ClusterPolicy) -> Iterator[Pla
         if not running_nodes:
             continue
         # A fail count bars a resource from a node once it reaches the migration threshold.
-        barred_nodes = {count.node for count in view.counts if count.resource == resource.id and count.bars}
+        barred_nodes = {
+            count.node for count in view.fail_counts if count.resource == resource.id and count.bars
+        }
         for rule in config.locations:
             is_ban = rule.by_command and rule.score <= -INFINITY and not (rule.promoted or rule.conditional)
             if is_ban and rule.resource in names_of(resource):

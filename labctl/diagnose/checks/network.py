@@ -117,7 +117,7 @@ def check_reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFact
             ),
             # The problem explains failures of what uses this network, and a broken link explains it in turn.
             breaks=_parts_on_network(lab, nic.network, node.name, peer.name),
-            after=of_link(nic.network, node.name, peer.name),
+            explained_by=of_link(nic.network, node.name, peer.name),
         )
         for peer, nic in unanswered
     ]
@@ -150,7 +150,9 @@ def check_outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) 
     hint = f"labctl exec {node.name} -- ip route"
     if not facts.gateway:
         message = Text("The node has no default route, although the host has one.")
-        return failed(check, node.name, CheckProblem(message, after=of_machine(node.name, "reach")), hint)
+        return failed(
+            check, node.name, CheckProblem(message, explained_by=of_machine(node.name, "reach")), hint
+        )
     if facts.outside is None:
         return skipped(
             check,
@@ -167,7 +169,7 @@ def check_outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) 
             Text("An external DNS server is reachable through {gateway}.", gateway=facts.gateway),
         )
     message = Text("The host can reach a DNS server, but the node cannot.")
-    problem = CheckProblem(message, after=of_machine(node.name, "reach"))
+    problem = CheckProblem(message, explained_by=of_machine(node.name, "reach"))
     return failed(check, node.name, problem, f"labctl exec {node.name} -- cat /etc/resolv.conf")
 
 

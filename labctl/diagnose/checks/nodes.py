@@ -67,9 +67,9 @@ def check_units(
             units=", ".join(facts.failed_units),
         )
         return passed("node.units", node.name, message)
-    # `after` makes a problem a mere consequence if an earlier check has already found that unit broken.
+    # A problem is a mere consequence if an earlier check has already found that unit broken.
     problems = [
-        CheckProblem(Text("{name} has failed", name=unit), after=of_unit(node.name, unit))
+        CheckProblem(Text("{name} has failed", name=unit), explained_by=of_unit(node.name, unit))
         for unit in relevant_units
     ]
     not_to_restart = set(of_cluster)
@@ -157,12 +157,12 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
             return skipped(
                 check, node.name, Text("labctl sets up no time service on {node}.", node=machine.name)
             )
-    has_systemd_answered = "units" not in facts.silent  # `silent` has the probe's queries that have failed
+    has_systemd_answered = "units" not in facts.tool_errors
     is_stopped = has_systemd_answered and (daemon is None or daemon.active != "active")
     if is_stopped or facts.stratum is None:  # a chronyd that responds always reports a stratum
         clock_parts = of_machine(node.name, "time")
         not_responding = CheckProblem(
-            Text("chronyd is not responding."), breaks=clock_parts, after=clock_parts
+            Text("chronyd is not responding."), breaks=clock_parts, explained_by=clock_parts
         )
         return failed(check, node.name, not_responding, f"labctl logs {node.name}")
     if node.name == server.name:
@@ -210,7 +210,7 @@ def _time_of_client(check: str, node: NodeSpec, facts: NodeFacts, server: NodeSp
         "The time server {server} is not among the {count} sources configured in chronyd.", **values
     )
     parts_on_path = of_machine(server.name, "reach", "time") | of_machine(node.name, "reach", "names")
-    problem = CheckProblem(no_response if source else not_configured, after=parts_on_path)
+    problem = CheckProblem(no_response if source else not_configured, explained_by=parts_on_path)
     return failed(check, node.name, problem, f"labctl exec {node.name} -- chronyc sources")
 
 

@@ -37,11 +37,11 @@ def check_tokens(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[s
     missing = ", ".join(name for name in wanted if name not in (answer.pcs_hosts or ()))
     # In a cluster, pcs passes new tokens on, so one command repairs all members that lack the same tokens.
     # Each member's problem therefore `breaks` the same part of the lab, these tokens, and is also explained
-    # by an earlier problem with that part (`after`). So only the first member's is shown as a root cause.
-    token_part = of_name("token", missing) if answer.corosync_conf else frozenset()
+    # by an earlier problem with that part. So only the first member's is shown as a root cause.
+    token_part = of_name("token", missing) if answer.has_corosync_conf else frozenset()
     text = Text("pcs is not authenticated to {hosts}", hosts=missing)
     good = Text("pcs is authenticated to all {count} hosts.", count=len(wanted))
-    problems = [CheckProblem(text, breaks=token_part, after=token_part)] if missing else []
+    problems = [CheckProblem(text, breaks=token_part, explained_by=token_part)] if missing else []
     problems += [CheckProblem(empty_file(path)) for path in answer.empty_pcs_files]
     return judged("pcs.hosts", node.name, problems, good=good, hint=_host_auth_command(lab, node, wanted))
 
@@ -57,7 +57,6 @@ def check_pcsd_reachable(
     machine_by_name = {name: machine for machine in lab.nodes for name in lab.host_names(machine)} | wanted
     tested = {host: machine_by_name[host] for host in node_facts.pcsd if host in machine_by_name}
     hint = _host_auth_command(lab, node, wanted | tested)
-    # A problem names the parts of the lab that it `breaks`, and those whose failure explains it (`after`).
     # With the same part in both, only the first node that reports the problem is shown as a root cause.
     problems: list[CheckProblem] = []
     starting: list[str] = []
@@ -72,13 +71,13 @@ def check_pcsd_reachable(
         elif error == "token":
             text = Text("pcsd on {node} rejects this node's authentication token", node=peer.name)
             token_part = of_name("token", host)
-            problems.append(CheckProblem(text, breaks=token_part, after=token_part))
+            problems.append(CheckProblem(text, breaks=token_part, explained_by=token_part))
         else:
             reason = Text("no service is listening at that address") if error == "address" else error
             text = Text("pcsd on {node} cannot be reached: {reason}", node=peer.name, reason=reason)
             pcsd_part = of_unit(peer.name, "pcsd")
             network_parts = of_machines([node.name, peer.name], "reach") | of_machine(node.name, "names")
-            problems.append(CheckProblem(text, breaks=pcsd_part, after=pcsd_part | network_parts))
+            problems.append(CheckProblem(text, breaks=pcsd_part, explained_by=pcsd_part | network_parts))
             # The result has a single hint, so the last specific one replaces the others.
             hint = _unreachable_hint(host, node, node_facts, peer, peer_facts) or hint
     if starting and not problems:
@@ -108,8 +107,8 @@ def _unreachable_hint(
         return in_node(peer.name, "systemctl", "start", "pcsd")
     if node_facts.names.get(host) == ():  # the name resolves to no address
         return "labctl up"
-    if peer_facts.filters or node_facts.filters:  # one of them has packet filter rules
-        return in_node(peer.name if peer_facts.filters else node.name, "nft", "list", "ruleset")
+    if peer_facts.has_firewall_rules or node_facts.has_firewall_rules:  # one of them has packet filter rules
+        return in_node(peer.name if peer_facts.has_firewall_rules else node.name, "nft", "list", "ruleset")
     return ""
 
 

@@ -92,7 +92,7 @@ def check_failures(roster: Roster, node: str, answer: NodeFacts, causes: Failure
         for name in offline_remotes | lost_nodes:
             possible_causes |= of_name("node", name)
         broken_parts = of_name("resource", resource) | _units_failing_with(roster, resource, nodes)
-        return CheckProblem(text, breaks=broken_parts, after=possible_causes)
+        return CheckProblem(text, breaks=broken_parts, explained_by=possible_causes)
 
     operations = failed_operations(view, causes)
     problems = [problem(operation.message, operation.resource, operation.nodes) for operation in operations]

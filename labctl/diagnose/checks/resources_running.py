@@ -42,7 +42,9 @@ def check_running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagn
     for gap in placement_gaps(view, config):
         diagnosis = _diagnosis_of_gap(view, gap, diagnoses)
         problems.append(
-            CheckProblem(describe_gap(view, gap, diagnosis), after=_explaining_parts(roster, gap, diagnosis))
+            CheckProblem(
+                describe_gap(view, gap, diagnosis), explained_by=_explaining_parts(roster, gap, diagnosis)
+            )
         )
         reasons += diagnosis.reasons
         affected_ids.append(gap.names[0])

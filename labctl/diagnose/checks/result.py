@@ -35,11 +35,15 @@ class Fix:
 
 @dataclass(frozen=True)
 class CheckProblem:
-    """One finding. breaks: the parts that do not work.  after: any of these, if broken, explains it."""
+    """One finding.
+
+    breaks: the parts of the lab that do not work.
+    explained_by: other parts. If an earlier check has found any of them broken, this is only a consequence.
+    """
 
     text: str
     breaks: frozenset[Part] = frozenset()
-    after: frozenset[Part] = frozenset()
+    explained_by: frozenset[Part] = frozenset()
 
 
 @dataclass(frozen=True)

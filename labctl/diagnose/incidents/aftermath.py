@@ -40,7 +40,7 @@ class Aftermath:
         self._last_work_at = max((records[-1].at for records in records_by_sign if records), default=0)
         # For incidents_near(): each incident's period, widened by LOOKBACK_SECONDS on both sides.
         self._period_starts = [draft.steps[0].at - LOOKBACK_SECONDS for draft in drafts]
-        period_ends = [draft.last + LOOKBACK_SECONDS for draft in drafts]
+        period_ends = [draft.last_progress_at + LOOKBACK_SECONDS for draft in drafts]
         self._latest_end_so_far = list(accumulate(period_ends, max))  # item N: the latest end of periods 0-N
 
     @property
@@ -85,7 +85,7 @@ class Aftermath:
         """Whether a host was shutting down at this time, and the cluster went on without any fault."""
         requests = self._index.between(at - SHUTDOWN_SECONDS, at + 1, events.ShutdownRequested)
         is_shutting_down = any(node_of(request) == host for request in requests)
-        return is_shutting_down and self.has_worked_after(at) and not self.faults_near(at)
+        return is_shutting_down and self.has_worked_after(at) and not self.faulty_incidents_near(at)
 
     def has_started_up(self, host: str, at: float) -> bool:
         """Whether a host was starting at this time, and that start has succeeded.
@@ -95,7 +95,7 @@ class Aftermath:
         """
         if not (self.has_worked_after(at) and self.is_during_startup(host, at)):
             return False
-        later_faults = [draft for draft in self.faults_near(at) if draft.steps[0].at >= at]
+        later_faults = [draft for draft in self.faulty_incidents_near(at) if draft.steps[0].at >= at]
         if not later_faults:
             return True
         next_fault_at = later_faults[0].steps[0].at
@@ -105,7 +105,7 @@ class Aftermath:
         """Whether a host's warning has had no lasting effect: the cluster has gone on, started or stopped."""
         return self.has_outlasted_fault(at) or self.has_started_up(host, at) or self.has_shut_down(host, at)
 
-    def faults_near(self, at: float) -> list[IncidentDraft]:
+    def faulty_incidents_near(self, at: float) -> list[IncidentDraft]:
         """List the incidents near a time, without the stops, moves and shutdowns that went well."""
         return [draft for draft in self.incidents_near(at) if draft in self._faults]
 
@@ -120,6 +120,6 @@ class Aftermath:
             if self._latest_end_so_far[position] < at:
                 break  # the periods of this incident and of all earlier ones are over
             draft = self._drafts[position]
-            if draft.last + LOOKBACK_SECONDS >= at:
+            if draft.last_progress_at + LOOKBACK_SECONDS >= at:
                 newest_first.append(draft)
         return newest_first[::-1]

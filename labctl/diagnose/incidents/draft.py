@@ -97,11 +97,12 @@ class Outage:
 class IncidentDraft:
     """An incident before it is put into words.
 
-    before: the last transition that precedes it.  last: the time of its latest step or transition.
+    preceding_plan: the last transition that precedes it.
+    last_progress_at: the time of its latest step or transition.
     """
 
-    before: LoggedPlan | None
-    last: float
+    preceding_plan: LoggedPlan | None
+    last_progress_at: float
     steps: list[IncidentStep] = field(default_factory=list)
     plans: list[LoggedPlan] = field(default_factory=list)
     outages: list[Outage] = field(default_factory=list)
@@ -225,11 +226,11 @@ class IncidentGraph:
             incident = link.cause.incident
         else:
             preceding_transition = self.last_plan
-            incident = IncidentDraft(before=preceding_transition, last=record.at)
+            incident = IncidentDraft(preceding_plan=preceding_transition, last_progress_at=record.at)
             self.incidents.append(incident)
         step = IncidentStep(record, incident, link)
         incident.steps.append(step)
-        incident.last = record.at  # the time of its latest activity
+        incident.last_progress_at = record.at  # the time of its latest activity
         if is_trigger:
             self.trigger = step
         return step

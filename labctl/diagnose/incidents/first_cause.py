@@ -268,7 +268,7 @@ class CauseReader:
         fencing_times = [
             record.at for record in self.draft.of(events.FencingEvent) if record.event.target == node
         ]
-        fencing_began = min(fencing_times, default=self.draft.last)
+        fencing_began = min(fencing_times, default=self.draft.last_progress_at)
         if self.index.between(loss.since, fencing_began, events.KernelBooted, node):
             return Text(
                 "{node} rebooted without being fenced. Its console, crash dump or BMC would tell why.",

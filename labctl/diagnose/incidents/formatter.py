@@ -28,7 +28,7 @@ from labctl.diagnose.incidents.result import (
     SavedTransition,
 )
 from labctl.diagnose.incidents.sentences import consequence_kind, node_list_text, outage_clause, record_clause
-from labctl.diagnose.incidents.summary import summary, telling_fence_failure, with_reason
+from labctl.diagnose.incidents.summary import fence_failure_with_cause, summary, with_reason
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.context import ContextLine
@@ -183,7 +183,7 @@ class IncidentFormatter:
 
         The result is empty unless `labctl import` can read the input of the last transition before it.
         """
-        previous_plan = draft.before
+        previous_plan = draft.preceding_plan
         if previous_plan is None or not self.offers_twin:
             return ""
         input_name = self.input_name(previous_plan)
@@ -290,7 +290,7 @@ def _cited_records(
     # The incident's summary can rest on the following records, which `steps` may have left out as repeats.
     records += draft.of(events.FenceDeviceActed)[:1]  # only the first success of a fence device
     records += draft.of(events.SelfReset)
-    if fence_failure := telling_fence_failure(draft):
+    if fence_failure := fence_failure_with_cause(draft):
         records.append(fence_failure)
     # A supplement is another line from which a record has taken details.
     records += [record.supplement for record in records if record.supplement]

@@ -22,7 +22,7 @@ SCHEDULER_AS_CLIENT = ""  # as the client of a fencing: the scheduler has decide
 
 def if_recent(step: IncidentStep | None, at: float, seconds: float = STALE_SECONDS) -> IncidentStep | None:
     """Return the step if its incident has made progress in the `seconds` before `at`; otherwise None."""
-    return step if step and at - step.incident.last <= seconds else None
+    return step if step and at - step.incident.last_progress_at <= seconds else None
 
 
 @dataclass

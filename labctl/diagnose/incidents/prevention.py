@@ -29,7 +29,7 @@ BY_CAUSE = {
 
 def is_race(draft: IncidentDraft) -> bool:
     """Whether two nodes have decided to fence each other before either was fenced."""
-    first_fencing = min((record.at for record in draft.fencings), default=draft.last)
+    first_fencing = min((record.at for record in draft.fencings), default=draft.last_progress_at)
     decisions = set()  # pairs of the deciding DC and its target
     for record in draft.of(events.FenceDecided):
         if record.at <= first_fencing:

@@ -141,7 +141,7 @@ class ReasonFinder:
             return []
         keys = {symptom_key(reason.record) for reason in candidates}
         codes = {reason.code for reason in candidates}  # tested first, because a key is slower to compute
-        symptoms = self._index.between(draft.steps[0].at, draft.last + LOG_DELAY_SECONDS, Symptom)
+        symptoms = self._index.between(draft.steps[0].at, draft.last_progress_at + LOG_DELAY_SECONDS, Symptom)
         return [record for record in symptoms if record.event.code in codes and symptom_key(record) in keys]
 
     def reasons(self, draft: IncidentDraft) -> list[StepReason]:
@@ -309,7 +309,7 @@ def lasting_obstacles(draft: IncidentDraft, index: RecordIndex) -> list[SymptomR
     still_down = dict.fromkeys(outage.resource for outage in draft.outages if outage.end is None)
     for resource in list(still_down)[:MAX_ALIKE]:
         remarks = scheduler_remarks(
-            index, resource, draft.origin.at - LOG_DELAY_SECONDS, draft.last + LOG_DELAY_SECONDS
+            index, resource, draft.origin.at - LOG_DELAY_SECONDS, draft.last_progress_at + LOG_DELAY_SECONDS
         )
         obstacles += remarks[-1:]
     return obstacles

@@ -142,7 +142,7 @@ def _recovery(
     ]
     return Recovery(
         start=draft.fault_at or first_sign,  # fault_at is known only if labctl has caused the fault
-        last=draft.last,
+        last=draft.last_progress_at,
         events=tuple(sorted(kept_events, key=TIME)),
         detection=detection,
         outages=tuple(

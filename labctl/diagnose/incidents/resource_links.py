@@ -77,7 +77,7 @@ class ResourceLinker:
         # The logs may lack the end of the recovery, so the link expires if the incident makes no progress.
         # It expires sooner if the resource was running, because the recovery has then probably ended.
         limit = RECOVERY_SECONDS if was_running else STALE_SECONDS
-        seconds_without_progress = at - link.cause.incident.last
+        seconds_without_progress = at - link.cause.incident.last_progress_at
         return link if seconds_without_progress <= limit else None
 
     def _unintended_outage(self, resource: str) -> Outage | None:
@@ -91,7 +91,7 @@ class ResourceLinker:
     def _current_trigger(self, at: float) -> IncidentStep | None:
         """Return the fault or request that the cluster is still reacting to, if any."""
         trigger = self._graph.trigger
-        return trigger if trigger and at - trigger.incident.last <= REACTION_SECONDS else None
+        return trigger if trigger and at - trigger.incident.last_progress_at <= REACTION_SECONDS else None
 
     # -- results ------------------------------------------------------------------------------------
 
@@ -277,7 +277,7 @@ class ResourceLinker:
             incidents.add(main_cause.incident)
         for incident in incidents:
             incident.plans.append(plan)
-            incident.last = plan.at
+            incident.last_progress_at = plan.at
         self._graph.last_plan = plan
 
     def _feasible_actions(self, plan: LoggedPlan) -> list[EventRecord[events.ActionPlanned]]:

@@ -128,7 +128,7 @@ def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator
         parts: list[str] = [
             Text("the fencing of {nodes} failed", nodes=node_list_text(draft.failed_fence_targets))
         ]
-        if failure_with_cause := telling_fence_failure(draft):
+        if failure_with_cause := fence_failure_with_cause(draft):
             parts.append(failure_with_cause.event.error)
         yield Joined(": ", parts)
     if late_actions := draft.of(events.FenceDeviceActed):  # a device has acted after the request timed out
@@ -141,7 +141,7 @@ def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator
         yield Text("{nodes} was fenced", nodes=node_list_text(fenced))
 
 
-def telling_fence_failure(draft: IncidentDraft) -> EventRecord[events.FenceResult] | None:
+def fence_failure_with_cause(draft: IncidentDraft) -> EventRecord[events.FenceResult] | None:
     """Find the first failed fencing whose error says why, as "No route to host" does."""
     for record in draft.of(events.FenceResult):
         if names_cause(record.event.error):

@@ -114,7 +114,7 @@ def _is_notable(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -
     record = error.record
     if _was_harmless(aftermath, error):
         return False
-    if nearby_incidents := aftermath.faults_near(record.at):
+    if nearby_incidents := aftermath.faulty_incidents_near(record.at):
         return error.weight >= WARNING and not _follows_from_incident(index, error, nearby_incidents)
     if aftermath.has_worked and record.event.code == "other-error":
         return False  # the cluster works, and the program that has logged the error is no part of it
@@ -162,7 +162,7 @@ def _is_unreported_link(index: RecordIndex, aftermath: Aftermath, error: Weighed
         return False  # every start logs it, before the links are up
     nearby = index.between(record.at - LOOKBACK_SECONDS, record.at + LOOKBACK_SECONDS, Symptom)
     is_reported = any(symptom.event.code == "link-down" for symptom in nearby)
-    return not is_reported and bool(aftermath.faults_near(record.at))
+    return not is_reported and bool(aftermath.faulty_incidents_near(record.at))
 
 
 def _as_link_down(error: WeighedError) -> WeighedError:

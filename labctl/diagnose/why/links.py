@@ -128,28 +128,27 @@ class DependencyGraph:
 class Reach:
     """The primitives that can be reached from some starting primitives by following dependencies.
 
-    `steps` maps each one, nearest first, to the step that led to it; that is None for the starting ones.
+    step_by_primitive: the step that led to each one, nearest first; None for the starting ones.
     """
 
     def __init__(self, cluster: ExplainedCluster, start: Iterable[str]) -> None:
         self._cluster = cluster
-        self.steps: dict[str, DependencyStep | None] = dict.fromkeys(start)
+        self.step_by_primitive: dict[str, DependencyStep | None] = dict.fromkeys(start)
         self.promoted: set[str] = set()  # those that another one needs to be promoted
 
     def extend(self, steps: Callable[[str], Iterable[DependencyStep]]) -> None:
         """Add all primitives that can be reached from the known ones, by a breadth-first search.
 
-        Each is entered in `self.steps`, and also in `self.promoted` if a dependent needs it to be promoted.
+        Each is entered in `step_by_primitive`, and also in `promoted` if a dependent needs it to be promoted.
         steps: a function that gives the dependencies to follow from a primitive.
         """
         cluster = self._cluster
-        step_leading_to = self.steps  # by primitive
-        queue = deque(step_leading_to)
+        queue = deque(self.step_by_primitive)
         while queue:
             current = queue.popleft()
             # The other parts of a bundle or guest node count as reached by the same step as `current`.
             step_by_neighbor: dict[str, DependencyStep | None] = dict.fromkeys(
-                cluster.inseparable(current), step_leading_to[current]
+                cluster.inseparable(current), self.step_by_primitive[current]
             )
             for step in steps(current):
                 members = cluster.primitives_in(step.target)
@@ -159,21 +158,23 @@ class Reach:
                 if depends_on_target and step.link.needs_promoted_primary:
                     self.promoted.update(members)
             for neighbor, leading_step in step_by_neighbor.items():
-                if neighbor not in step_leading_to:
-                    step_leading_to[neighbor] = leading_step
+                if neighbor not in self.step_by_primitive:
+                    self.step_by_primitive[neighbor] = leading_step
                     queue.append(neighbor)
 
     def path(self, name: str) -> tuple[DependencyStep, ...]:
         """Return the steps that lead to a resource; none if it is a starting one, or was not reached."""
         members = set(self._cluster.primitives_in(name))
-        # `self.steps` has the step that has led to each primitive, nearest first. Take the nearest member's.
-        steps_to_members = [step for primitive, step in self.steps.items() if primitive in members]
+        # The primitives are stored nearest first, so the first step leads to the nearest member.
+        steps_to_members = [
+            step for primitive, step in self.step_by_primitive.items() if primitive in members
+        ]
         step = steps_to_members[0] if steps_to_members else None
         # Walk back to a starting primitive, whose step is None.
         backward_path = []
         while step:
             backward_path.append(step)
-            step = self.steps[step.source]
+            step = self.step_by_primitive[step.source]
         return tuple(reversed(backward_path))
 
 

@@ -215,7 +215,7 @@ class Places:
         if provider := cluster.guest_providers.get(self._primitive):
             yield "with", Text("the connection to a guest node runs where {name} does", name=provider)
             return
-        colocated_primitives = self._colocated_dependents.steps.keys()
+        colocated_primitives = self._colocated_dependents.step_by_primitive.keys()
         dependents = [name for name in colocated_primitives if name != self._primitive]
         for suspect in self._suspects.of(dependents):
             if suspect.keeps_off_nodes and node in suspect.nodes:

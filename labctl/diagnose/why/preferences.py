@@ -141,7 +141,9 @@ class NodePreferences:
 
         reach = Reach(cluster, [self._primitive])
         reach.extend(steps_to_same_nodes)
-        return {name for primitive in reach.steps for name in cluster.names_with_parents(primitive)}
+        return {
+            name for primitive in reach.step_by_primitive for name in cluster.names_with_parents(primitive)
+        }
 
     def _location_score_of_chosen_nodes(self) -> int:
         """Add up the scores that the resource's own location constraints give to the nodes that run it."""

@@ -401,7 +401,7 @@ class ResourceExplainer:
 
         reach = Reach(self._cluster, map(primitive_of, self._parts))
         reach.extend(mandatory_dependencies)  # follows them transitively
-        return tuple(reach.steps)  # its keys are the primitives that were reached
+        return tuple(reach.step_by_primitive)  # its keys are the primitives that were reached
 
     def _dependents_lines(self) -> Iterator[AnswerLine]:
         """Name the stopped resources that cannot run without this one, in one line, if there are any."""
@@ -418,7 +418,7 @@ class ResourceExplainer:
         reach = Reach(cluster, map(primitive_of, self._parts))
         reach.extend(stopped_dependents)
         # The resource's own parts are the starting points, and have no step.
-        names = list(dict.fromkeys(step.dependent for step in reach.steps.values() if step))
+        names = list(dict.fromkeys(step.dependent for step in reach.step_by_primitive.values() if step))
         if names:
             yield AnswerLine(
                 Text(

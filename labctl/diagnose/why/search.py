@@ -106,7 +106,7 @@ class Search:
         node = self._goal.node
         reach = self._reach  # the resources whose suspects are tried; at first only those of the goal
         if self._goal.promoted:
-            goal_primitives = reach.steps.keys()
+            goal_primitives = reach.step_by_primitive.keys()
             reach.promoted.update(goal_primitives)  # so that obstacles to their promotion are tried, too
         # The goal's resources, and those that they need but that do not run.
         reach.extend(lambda name: self._unmet(self._needed_steps(name)))
@@ -152,7 +152,7 @@ class Search:
         highest_rank: suspects of a later rank are left out.
         """
         suspects, reach = self._suspects, self._reach
-        reached_primitives = reach.steps.keys()
+        reached_primitives = reach.step_by_primitive.keys()
         # A suspect that only concerns promotion counts only for a resource that must be promoted.
         suspects_of_promoted = set(suspects.of(reach.promoted))
         resource_suspects = [
@@ -301,7 +301,9 @@ class Search:
         """
         cluster = self._suspects.cluster
         nearest_first = [
-            name for primitive in self._reach.steps for name in cluster.names_with_parents(primitive)
+            name
+            for primitive in self._reach.step_by_primitive
+            for name in cluster.names_with_parents(primitive)
         ]
         affected = [name for name in nearest_first if name in suspect.resources]
         if affected:

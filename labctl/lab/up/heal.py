@@ -194,7 +194,7 @@ def write_fence_devices(context: UpContext) -> None:
             continue
         # If a user's device takes part in fencing a node, leave that node's fencing levels unchanged.
         with_user_levels = frozenset(
-            entry.name for entry in roster.entries if fencing.has_own_order(entry, cib)
+            entry.name for entry in roster.entries if fencing.has_users_device(entry, cib)
         )
         cluster = _cluster_to_fence(context.lab, roster, names)
         devices_xml = fence_devices(cluster, without_level=with_user_levels)

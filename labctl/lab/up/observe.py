@@ -108,7 +108,7 @@ def observe(
 
     def node_facts(name: str) -> NodeFacts:
         answer = (facts or {}).get(name)
-        if isinstance(answer, NodeFacts) and "units" not in answer.silent:  # `silent` lists failed queries
+        if isinstance(answer, NodeFacts) and "units" not in answer.tool_errors:
             return answer
         # A node that was too busy for the probe may answer a short query. If it fails both, it is broken.
         return state.ask(engine.node(name), storage_question)

@@ -217,7 +217,7 @@ def _add_to_cib(context: UpContext, remote_node: Remote) -> None:
 
 
 def _has_failed(view: ClusterView, connection: str) -> bool:
-    failed = {failure.resource for failure in view.failures} | {count.resource for count in view.counts}
+    failed = {failure.resource for failure in view.failures} | {count.resource for count in view.fail_counts}
     return connection in failed and not _is_disabled(view, connection)
 
 

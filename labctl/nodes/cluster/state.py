@@ -31,9 +31,9 @@ def ask(node: NodeAccess, question: str = "", *, only: Iterable[str] = TOOLS) ->
     facts = probe_node(node, request, timeout=ASK_TIMEOUT, fresh=False)
     if not isinstance(facts, NodeFacts):
         return NodeFacts(failure=facts.reason)
-    # facts.silent has the error of each program that failed. A timeout counts as no answer from the node,
-    # because the daemon that the program queries would otherwise appear to be stopped.
-    hanging = [f"{tool}: {reason}" for tool, reason in facts.silent.items() if TIMED_OUT in reason]
+    # A tool's timeout counts as no answer from the node, because the daemon that the tool queries would
+    # otherwise appear to be stopped.
+    hanging = [f"{tool}: {reason}" for tool, reason in facts.tool_errors.items() if TIMED_OUT in reason]
     return NodeFacts(failure=hanging[0]) if hanging else facts
 
 

@@ -55,12 +55,12 @@ def stop(cib: ET.Element, resource: str) -> None:
         )
 
 
-def never_ran(cib: ET.Element, resource: str) -> None:
+def forget_history(cib: ET.Element, resource: str) -> None:
     """Remove the resource's operation history."""
     _remove_history(cib, f"lrm_resource[@id='{resource}']")
 
 
-def never_failed(cib: ET.Element, resource: str) -> None:
+def forget_failures(cib: ET.Element, resource: str) -> None:
     """As `pcs resource cleanup` would: drop the resource's fail counts, and its history where it failed."""
     forget(cib, re.compile(f"({FAILURES.pattern}){re.escape(resource)}#"))
     _remove_history(cib, f"lrm_resource/lrm_rsc_op[@id='{resource}_last_failure_0']/..")
@@ -85,7 +85,7 @@ def move(cib: ET.Element, resource: str, node: str) -> None:
     ban(cib, resource, *(other for other in CibConfiguration(cib).nodes() if other != node))
 
 
-def failure(cib: ET.Element, resource: str) -> list[str]:
+def monitor_failure_options(cib: ET.Element, resource: str) -> list[str]:
     """The crm_simulate option that fails the resource's recurring monitor where it runs; [] without one.
 
     Nodes that the resource has left still have the monitor in their history, and are skipped.

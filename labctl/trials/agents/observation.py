@@ -95,7 +95,7 @@ class AgentResourceState:
 
     @property
     def has_fail_count(self) -> bool:
-        return any(is_ours(count.resource) for count in self.view.counts)
+        return any(is_ours(count.resource) for count in self.view.fail_counts)
 
     @property
     def attributes(self) -> dict[Attribute, str]:

@@ -231,7 +231,7 @@ def test_the_next_action_is_accepted_once_every_outcome_is_shown(tmp_path, monke
         return sent[0]["status"]
 
     async def second_answer():
-        teacher = Teacher(store, labs.place_of(store, record), context)
+        teacher = Teacher(store, labs.backend_of(store, record), context)
         assert await post(teacher) == 202
         await asyncio.to_thread(has_reported.wait, 60)
         asyncio.get_running_loop().call_later(0.2, may_end.set)

@@ -152,23 +152,23 @@ def known(**cases_begun: str) -> CourseProgress:
 def test_each_start_brings_another_case_until_all_were_there() -> None:
     record, seen = known(), []
     for _ in FAULTS.cases:
-        begun = cases.to_start(FAULTS, record)
+        begun = cases.in_case_to_start(FAULTS, record)
         seen.append(begun.case)
         record = record.with_case(begun.id, begun.case)
     assert sorted(seen) == sorted(FAULTS.cases)
     assert seen != sorted(seen), "the order tells nothing"
-    assert cases.to_start(FAULTS, record).case == seen[0]
+    assert cases.in_case_to_start(FAULTS, record).case == seen[0]
 
 
 def test_beginning_anew_brings_the_same_case() -> None:
     record = known(last="firewall").model_copy(update={"active": FAULTS.id})
-    assert cases.to_start(FAULTS, record).case == "firewall"
-    assert cases.last_started(FAULTS, record).case == "firewall"
+    assert cases.in_case_to_start(FAULTS, record).case == "firewall"
+    assert cases.in_last_started_case(FAULTS, record).case == "firewall"
 
 
 def test_a_case_that_is_gone_is_followed_by_any() -> None:
-    assert cases.to_start(FAULTS, known(last="gone")).case in FAULTS.cases
-    assert cases.last_started(FAULTS, known(last="gone")) == FAULTS
+    assert cases.in_case_to_start(FAULTS, known(last="gone")).case in FAULTS.cases
+    assert cases.in_last_started_case(FAULTS, known(last="gone")) == FAULTS
 
 
 @pytest.mark.parametrize("before", ["day4/break-fix", "break-fix"])
@@ -177,7 +177,7 @@ def test_a_case_goes_by_its_name_and_by_a_number(before: str) -> None:
     third = OWN.find(f"{before}/3")
     assert third.word == f"day4/break-fix/{cases.case_names(FAULTS)[2]}"
     assert OWN.find(f"{before}/{3 + len(FAULTS.cases)}") == third
-    assert cases.to_start(third, known(last="ban")) == third
+    assert cases.in_case_to_start(third, known(last="ban")) == third
 
 
 @pytest.mark.parametrize("word", ["break-fix/bna", "break-fix/0", "break-fix/-1", "break-fix/"])
@@ -189,8 +189,8 @@ def test_a_case_that_does_not_exist(word: str) -> None:
 
 def test_an_exercise_without_cases_is_as_it_is() -> None:
     names = OWN.find("day1/names")
-    assert cases.to_start(names, known()) is names
-    assert cases.last_started(names, known()) is names
+    assert cases.in_case_to_start(names, known()) is names
+    assert cases.in_last_started_case(names, known()) is names
     assert (names.case, names.word) == ("", "day1/names")
     with pytest.raises(UsageError):
         OWN.find("day1/names/1")
@@ -210,4 +210,4 @@ def test_the_record_knows_the_case(paths: LabPaths) -> None:
     progress.change(
         paths, lambda now: now.with_case(FAULTS.id, "ban").model_copy(update={"active": FAULTS.id})
     )
-    assert cases.last_started(FAULTS, progress.load(paths)).case == "ban"
+    assert cases.in_last_started_case(FAULTS, progress.load(paths)).case == "ban"

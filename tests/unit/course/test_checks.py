@@ -214,7 +214,7 @@ WRONG: list[tuple[Any, Edit, str]] = [
     ),
     (
         check("unit", units=["firewalld"], active=True),
-        lambda answer: replace(answer, units={}, silent={"units": "no answer within 5 s"}),
+        lambda answer: replace(answer, units={}, tool_errors={"units": "no answer within 5 s"}),
         "systemd timed out",
     ),
     (
@@ -434,7 +434,7 @@ def test_a_young_pacemaker_without_crm_mon_is_not_waited_for() -> None:
     def edit(answer: NodeFacts) -> NodeFacts:
         units = {**answer.units, "pacemaker": Unit("pacemaker", "active", "enabled", 5.0)}
         return replace(
-            answer, units=units, cluster=None, silent={"crm_mon": "crm_mon: No such file or directory"}
+            answer, units=units, cluster=None, tool_errors={"crm_mon": "crm_mon: No such file or directory"}
         )
 
     assert why_unsettled(observed(edited(edit)), []) == ""

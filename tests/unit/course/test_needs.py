@@ -82,9 +82,9 @@ def test_a_second_lab_may_fall_back_unless_its_family_was_named_and_can_be_built
 
 
 def test_a_failed_preparation_leads_to_a_proven_family():
-    assert needs.proven_lab(APACHE, lab_with(family="debian")) is None
+    assert needs.fallback_lab(APACHE, lab_with(family="debian")) is None
     for exercise in (APACHE, LVM):
-        plan = needs.proven_lab(exercise, lab_with(family="centos"))
+        plan = needs.fallback_lab(exercise, lab_with(family="centos"))
         assert plan.options["family"] == "debian"
         assert not needs.unmet_needs(exercise, lab_with(**plan.options))
 

@@ -17,7 +17,7 @@ from labctl.course.files.check_types import Check
 from labctl.course.proofs.move_check import move_through_nodes
 from labctl.diagnose.checks.node_names import ineffective_constraints
 from labctl.pacemaker.scheduler.simulation import parsed
-from labctl.pacemaker.scheduler.what_if import FAILURES, failure, forget, move, stop
+from labctl.pacemaker.scheduler.what_if import FAILURES, forget, monitor_failure_options, move, stop
 from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
 from tests.unit.course.test_checks import ALL, LAB, TEXT, observed
@@ -289,7 +289,7 @@ def test_a_resource_dies_where_it_runs_and_not_where_it_was() -> None:
         return f"<node_state uname='{node}'><lrm_resource id='vip'>{operations}</lrm_resource></node_state>"
 
     cib = ET.fromstring(f"<cib><status>{ran('node1', 'stop')}{ran('node2', 'start')}</status></cib>")
-    assert failure(cib, "vip") == ["--op-inject", "vip_monitor_10000@node2=7"]
+    assert monitor_failure_options(cib, "vip") == ["--op-inject", "vip_monitor_10000@node2=7"]
 
 
 def test_an_incomplete_simulation_does_not_prove_that_nothing_runs(engine: FakeEngine) -> None:

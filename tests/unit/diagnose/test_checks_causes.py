@@ -104,7 +104,7 @@ def test_a_failed_resource_explains_those_that_depend_on_it():
         primitive("db"),
         primitive("web"),
         failures=tuple(ActionFailure("db", "start", host, "error", "") for host in HOSTS),
-        counts=tuple(FailCount("db", host, 1_000_000, 1_000_000) for host in HOSTS),
+        fail_counts=tuple(FailCount("db", host, 1_000_000, 1_000_000) for host in HOSTS),
     )
     reasons = [PlacementReason("failed", "", nodes=(host,), resource="db") for host in HOSTS]
     assert roots(edited(edit), diagnoses=stopped_for(db=reasons, web=reasons)).keys() == {

@@ -117,7 +117,7 @@ def without_node4(answer):
 
 def outside(table, *units):
     answer = replace(
-        table["node4"], corosync=None, cluster=None, fencing=None, corosync_conf=False, connections=()
+        table["node4"], corosync=None, cluster=None, fencing=None, has_corosync_conf=False, connections=()
     )
     for unit in (Unit("corosync", "inactive", "disabled"), Unit("pacemaker", "inactive", "disabled"), *units):
         answer = with_unit(unit)(answer)

@@ -117,11 +117,14 @@ def test_missing_scores_are_not_taken_for_equal_scores():
     [
         ProbeFailure("n1", "on", "late"),
         ProbeFailure("n1", "", "podman does not answer"),
-        NodeFacts("n1", 1.0, silent={"crm_mon": "no answer within 5 s"}),
+        NodeFacts("n1", 1.0, tool_errors={"crm_mon": "no answer within 5 s"}),
     ],
 )
 def test_a_status_that_could_not_be_read_does_not_mean_that_a_resource_is_absent(facts):
-    stopped = {"n2": ProbeFailure("n2", "off", "off"), "n3": NodeFacts("n3", 1.0, silent={"crm_mon": "down"})}
+    stopped = {
+        "n2": ProbeFailure("n2", "off", "off"),
+        "n3": NodeFacts("n3", 1.0, tool_errors={"crm_mon": "down"}),
+    }
     require_answers(stopped, fix="")
     with raises_code("why.no_status"):
         require_answers({**stopped, "n1": facts}, fix="")

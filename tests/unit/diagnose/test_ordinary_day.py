@@ -6,7 +6,7 @@ import pytest
 
 from ci.corpus import log_variants
 from labctl.api.explanations.why_page import page
-from labctl.api.explanations.why_text import PLANNED, change_lists, faults_of, next_step
+from labctl.api.explanations.why_text import PLANNED, change_lists, incidents_with_faults, next_step
 from labctl.api.why_report import why_report
 from labctl.base.context import Context
 from labctl.base.errors import BadFile
@@ -54,7 +54,7 @@ def printed(answer, capsys):
 @pytest.mark.parametrize("part", ["", "journal", "pacemaker", "node1", "node2"])
 def test_an_ordinary_day_has_no_fault(day, part, capsys):
     answer = log_variants.answer({key: text for key, text in day.items() if part in " ".join(key)})
-    assert (faults_of(answer), answer.other_faults, answer.not_judged) == ([], [], None)
+    assert (incidents_with_faults(answer), answer.other_faults, answer.not_judged) == ([], [], None)
     assert change_lists(answer)[PLANNED]
     lines = printed(answer, capsys)
     assert lines[0].lower().startswith("no incident")
@@ -107,9 +107,9 @@ def test_a_shutdown_that_goes_wrong_is_not_planned(overview, trouble):
 
 def test_a_lasting_outage_of_unknown_cause_is_an_incident(overview):
     stop = [(0, "b", MOVE, transition(1)), (1, "a", result("stop", "db", "a"))]
-    assert len(faults_of(overview(*stop, (3, "b", IDLE)))) == 1
+    assert len(incidents_with_faults(overview(*stop, (3, "b", IDLE)))) == 1
     moved = overview(*stop, (2, "b", result("start", "db", "b"), IDLE))
-    assert (faults_of(moved), PLANNED in change_lists(moved)) == ([], False)
+    assert (incidents_with_faults(moved), PLANNED in change_lists(moved)) == ([], False)
 
 
 def test_a_missing_fence_device_is_a_fault_until_a_resource_starts(overview):
@@ -142,7 +142,7 @@ def test_an_error_before_a_shutdown_remains_a_fault_unless_the_cluster_goes_on(o
 def test_the_first_lines_have_the_worst_incident_and_its_advice(overview, capsys):
     failures = [(100 * n, "b", result("monitor", f"web{n}", "b", "error")) for n in range(1, 7)]
     answer = overview(*FAILOVER, *failures)
-    (_, worst), *_ = faults_of(answer)
+    (_, worst), *_ = incidents_with_faults(answer)
     opening = "\n".join(printed(answer, capsys)[:3])
     assert (worst.summary in opening, next_step(worst) in opening, bool(next_step(worst))) == (True,) * 3
 

@@ -24,7 +24,7 @@ def test_a_member_of_a_healthy_cluster() -> None:
     assert facts.pcs_hosts is not None
     assert "node4.example.com" in facts.pcs_hosts
     assert facts.power == {"node4": "on"}
-    assert facts.silent == {}
+    assert facts.tool_errors == {}
     assert (facts.sources[0].state, facts.sources[0].reach) == ("*", 0o377)
     assert facts.stratum == 9
     assert facts.controller == "S_IDLE"
@@ -82,7 +82,7 @@ def test_a_node_whose_corosync_was_killed_still_gives_facts() -> None:
     facts = parse_node(recorded.document("corosync-failed", "node2"))
     assert (facts.corosync, facts.cluster, facts.fencing, facts.controller) == (None, None, None, "")
     assert facts.failed_units == ("corosync.service",)
-    assert {"links", "quorum", "crm_mon", "cib"} <= set(facts.silent)
+    assert {"links", "quorum", "crm_mon", "cib"} <= set(facts.tool_errors)
     assert facts.units["pcsd"].active == "active"
 
 
@@ -94,7 +94,7 @@ def test_without_any_tool_there_are_facts_and_reasons() -> None:
     assert (facts.units, facts.nics, facts.sources, facts.failed_units) == ({}, {}, (), ())
     assert (facts.corosync, facts.cluster, facts.fencing, facts.stratum) == (None,) * 4
     assert facts.power == {"node4": "no answer: bmc:node4: No such file or directory"}
-    assert set(facts.silent) == set(document["commands"])
+    assert set(facts.tool_errors) == set(document["commands"])
     assert facts.names["node1"] == ("192.168.90.110",)
 
 

@@ -88,7 +88,7 @@ def host(tmp_path, monkeypatch):
 
     for module, name in (
         (up, "bring_up"), (images, "require_podman"), (images, "staged"), (vm_needs, "require"),
-        (doctor, "_findings"), (lifecycle, "place_of"),
+        (doctor, "_findings"), (lifecycle, "backend_of"),
     ):  # fmt: skip
         monkeypatch.setattr(module, name, reached)
     return host

@@ -112,5 +112,5 @@ def test_a_plain_node_needs_only_one_name_for_each_node(describe, first, of_b, p
 
 @pytest.mark.parametrize(("error", "is_missing"), [("crm_mon: No such file or directory", True), ("", False)])
 def test_a_missing_crm_mon_is_not_blamed_on_pacemaker(describe, error, is_missing):
-    lab, facts = describe(PLAIN), {"a": NodeFacts(silent={"crm_mon": error})}
+    lab, facts = describe(PLAIN), {"a": NodeFacts(tool_errors={"crm_mon": error})}
     assert ("pacemaker-cli" in check_dc(rosters(lab, facts)[0], facts).hint) == is_missing

@@ -56,7 +56,7 @@ def _assess_services(node: str, facts: NodeFacts, units: Mapping[str, str]) -> I
             works = unit.enabled in nodes.ENABLED and (facts.runs(unit.name) or facts.is_starting(unit.name))
             text = Text("{unit} on {name} is stopped or disabled", unit=unit.name, name=node)
             yield Guarantee(service, node), "" if works else text
-    if facts.corosync_conf and (pacemaker := facts.unit("pacemaker")):
+    if facts.has_corosync_conf and (pacemaker := facts.unit("pacemaker")):
         corosync_unit = facts.unit("corosync")
         # pacemaker.service pulls corosync in even if that is disabled, but not if it is masked.
         is_corosync_masked = corosync_unit is not None and corosync_unit.enabled == "masked"
@@ -91,7 +91,7 @@ def of_members(observed: ExerciseFacts, roster: Roster) -> Iterator[Assessment]:
         yield _of_check("tokens", node.name, pcs.check_tokens(observed.lab, node, facts, token_hosts))
         comparison = settings.corosync_conf(roster.lab, with_sorted_conf, node)
         yield _of_check("configuration", node.name, comparison)
-        if not facts.corosync_conf:  # the file does not exist, which the comparison does not report
+        if not facts.has_corosync_conf:  # the file does not exist, which the comparison does not report
             yield Guarantee("configuration", node.name), Text("{name} has no corosync.conf", name=node.name)
         # The links to an absent member are down anyway, so they are judged only if all members are present.
         if facts.corosync and len(facts.corosync.members) == len(roster.members):

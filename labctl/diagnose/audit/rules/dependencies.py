@@ -94,7 +94,7 @@ def _certain_failure(baseline: Baseline, user: str, provider: str) -> Text | Non
     if not is_known_agent:
         return None  # an unknown agent may not need the path when it starts
     values = {"subjects": user, "other": _provider_in_words(baseline, provider)}
-    starts_before_provider = user in started_before(baseline, provider).steps
+    starts_before_provider = user in started_before(baseline, provider).step_by_primitive
     if starts_before_provider:
         return Text("{subjects} cannot work without {other}, but starts before it.", **values)
     if _is_only_mounted_below(baseline, user, provider):
@@ -227,11 +227,13 @@ def _missing_constraints(baseline: Baseline, user: str, provider: str) -> tuple[
     elif cluster.is_clone(provider_top):
         role, action = "", "start"
         is_colocated = True  # a clone is assumed to run on all nodes
-        is_ordered = provider in predecessors.steps or has_order(baseline, provider, user, "start")
+        is_ordered = provider in predecessors.step_by_primitive or has_order(
+            baseline, provider, user, "start"
+        )
     else:
         role, action = "", "start"
         is_colocated = provider in neighbors.running
-        is_ordered = provider in predecessors.steps
+        is_ordered = provider in predecessors.step_by_primitive
     missing: list[CibChange] = []
     if not is_colocated:
         missing.append(AddColocation(user_top, provider_top, INFINITY, role))
@@ -284,4 +286,4 @@ def _depends_on(baseline: Baseline, dependent: str, primary: str) -> bool:
     """Tell whether a chain of constraints leads from one top-level resource to another."""
     reach = Reach(baseline.cluster, baseline.cluster.primitives_in(dependent))
     reach.extend(baseline.links.primaries)
-    return any(member in reach.steps for member in baseline.cluster.primitives_in(primary))
+    return any(member in reach.step_by_primitive for member in baseline.cluster.primitives_in(primary))

@@ -119,7 +119,7 @@ def _has_dependent_application(baseline: Baseline, primitive: str) -> bool:
     """Tell whether anything but addresses and storage depends on a primitive, directly or through others."""
     reach = Reach(baseline.cluster, [primitive])
     reach.extend(baseline.links.dependents)
-    return not all(_is_supporting(baseline, name) for name in reach.steps)
+    return not all(_is_supporting(baseline, name) for name in reach.step_by_primitive)
 
 
 def _is_unclaimed(baseline: Baseline, storage: AuditedService, used_storage: Collection[str]) -> bool:

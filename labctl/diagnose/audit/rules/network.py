@@ -107,12 +107,12 @@ def _ineffective_watchers(
     # With failure_score, the watcher itself fails, which moves the resources that are linked with it.
     failing_watchers = [name for name in watchers if "failure_score" in baseline.parameters(name)]
     moved_by_failure = baseline.linked(failing_watchers)
-    home_nodes = {baseline.home(service)[0] for service in services}
+    home_nodes = {baseline.nodes_of_service(service)[0] for service in services}
     # For each of these nodes, simulate the cluster after that node has lost its connectivity.
     simulations = {node: _side_without_connectivity(baseline, node, attributes) for node in home_nodes}
     run.scheduler.drive([settle(simulation) for simulation in simulations.values()])
     for service in services:
-        node = baseline.home(service)[0]
+        node = baseline.nodes_of_service(service)[0]
         stays = all(node in simulations[node].nodes(part) for part in service.parts)
         if stays and moved_by_failure.isdisjoint(service.parts):
             yield _staying_service(service, attributes)

@@ -275,7 +275,7 @@ class Baseline:
         """Return the parameters that a primitive passes to its agent."""
         return self.cluster.configuration.parameters(self.cluster.elements[primitive])
 
-    def home(self, service: AuditedService) -> tuple[str, ...]:
+    def nodes_of_service(self, service: AuditedService) -> tuple[str, ...]:
         """Return the nodes on which a service runs; for a promotable clone, where it is promoted."""
         return self.simulation.placement.any_nodes(service.parts, promoted=service.is_promoted)
 
@@ -298,7 +298,7 @@ class Baseline:
             primitives += self.cluster.primitives_in(resource)
         reach = Reach(self.cluster, primitives)
         reach.extend(self.steps_from)  # follows the links transitively, in both directions
-        return set(reach.steps)
+        return set(reach.step_by_primitive)
 
     def services_that_need(self, resource: str) -> set[str]:
         """Return the top-level resources that cannot run without a resource, including the one it is in."""
@@ -310,7 +310,7 @@ class Baseline:
 
         reach = Reach(self.cluster, self.cluster.primitives_in(resource))
         reach.extend(mandatory_dependents)
-        reached_primitives = reach.steps.keys()
+        reached_primitives = reach.step_by_primitive.keys()
         return {self.cluster.outermost(primitive) for primitive in reached_primitives}
 
     @cached_property

@@ -60,7 +60,7 @@ failure:
       ko: 누군가 습관대로 systemctl로 서비스를 중지합니다. 몇 초 뒤 서비스가 다시 실행됩니다.
   - on: node1
     run: pcs status | grep -E 'clock_server|Failed'
-    shows: not running
+    shows: "[Nn]ot running"  # Pacemaker 3 has the capital
     why:
       en: Ask the cluster.
       ko: 클러스터를 확인합니다.

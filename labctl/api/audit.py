@@ -284,9 +284,10 @@ def _with_old_cluster(context: Context, source: AuditInput, options: AuditOption
     against_conf = options.get("against_corosync_conf")
     if not against:
         return [source]
+    # Without a corosync.conf of its own, the old cluster borrows the audited one's.
     old = _read_cluster(context, against, against_conf, default_conf=source.corosync_conf)
-    # The audited file may be the output of --fixed-cib for the old cluster. Such a file has no corosync.conf,
-    # so it borrows the old cluster's.
+    # Conversely, the audited file may be the output of --fixed-cib for the old cluster, which has no
+    # corosync.conf. It borrows the old one's, unless the user has given that for the old cluster alone.
     has_same_nodes = CibConfiguration(old.cib).nodes().keys() == CibConfiguration(source.cib).nodes().keys()
     if has_same_nodes and not source.corosync_conf and not against_conf:
         source = replace(source, corosync_conf=old.corosync_conf)

@@ -77,7 +77,7 @@ class LabExam:
         save: bool | None = None,
         lock_timeout: float = 0,
     ) -> ExamStatus:
-        """Reset the lab, and start the clock. An exam that is open, or whose lab was removed, continues.
+        """Start an exam: reset the lab, and start the clock. A student's unfinished exam continues instead.
 
         file: a teacher's exam; by default the built-in one.
         seed: selects the paper; random by default.
@@ -89,7 +89,7 @@ class LabExam:
         require_valid(seed, minutes)
         with self._exclusive(lock_timeout):
             current = open_exam.load(self.lab.paths)
-            if current is None:
+            if current is None:  # the student's record may still have an exam whose lab was removed
                 self._begin_or_continue(file, seed, minutes, save, lock_timeout)
             else:
                 exam_id = read_exam(file, self.directories).id if file else current.paper.id

@@ -39,12 +39,13 @@ class InstancePage:
     """
 
     def __init__(self, target: Callable[[], AgentEndpoint], context: Context) -> None:
+        """target: returns the agent's current endpoint, which changes if the instance is moved."""
         self._target, self._context = target, context
         self._connection: AgentConnection | None = None
         self._connecting: asyncio.Task[None] | None = None
         self._retry_at = Deadline.fixed(0)
-        self._failure = ""
-        self._streams = 0
+        self._last_error = ""  # of a connection attempt; it is logged only once
+        self._open_streams = 0
         self._closed = False
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -60,9 +61,9 @@ class InstancePage:
             body=b"" if is_socket else await body_of(requests.Request(scope, receive)),
         )
         connection = await self._connected()
-        if connection is None or self._streams >= MAX_STREAMS:
+        if connection is None or self._open_streams >= MAX_STREAMS:
             return await refuse(scope, receive, send, _unavailable(), 503)
-        self._streams += 1
+        self._open_streams += 1
         try:
             kind = FrameKind.SOCKET if is_socket else FrameKind.REQUEST
             with connection.channel.open(kind, request.model_dump_json().encode()) as stream:
@@ -70,7 +71,7 @@ class InstancePage:
                     return await _relay(stream, scope, receive, send)
                 return await _answer(stream, scope, receive, send)
         finally:
-            self._streams -= 1
+            self._open_streams -= 1
 
     async def close(self) -> None:
         self._closed = True
@@ -99,11 +100,11 @@ class InstancePage:
         try:
             self._connection = AgentConnection(await call(self._target), self._context)
             await self._connection.open()
-            self._failure = ""
+            self._last_error = ""
         except LabError as error:
-            if str(error) != self._failure:
+            if str(error) != self._last_error:
                 log.error("%s", error)
-            self._failure = str(error)
+            self._last_error = str(error)
         self._retry_at = Deadline.fixed(RETRY_SECONDS)
 
 

@@ -109,13 +109,15 @@ def in_last_started_case(exercise: Exercise, known: CourseProgress) -> Exercise:
 
 
 def is_active(exercise: Exercise, known: CourseProgress) -> bool:
-    """Whether this exercise is the active one. If a case was requested, that case must be the active one."""
+    """Whether this exercise is the active one.
+
+    If the user has named a case, as in day4/break-fix/firewall, `exercise` has only that case. It is then
+    active only in that case.
+    """
     if known.active != exercise.id or known.of(exercise.id).finished:
         return False
     active_case = known.cases.get(exercise.id, "")
-    # Requesting a case removes all others from the exercise. So `selected` is in the requested case if there
-    # is one, and otherwise in the active case.
-    selected = in_last_started_case(exercise, known)
+    selected = in_last_started_case(exercise, known)  # unchanged if it lacks the active case
     return selected.case == active_case
 
 

@@ -49,6 +49,7 @@ class DownCauses:
         """Find out why a service is down at the end of the scenario. Raises LabError.
 
         A scenario can end in several ways, as when either side may win a fence race. The first is explained.
+        service: as it ran before the failure.
         """
         ending = self._played.endings[0]
         # The service may wait forever for cluster-wide locks (DLM) that an unfenced node holds.

@@ -73,8 +73,6 @@ def check_all(
 def check_failures(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) -> CheckResult:
     """resources.failed: no action has failed, and no resource is failed or blocked.
 
-    `up` may clean up the failures of fence devices and of connections to remote nodes by itself, because a
-    BMC or a machine that was gone for a while leaves them behind.
     node, answer: the cluster's reference node and its facts.
     causes: why the actions have failed, as far as that was examined.
     """
@@ -85,14 +83,15 @@ def check_failures(roster: Roster, node: str, answer: NodeFacts, causes: Failure
         """Return a resource's problem, which a failed BMC, kernel feature or node would explain."""
         fenced_nodes = device_targets(roster, answer.fencing, resource)  # empty unless it is a fence device
         bmcs = of_machines((target.machine for target in fenced_nodes), "bmc")
-        possible_causes = bmcs | of_name("kernel", resource)
+        missing_kernel_feature = of_name("kernel", resource)  # the check resources.kernel reports this part
+        explaining_parts = bmcs | missing_kernel_feature
         # The resource's id counts as a node name, because a remote node's connection has the node's name.
         offline_remotes = remotes.intersection({resource, *nodes}) - view.healthy
         lost_nodes = view.lost.intersection(nodes)
         for name in offline_remotes | lost_nodes:
-            possible_causes |= of_name("node", name)
+            explaining_parts |= of_name("node", name)
         broken_parts = of_name("resource", resource) | _units_failing_with(roster, resource, nodes)
-        return CheckProblem(text, breaks=broken_parts, explained_by=possible_causes)
+        return CheckProblem(text, breaks=broken_parts, explained_by=explaining_parts)
 
     operations = failed_operations(view, causes)
     problems = [problem(operation.message, operation.resource, operation.nodes) for operation in operations]
@@ -119,6 +118,7 @@ def _cleanup_hint(node: str, view: ClusterView, failed_ids: list[str], remotes: 
     """Return the command that clears these resources' failures.
 
     It is a Fix, which `up` may run, if only fence devices and the connections to remote nodes have failed.
+    A BMC or a machine that was gone for a while leaves such failures behind.
     remotes: the names of the remote nodes, which are also the ids of their connections.
     """
     devices = {resource.id for resource in view.resources if resource.fences}

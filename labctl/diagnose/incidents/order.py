@@ -109,7 +109,10 @@ def _early_stops(plan: LoggedPlan, stops: Sequence[LogRecord]) -> list[LogRecord
 
 
 def _move_behind_plan(occurrences: list[Occurrence], records: Sequence[LogRecord]) -> None:
-    """Move these records, and the later ones of their hosts, behind the last occurrence, which is a plan."""
+    """Move these records, and the later ones of their hosts, behind the last occurrence, which is a plan.
+
+    records: effects of that plan, which the inexact times of the merged logs have put before it.
+    """
     first_position: dict[str, int] = {}  # by host: the position of its first such record in the merged logs
     for record in records:
         first_position.setdefault(record.host, record.position)
@@ -123,6 +126,7 @@ def _move_behind_plan(occurrences: list[Occurrence], records: Sequence[LogRecord
     tail.reverse()
 
     def is_moved(occurrence: Occurrence) -> bool:
+        """Only single records move. Losses and plans consist of several, and keep their place."""
         if isinstance(occurrence, NodeLoss | LoggedPlan) or occurrence.host not in first_position:
             return False
         return occurrence.position >= first_position[occurrence.host]

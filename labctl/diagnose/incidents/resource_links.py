@@ -270,7 +270,8 @@ class ResourceLinker:
             if main_cause is None and action.is_disruptive and action.resource not in self._fence_devices:
                 # This action begins an incident, and is the cause of the remaining ones.
                 main_cause = self._graph.add(record, None, is_trigger=True)
-            self._on_action(action, plan.at, link_by_action.get(action) or link_by("transition", main_cause))
+            link_to_main_cause = link_by("transition", main_cause)  # None as long as there is no such cause
+            self._on_action(action, plan.at, link_by_action.get(action) or link_to_main_cause)
 
         incidents = set(cause_by_incident)
         if main_cause:

@@ -15,6 +15,7 @@ from labctl.diagnose.why.search import ConfirmedCause, Goal
 from labctl.diagnose.why.suspect import Suspect
 
 MAX_STEPS = 6
+LEADING_STEPS = 3  # those that are still shown at the beginning of a longer path
 Effect = Literal["stopped", "unpromoted", "moved", "missing"]
 
 
@@ -123,13 +124,11 @@ def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
         first, last = steps[0], steps[-1]
         if first.forward:  # the path leads from the dependent to its primary
             clauses.append(describe_link(first.link, first.dependent, last.primary))
-        else:
+        else:  # from the primary to its dependent
             clauses.append(describe_link(first.link, last.dependent, first.primary))
     if len(clauses) <= MAX_STEPS:
         return clauses
-    head_length = MAX_STEPS - 3  # with the count and the last clause, there are MAX_STEPS - 1 in all
-    head = clauses[:head_length]
-    middle = clauses[head_length:-1]
+    head, middle = clauses[:LEADING_STEPS], clauses[LEADING_STEPS:-1]
     left_out = Text("{count} more dependencies lead on from there", count=len(middle))
     return [*head, left_out, clauses[-1]]
 

@@ -125,8 +125,8 @@ class Places:
             obstacles += self._colocation_obstacles(node)
             if obstacles:  # they explain the score
                 return obstacles
-        runs_elsewhere = bool(self._nodes_after)
-        if not runs_elsewhere:
+        is_placed_anywhere = bool(self._nodes_after)  # by the scheduler's next transition
+        if not is_placed_anywhere:  # the search for causes explains this case, also by utilization
             return obstacles
         if self._cluster.properties.get("placement-strategy", "default") != "default":
             obstacles += self._utilization_obstacles(node)

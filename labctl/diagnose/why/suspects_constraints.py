@@ -158,7 +158,8 @@ def describe_rule(cluster: ExplainedCluster, location: LocationScores, nodes: li
 def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) -> Iterator[Suspect]:
     """In a cluster with symmetric-cluster=false, yield a suspect for each node that a resource may not use.
 
-    There a resource runs only on the nodes that one of its location constraints selects.
+    There a resource runs only on the nodes that one of its location constraints selects. The obstacle is a
+    missing constraint, so both the trial (`edits`) and the advice (`removal_command`) add one.
     """
     if is_true(cluster.properties.get("symmetric-cluster", "true")):
         return

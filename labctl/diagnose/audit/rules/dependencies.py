@@ -107,15 +107,16 @@ def _certain_failure(baseline: Baseline, user: str, provider: str) -> Text | Non
     return None
 
 
-def _is_only_mounted_below(baseline: Baseline, user: str, provider: str) -> bool:
-    """Tell whether the storage `user` is mounted below a path of `provider`, but has its device elsewhere.
+def _is_only_mounted_below(baseline: Baseline, inner: str, outer: str) -> bool:
+    """Whether the file system `inner` is mounted below the storage `outer`, but has its device elsewhere.
 
-    It then needs only a mount point, and so can start without the provider.
+    It then needs only a mount point, and so can start without `outer`.
     """
-    provider_paths = baseline.agents.behavior(provider).provides
-    user_paths = baseline.agents.behavior(user).provides
-    is_mounted_below = any(path.startswith(provider_paths) for path in user_paths)
-    return is_mounted_below and not baseline.parameters(user).get("device", "").startswith(provider_paths)
+    outer_paths = baseline.agents.behavior(outer).provides  # a tuple of its directories and devices
+    mount_points = baseline.agents.behavior(inner).provides
+    is_mounted_below = any(path.startswith(outer_paths) for path in mount_points)
+    has_device_on_outer = baseline.parameters(inner).get("device", "").startswith(outer_paths)
+    return is_mounted_below and not has_device_on_outer
 
 
 def _provider_in_words(baseline: Baseline, provider: str) -> str:

@@ -12,6 +12,7 @@ from labctl.course.causes.words import tokens, words
 from labctl.course.causes.work import NodeWork, OtherDefinition
 from labctl.pacemaker.cib.settings import RESOURCE_TAGS, CibSetting
 
+RELOAD = re.compile(r"reload|corosync-cfgtool -R|\b(?:SIG)?HUP\b")
 INHERITING = ("group", "clone", "rsc_defaults")  # a resource's own setting replaces theirs
 # The program that a configuration file belongs to: /etc/chrony to chronyd, and /etc/iscsi to iscsid.
 PROGRAM = re.compile(r"/etc/(?:default/|sysconfig/)?([a-z0-9]{4,})")
@@ -74,15 +75,16 @@ def _in_cib(evidence: CheckEvidence) -> Iterator[Lead]:
     mentions the option.
     """
     work = evidence.work
+    # An override that the student has added is a deliberate exception.
+    prepared_settings = [setting for setting in work.cib if setting in (work.cib_at_start or ())]
     for setting in work.new_settings:
         is_inherited = setting.tag in INHERITING and setting.name != "id"  # ids are listed as settings, too
         failures = [failure for failure in evidence.failures if evidence.mentions(failure, setting.name)]
         if not is_inherited or not failures:
             continue
-        for other in work.cib:
-            would_inherit = setting.tag == "rsc_defaults" or other.owner in work.members.get(
-                setting.owner, ()
-            )
+        members = work.members.get(setting.owner, ())
+        for other in prepared_settings:
+            would_inherit = setting.tag == "rsc_defaults" or other.owner in members
             if would_inherit and _overrides(other, setting) and evidence.mentions(failures[0], other.owner):
                 text = Text(
                     "you have set `{setting}` for {owner}, but {resource} has its own `{other}`",
@@ -102,7 +104,7 @@ def _overrides(other: CibSetting, setting: CibSetting) -> bool:
 
 def not_restarted(evidence: CheckEvidence) -> Iterator[Lead]:
     """Name a configuration file that is newer than the start of a service that a failed check mentions."""
-    if any("reload" in edit.text for edit in evidence.work.edits if edit.kind == "command"):
+    if any(RELOAD.search(edit.text) for edit in evidence.work.edits if edit.kind == "command"):
         return  # a reload puts a file into effect without a new start, so the times prove nothing
     for failure in evidence.failures:
         if failure.is_specific:  # its findings already say what is wrong

@@ -155,14 +155,16 @@ def test_one_lead_follows_the_finding_and_is_no_part_of_it():
     assert ("migration-treshold" in problem.lead, "protal" in problem.lead) == (True, False)
 
 
-@pytest.mark.parametrize("is_member", [True, False])
-def test_only_a_member_overrides_its_groups_option(is_member):
+@pytest.mark.parametrize(("is_member", "is_prepared"), [(True, True), (False, True), (True, False)])
+def test_only_a_members_prepared_option_overrides_its_groups_by_mistake(is_member, is_prepared):
     portal, other = resource(resource_stickiness=5), resource("other")
     inside, outside = (portal, other) if is_member else (other, portal)
     option = '<meta_attributes id="n"><nvpair id="o" name="resource-stickiness" value="9"/></meta_attributes>'
     student = configured(f'<group id="site">{option}{inside}</group>{outside}')
+    if is_prepared:
+        student = replace(student, cib_at_start=frozenset(configured(portal).cib))
     finding = "the resource-stickiness of portal is too low"
-    assert ("site" in explained({"limit": finding}, student)[1][2]) is is_member
+    assert ("site" in explained({"limit": finding}, student)[1][2]) is (is_member and is_prepared)
 
 
 def test_a_finding_that_shows_the_wrong_value_gets_no_lead():
@@ -247,7 +249,13 @@ def test_a_resource_set_is_not_compared_with_a_plain_constraint():
 
 
 @pytest.mark.parametrize(
-    ("command", "is_shown"), [("vi /etc/sshd/site.conf", True), ("sshd-tool add", False)]
+    ("command", "is_shown"),
+    [
+        ("vi /etc/sshd/site.conf", True),
+        ("sshd-tool add", False),
+        ("vi /etc/sshd/site.conf; kill -HUP 9", False),
+        ("vi /etc/sshd/site.conf; corosync-cfgtool -R", False),
+    ],
 )
 def test_only_a_file_that_was_edited_by_hand_needs_a_restart(command, is_shown):
     file = work.FileChange("/etc/sshd/site.conf", False, "-rw-r--r-- root", 200.0, ["Port 22"], ())

@@ -160,7 +160,9 @@ def describe_place(edit: StudentEdit, nodes: Sequence[str]) -> str:
     if edit.kind == "line":
         return Text("{path} on {nodes}", path=edit.place, nodes=names)
     if edit.kind == "command":
-        return Text("your command `{command} …` on {nodes}", command=edit.place, nodes=names)
+        is_shortened = len(edit.text.split()) > COMMAND_WORDS
+        command = f"{edit.place} …" if is_shortened else edit.place
+        return Text("your command `{command}` on {nodes}", command=command, nodes=names)
     if edit.text == f"id={edit.place}":  # the rest of the sentence quotes this id
         return Text("the cluster's configuration")
     return Text("{name} in the cluster's configuration", name=edit.place)

@@ -226,6 +226,11 @@ def test_a_mistake_in_a_task_that_passes_is_not_shown_for_another():
     assert findings[0] == "none"
 
 
+@pytest.mark.parametrize(("rest", "is_shortened"), [("", False), (" -m -s /bin/sh", True)])
+def test_only_a_long_command_is_shortened(rest, is_shortened):
+    assert ("…" in explained({"user": "none"}, typed(f"useradd couriier{rest}"))[1][0]) is is_shortened
+
+
 def test_a_mistyped_command_is_shown_until_it_is_typed_again():
     assert "couriier" in explained({"user": "none"}, typed("useradd couriier"))[1][0]
     assert explained({"user": "none"}, typed("useradd couriier", "useradd courier"))[1][0] == "none"

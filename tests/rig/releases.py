@@ -39,6 +39,8 @@ RELEASES = (
     Release("87223c0", "0.6.1", copies_server_code=True),
 )
 PREVIOUS = RELEASES[-1]
+# A patch release stores nothing new, so the long tests of upgrades begin with this one.
+PREVIOUS_MINOR = next(release for release in reversed(RELEASES) if release.version.endswith(".0"))
 
 
 def _git(*words):

@@ -8,7 +8,7 @@ from labctl.base.errors import FAILED
 from tests.rig import host_snapshot
 from tests.rig.driver import FQDN, Driver, labctl
 from tests.rig.machines import MACHINES, disk, writing
-from tests.rig.releases import PREVIOUS
+from tests.rig.releases import PREVIOUS_MINOR
 from tests.rig.upgrade import FAMILY, answer, installed, upgrade_in_place
 
 pytestmark = [pytest.mark.needs("vm"), pytest.mark.minutes(33), pytest.mark.timeout(5400)]
@@ -20,7 +20,7 @@ SYSTEM_ID = """sed -i 's/^[#[:space:]]*system_id_source *=.*/system_id_source = 
 
 
 def test_a_begun_exercise_is_finished_after_the_upgrade(tmp_path, monkeypatch):
-    with installed(PREVIOUS, tmp_path, monkeypatch, with_machines=True) as old:
+    with installed(PREVIOUS_MINOR, tmp_path, monkeypatch, with_machines=True) as old:
         lab = Driver("t-upgrade-vm")
         lab.timeout = COMMAND_SECONDS
         do_the_first_task(old, lab)

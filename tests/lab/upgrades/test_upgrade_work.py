@@ -1,4 +1,4 @@
-"""The user's work outlasts an upgrade: in a custom image, without a cluster, and over a reboot."""
+"""The user's work outlasts an upgrade: in other images, without a cluster, in saves, and over a reboot."""
 
 import json
 
@@ -8,14 +8,16 @@ from labctl.base.errors import FAILED
 from labctl.base.paths import image_store
 from labctl.image.custom import LAB_IMAGES
 from labctl.image.store import ImageStore
+from labctl.nodes.engine import node_disk
 from tests.rig.course import wrong
 from tests.rig.driver import Driver, labctl
 from tests.rig.no_cluster import assert_healthy_without_cluster
 from tests.rig.rebootable_host import RebootableHost
-from tests.rig.releases import PREVIOUS
-from tests.rig.upgrade import FAMILY, installed, upgrade_in_place
+from tests.rig.releases import PREVIOUS_MINOR
+from tests.rig.small_course import write_course
+from tests.rig.upgrade import FAMILY, answer, installed, upgrade_in_place
 
-pytestmark = [pytest.mark.minutes(6), pytest.mark.needs("upgrade"), pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.minutes(11), pytest.mark.needs("upgrade"), pytest.mark.timeout(3600)]
 
 NODES = ("node1", "node2")
 LAB_FILE = """\
@@ -41,7 +43,7 @@ def test_a_lab_with_a_custom_image_keeps_its_nodes_and_its_snapshot(tmp_path, mo
     (context / "Containerfile").write_text(f"FROM localhost/labctl/node:{FAMILY}\nCOPY app /opt/\n")
     (context / "app").write_text("first\n")
     (tmp_path / "lab.yaml").write_text(LAB_FILE)
-    with installed(PREVIOUS, tmp_path, monkeypatch) as old:
+    with installed(PREVIOUS_MINOR, tmp_path, monkeypatch) as old:
         lab = Driver("t-upgrade-build")
 
         def content():
@@ -68,10 +70,75 @@ def test_a_lab_with_a_custom_image_keeps_its_nodes_and_its_snapshot(tmp_path, mo
         assert custom_images() == set()
 
 
+def test_plain_nodes_keep_their_work_and_their_snapshot(tmp_path, monkeypatch):
+    plain, file = {"x-lab": {"base_image": "debian:12"}}, tmp_path / "lab.json"
+    file.write_text(json.dumps({"services": dict.fromkeys(NODES, plain)}))
+    with installed(PREVIOUS_MINOR, tmp_path, monkeypatch) as old:
+        lab = Driver("t-upgrade-plain")
+
+        def work():
+            return lab("exec", "node1", "--", "cat", "/root/work").stdout.strip()
+
+        old.labctl("up", "--lab", lab.name, "--family", FAMILY, "--file", str(file))
+        write_work(old, lab, "saved")
+        old.labctl("snapshot", "create", "saved", "--lab", lab.name)
+        write_work(old, lab, "later")
+        boots = [lab.started(node) for node in NODES]
+        upgrade_in_place(old)
+
+        assert lab.json("up")["held"] == []
+        assert ([lab.started(node) for node in NODES], work()) == (boots, "later")
+        assert lab.json("validate")["failed"] == 0
+
+        lab.disconnect()
+        lab("down", "--keep")
+        lab("up")
+        assert work() == "later"
+
+        lab.snapshot("restore", "saved")
+        assert work() == "saved"
+        assert lab.json("validate")["failed"] == 0
+
+
+def test_saved_and_open_work_on_the_nodes_disks_can_be_continued(tmp_path, monkeypatch):
+    first, second = "extra/first", "extra/second"
+    fault = {"fault": "touch /root/fault", "has_fault": "test -e /root/fault", "repair": "rm /root/fault"}
+    with installed(PREVIOUS_MINOR, tmp_path, monkeypatch) as old:
+        lab = Driver("t-upgrade-saved")
+        on_lab = ("--lab", lab.name)
+
+        def state():
+            work = lab("exec", "node1", "--", "cat", "/root/work").stdout.strip()
+            return answer("exercise", "list", *on_lab)["active"], work
+
+        for exercise in (first, second):
+            write_course(tmp_path / "own", exercise=exercise, **fault)
+        old.labctl("up", *on_lab, "--family", FAMILY, "--nodes", "2", "--storage", "none", "--until", "nodes")
+        old.labctl("exercise", first, *on_lab)
+        old.labctl("hint", *on_lab)
+        write_work(old, lab, "first")
+        first_save = json.loads(old.labctl("exercise", second, *on_lab, "--json").stdout)["saved"]
+        write_work(old, lab, "second")
+        assert len(node_disk.images(lab.paths.root)) == len(NODES)
+        upgrade_in_place(old)
+
+        assert state() == (second, "second")
+        second_save = lab.json("finish")["saved"]
+        lab.snapshot("restore", first_save)
+        assert state() == (first, "first")
+        lab("exec", "node1", "--", "rm", "/root/fault")
+        lab("check")
+        record = answer("progress", "show", *on_lab)["exercises"][first]
+        assert (record["state"], record["hints"]) == ("done", 1)
+
+        lab.snapshot("restore", second_save)
+        assert state() == (second, "second")
+
+
 def test_a_lab_without_a_cluster_keeps_its_work_and_gets_no_cluster(tmp_path, monkeypatch):
     override = tmp_path / "override.yaml"
     override.write_text("x-lab: {cluster: {enabled: false}}\n")
-    with installed(PREVIOUS, tmp_path, monkeypatch) as old:
+    with installed(PREVIOUS_MINOR, tmp_path, monkeypatch) as old:
         lab = Driver("t-upgrade-bare")
 
         def assert_healthy_with(work):
@@ -102,7 +169,7 @@ def test_a_lab_without_a_cluster_keeps_its_work_and_gets_no_cluster(tmp_path, mo
 def test_a_begun_exercise_is_finished_after_a_reboot_of_the_host(tmp_path, monkeypatch):
     """The reboot removes the exercise's fault, a firewall rule, which the upgraded labctl must bring back."""
     with (
-        installed(PREVIOUS, tmp_path, monkeypatch) as old,
+        installed(PREVIOUS_MINOR, tmp_path, monkeypatch) as old,
         RebootableHost(old.state, source=old.source).booted() as host,
     ):
         lab = ("--lab", Driver("t-upgrade-night").name)

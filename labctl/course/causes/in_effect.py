@@ -52,11 +52,15 @@ def _is_other_in_effect(
 ) -> bool:
     """Whether a failed check has found, on this node, another file's value instead of the student's.
 
-    Which file takes precedence depends on the program, so only the check's output can tell.
+    Which file takes precedence depends mostly on the program, so the check's output must tell.
     definition: the student's line, and the line of the other file that defines the same setting.
     """
     # Files of different kinds, such as iscsid.conf and a target's record, are not read as one configuration.
-    if PurePosixPath(definition.path).suffix != PurePosixPath(definition.other_path).suffix:
+    path, other_path = PurePosixPath(definition.path), PurePosixPath(definition.other_path)
+    if path.suffix != other_path.suffix:
+        return False
+    # Most programs read a directory in the order of its names, and use the last definition.
+    if path.parent == other_path.parent and path.name > other_path.name:
         return False
     name, *other_values = tokens(definition.other_line) or [""]
     found_words = failure.words_on(node)

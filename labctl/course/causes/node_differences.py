@@ -67,7 +67,9 @@ def _differences(evidence: CheckEvidence, failure: FailedCheck, node: str) -> It
         # several nodes pass, and all of them have changed it.
         is_in_solution = path in evidence.vocabulary.solution_names
         is_on_all_passing = len(passing_nodes) > 1 and peers_with_file == peers
-        seems_needed = not is_in_solution and is_on_all_passing and has_role_of_peers
+        # Below a finding that says what is missing, a file that a tool has created is only another effect.
+        may_be_cause = failure.is_symptom or any(topic in path for topic in failure.check.topics)
+        seems_needed = not is_in_solution and is_on_all_passing and has_role_of_peers and may_be_cause
         if not seems_needed and not _is_needed_on_both(evidence, path, node, peers_with_file):
             continue
         node_file = nodes[node].files.get(path)

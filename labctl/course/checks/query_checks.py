@@ -382,6 +382,8 @@ def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> lis
     # A union (|) has no single last comparison. Another id or name means another element, not a wrong value.
     if comparison is None or "|" in xpath or comparison["attribute"] in IDENTIFYING:
         return []
+    if "primitive" in xpath and "@id=" not in xpath:
+        return []  # the value may be that of another resource, which only the nearest entries would name
     try:
         elements = search(comparison["rest"])
     except LabError:

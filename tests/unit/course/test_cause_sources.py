@@ -311,6 +311,16 @@ def test_the_file_that_overrides_a_setting_is_named_if_its_value_is_in_effect(no
     )
 
 
+@pytest.mark.parametrize(("name", "is_overridden"), [("10-site.cnf", True), ("99-site.cnf", False)])
+def test_a_file_is_not_overridden_by_an_earlier_one_of_its_directory(node_files, name, is_overridden):
+    before = {"server/conf.d/50-server.cnf": "bind-address = 127.0.0.1\n"}
+    student = StudentWork(
+        {"node1": node_files(before, {f"server/conf.d/{name}": "bind_address=192.0.2.40\n"})}
+    )
+    _, findings = explained({"listens": {"node1": "it listens on 127.0.0.1:3306"}}, student)
+    assert ("50-server.cnf" in findings[1]) is is_overridden
+
+
 @pytest.mark.parametrize(("wrong", "right"), [("authorised.keys", "authorized.keys"), ("my.conf", "my.cnf")])
 def test_a_new_file_is_compared_with_those_beside_it(node_files, wrong, right):
     before = {"sshd/authorized.keys" if "keys" in wrong else "sshd/other.cnf": ""}

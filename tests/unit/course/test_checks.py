@@ -742,6 +742,9 @@ def test_a_failed_cib_check_names_the_actual_value() -> None:
         env(engine), observed(), check("cib", xpath="//nvpair[@name='ip'][@value='192.0.2.1']")
     )
     assert "192.0.2.7" in result.found[0]
+    of_any_resource = "//primitive[@type='IPaddr2']//nvpair[@name='ip'][@value='192.0.2.1']"
+    [result] = evaluate(env(engine), observed(), check("cib", xpath=of_any_resource))
+    assert "192.0.2.7" not in result.found[0], "it may belong to another resource"
 
 
 def test_a_command_reports_its_own_problem() -> None:

@@ -46,9 +46,13 @@ class Record:
         return entries
 
     def passes_since_release(self):
-        """By test id, each pass since the previous release that no failure or skip has followed."""
+        """By test id, each pass since the previous release that no failure or skip has followed.
+
+        If LABCTL_FAMILY names a family, only its results count.
+        """
         commits = commits_since_release()
-        latest = {entry["test"]: entry for entry in self.read() if entry["commit"] in commits}
+        of_family = [entry for entry in self.read() if FAMILY in ("auto", entry["family"])]
+        latest = {entry["test"]: entry for entry in of_family if entry["commit"] in commits}
         return {test: entry for test, entry in latest.items() if entry["outcome"] == "passed"}
 
 

@@ -129,6 +129,12 @@ def repo(tmp_path):
     return Repository(tmp_path)
 
 
+def test_a_pass_does_not_count_for_another_family(repo):
+    resumed = ("tests/lab/upgrades", "--resume")
+    for family, ran in (("debian", UPGRADES), ("debian13", UPGRADES), ("debian", []), ("auto", [])):
+        assert (repo.pytest(*resumed, LABCTL_FAMILY=family).rc, repo.ran) == (0, ran), family
+
+
 def test_the_quick_run_takes_its_tests_and_installs_no_browser(repo):
     result = repo.pytest(*INSTALLING)
     assert (result.rc, repo.ran) == (0, QUICK)

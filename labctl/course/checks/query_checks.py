@@ -170,9 +170,8 @@ def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandChe
             _describe_failure(check, command_name, expected_output, output, answer.rc), is_symptom=True
         )
     if any(_output_differs(check, answer.stdout)):
-        return failed(
-            _describe_failure(check, command_name, expected_output, answer.stdout, None), is_symptom=True
-        )
+        output = answer.stdout.strip() or answer.stderr  # e.g. crm_resource says there that nothing runs
+        return failed(_describe_failure(check, command_name, expected_output, output, None), is_symptom=True)
     return check_result(observed, check, node, [])
 
 

@@ -747,6 +747,14 @@ def test_a_failed_cib_check_names_the_actual_value() -> None:
     assert "192.0.2.7" not in result.found[0], "it may belong to another resource"
 
 
+def test_a_command_without_output_shows_its_messages() -> None:
+    engine = FakeEngine(on=ALL)
+    engine.script(["bash"], lambda words, _: run(words, timeout=10, check=False))
+    definition = check("command", on="node1", run="printf 'is %s' stopped >&2", matches="running")
+    [result] = evaluate(env(engine), observed(), definition)
+    assert "is stopped" in result.found[0]
+
+
 def test_a_command_reports_its_own_problem() -> None:
     engine = FakeEngine(on=ALL)
     engine.script(["bash"], lambda words, _: run(words, timeout=10, check=False))

@@ -73,7 +73,8 @@ def _timed_check(subject: Subject, exercise: str, near_miss: int, *, fails: str)
         check["id"]: check["message"] for check in json.loads(output)["checks"] if check["status"] == "failed"
     }
     print(timed, *failed.values(), file=sys.stderr)
-    if failed.keys() != {fails} - {""}:
+    is_expected = fails in failed if fails else not failed  # a near miss may fail further checks
+    if not is_expected:
         raise RuntimeError(f"{timed} has an unexpected verdict: {failed}")
     return timed
 

@@ -4,13 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from labctl.base.errors import LabError
+from labctl.base.threads import in_parallel
 from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.guarantees.nodes import SERVICES
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise
 from labctl.course.files.roles import Role, texts_with_role
 from labctl.diagnose.gather import UNITS, gather
+from labctl.nodes.cluster.query import fresh_view
 from labctl.nodes.facts import Facts
+from labctl.pacemaker.status import ClusterView
 
 PROBE_SECONDS = 15.0
 
@@ -31,6 +35,21 @@ def observe(env: ExerciseEnv, exercise: Exercise, *, fresh: bool = True) -> Exer
 def gather_facts(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:
     """Gather new facts of these nodes, including every unit that the family names."""
     return _gather(env, nodes, env.units.values(), fresh=True)
+
+
+def cluster_views(env: ExerciseEnv, nodes: Iterable[str]) -> list[ClusterView]:
+    """Ask these nodes only for crm_mon's status, which is much quicker than gathering their facts.
+
+    A node that does not answer, or does not run Pacemaker, is left out.
+    """
+
+    def view_of(name: str) -> ClusterView | None:
+        try:
+            return fresh_view(env.node(name))
+        except LabError:
+            return None
+
+    return [view for view in in_parallel(view_of, list(nodes)) if view is not None]
 
 
 def _judged_units(env: ExerciseEnv, exercise: Exercise) -> list[str]:

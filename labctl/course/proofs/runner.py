@@ -21,7 +21,7 @@ from labctl.course.causes.shown import with_message
 from labctl.course.checks import journal
 from labctl.course.checks.evaluate import evaluate
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, check_result
-from labctl.course.checks.observe import gather_facts
+from labctl.course.checks.observe import cluster_views, gather_facts
 from labctl.course.checks.problem import failure_message
 from labctl.course.checks.quiescence import await_recovery, waiting
 from labctl.course.environment import ExerciseEnv
@@ -262,8 +262,9 @@ def _prove(
         else:
             if failure := _disturb_all(env, proof, nodes, say):  # the reboot or the command itself has failed
                 symptom = check_result(no_facts, proof, None, [failure], is_symptom=True)
-                # Add the failed actions of stopped resources, which may be the reason.
-                return CauseFinder.now(env).explain(symptom)
+                # Failed actions may be the reason. They are examined now, because `undo` may clear them.
+                has_failed_actions = any(view.failures for view in cluster_views(env, env.node_names))
+                return CauseFinder.now(env).explain(symptom) if has_failed_actions else symptom
             say(Text("test: repeating the checks"))
             prefix = _describe_disturbance(proof)
             problems = [Joined(": ", [prefix, problem]) for problem in repeat_checks()]

@@ -20,7 +20,7 @@ from labctl.base.errors import LabError
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.course.checks.fact_checks import ExerciseFacts
-from labctl.course.checks.observe import gather_facts
+from labctl.course.checks.observe import cluster_views
 from labctl.course.checks.quiescence import wait_while
 from labctl.course.environment import ExerciseEnv
 from labctl.diagnose.checks.cluster import views_by_node
@@ -130,8 +130,7 @@ def _await_fence_actions(env: ExerciseEnv, members: Collection[str], say: Progre
     """
 
     def busy() -> str:
-        cluster_views = views_by_node(env.lab, gather_facts(env, members)).values()
-        targets = sorted({target for view in cluster_views for target in view.being_fenced})
+        targets = sorted({target for view in cluster_views(env, members) for target in view.being_fenced})
         return Text("{node} is being fenced", node=", ".join(targets)) if targets else ""
 
     wait_while(env, Text("the lab to become stable"), busy, say, limit=PENDING_SECONDS, every=1)

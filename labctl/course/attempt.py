@@ -184,7 +184,7 @@ def _record_baseline(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> N
     # Record the nodes' files after labctl's last change, which must not count as the student's work.
     work.record_start(env, exercise)
     flush_system_disks(env.engine, env.node_names)  # the first task may be to fence a node
-    # This file marks a boot that may have undone a preparation. The lab has been prepared anew since.
+    # This file marks a boot that may have undone a preparation. The lab has been prepared again since.
     paths.boot.unlink(missing_ok=True)
 
 

@@ -89,6 +89,7 @@ def test_a_failed_proof_gives_no_pass(course, engine):  # noqa: F811
     finish_work(engine)
     answer(engine, ["bash", "-c", f"{PROBLEM}disturb"], rc=1)
     answer(engine, ["journalctl"])
+    answer(engine, ["crm_mon"], rc=102)  # the lab has no cluster
     assert assign(OTHER) == (PROVEN, "unfinished")
     assert totals() == (0, 0, [])
 

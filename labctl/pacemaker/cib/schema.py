@@ -11,7 +11,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile
 from labctl.base.run import RunResult
-from labctl.base.text import Text
+from labctl.base.text import Joined, Text
 from labctl.pacemaker.cib.elements import parse_xml
 
 IN_SCHEMAS = 'cd "${PCMK_schema_directory:-/usr/share/pacemaker}"'
@@ -110,10 +110,24 @@ def accepted(runner: CommandRunner, configuration: ET.Element, declared: str, na
         )
     raise BadFile(
         Text("{path} does not follow the schema {schema}.", path=name, schema=next(iter(candidates))),
-        details=details,
+        details=Joined("\n", [*_operations_without_interval(configuration), details]),
         fix=Text("Correct these elements."),
         code="cib.invalid",
     )
+
+
+def _operations_without_interval(configuration: ET.Element) -> list[str]:
+    """Describe the operations that lack this required attribute, which libxml2's errors do not name.
+
+    crmsh stores a misspelt attribute of an operation among its instance attributes, so those are listed too.
+    """
+    descriptions: list[str] = []
+    for operation in configuration.iter("op"):
+        if "interval" not in operation.attrib:
+            names = [*operation.attrib, *(pair.get("name", "") for pair in operation.iter("nvpair"))]
+            text = Text("The operation {id} has no interval, but only: {names}")
+            descriptions.append(text.with_values(id=operation.get("id", ""), names=", ".join(names)))
+    return descriptions[:SHOWN_ERRORS]
 
 
 def _errors(runner: CommandRunner, configuration: ET.Element, schema: str) -> list[str] | None:

@@ -37,6 +37,32 @@ def write_work(old, lab, text):
     old.labctl("exec", "node1", "--lab", lab.name, "--", "sh", "-c", f"echo {text} >/root/work")
 
 
+def assert_work_outlasts_the_upgrade(old, lab, assert_healthy):
+    """Work in the old release's lab, and upgrade. The work must survive `up`, a power-off and a restore."""
+
+    def assert_healthy_with(work):
+        assert_healthy()
+        assert lab("exec", "node1", "--", "cat", "/root/work").stdout.strip() == work
+
+    write_work(old, lab, "saved")
+    old.labctl("snapshot", "create", "saved", "--lab", lab.name)
+    write_work(old, lab, "later")
+    boots = [lab.started(node) for node in NODES]
+    upgrade_in_place(old)
+
+    assert lab.json("up")["held"] == []
+    assert [lab.started(node) for node in NODES] == boots
+    assert_healthy_with("later")
+
+    lab.disconnect()
+    lab("down", "--keep")
+    lab("up")
+    assert_healthy_with("later")
+
+    lab.snapshot("restore", "saved")
+    assert_healthy_with("saved")
+
+
 def test_a_lab_with_a_custom_image_keeps_its_nodes_and_its_snapshot(tmp_path, monkeypatch):
     context = tmp_path / "image"
     context.mkdir()
@@ -76,28 +102,11 @@ def test_plain_nodes_keep_their_work_and_their_snapshot(tmp_path, monkeypatch):
     with installed(PREVIOUS_MINOR, tmp_path, monkeypatch) as old:
         lab = Driver("t-upgrade-plain")
 
-        def work():
-            return lab("exec", "node1", "--", "cat", "/root/work").stdout.strip()
+        def assert_valid():
+            assert lab.json("validate")["failed"] == 0
 
         old.labctl("up", "--lab", lab.name, "--family", FAMILY, "--file", str(file))
-        write_work(old, lab, "saved")
-        old.labctl("snapshot", "create", "saved", "--lab", lab.name)
-        write_work(old, lab, "later")
-        boots = [lab.started(node) for node in NODES]
-        upgrade_in_place(old)
-
-        assert lab.json("up")["held"] == []
-        assert ([lab.started(node) for node in NODES], work()) == (boots, "later")
-        assert lab.json("validate")["failed"] == 0
-
-        lab.disconnect()
-        lab("down", "--keep")
-        lab("up")
-        assert work() == "later"
-
-        lab.snapshot("restore", "saved")
-        assert work() == "saved"
-        assert lab.json("validate")["failed"] == 0
+        assert_work_outlasts_the_upgrade(old, lab, assert_valid)
 
 
 def test_saved_and_open_work_on_the_nodes_disks_can_be_continued(tmp_path, monkeypatch):
@@ -140,29 +149,8 @@ def test_a_lab_without_a_cluster_keeps_its_work_and_gets_no_cluster(tmp_path, mo
     override.write_text("x-lab: {cluster: {enabled: false}}\n")
     with installed(PREVIOUS_MINOR, tmp_path, monkeypatch) as old:
         lab = Driver("t-upgrade-bare")
-
-        def assert_healthy_with(work):
-            assert_healthy_without_cluster(lab)
-            assert lab("exec", "node1", "--", "cat", "/root/work").stdout.strip() == work
-
         old.labctl("up", "--lab", lab.name, "--family", FAMILY, "--nodes", "2", "--override", str(override))
-        write_work(old, lab, "saved")
-        old.labctl("snapshot", "create", "saved", "--lab", lab.name)
-        write_work(old, lab, "later")
-        boots = [lab.started(node) for node in NODES]
-        upgrade_in_place(old)
-
-        assert lab.json("up")["held"] == []
-        assert [lab.started(node) for node in NODES] == boots
-        assert_healthy_with("later")
-
-        lab.disconnect()
-        lab("down", "--keep")
-        lab("up")
-        assert_healthy_with("later")
-
-        lab.snapshot("restore", "saved")
-        assert_healthy_with("saved")
+        assert_work_outlasts_the_upgrade(old, lab, lambda: assert_healthy_without_cluster(lab))
         assert lab.json("validate")["failed"] == 0
 
 

@@ -65,16 +65,17 @@ def unmet_needs(exercise: Exercise, lab: LabSpec) -> str:
         )
     if _lacks_disks(exercise, lab):
         lacks.append(Text("shared disks"))
-    missing_nodes = _missing_nodes(exercise, lab)
+    usage = _usage_of(exercise)
+    missing_nodes = _missing_nodes(usage, lab)
     if scenario := scenario_of(exercise):
         if missing_nodes or not _has_scenario(lab, scenario):
             lacks.append(NEED_SCENARIO[scenario])
     elif missing_nodes:
         lacks += missing_nodes
-    elif missing_cluster := _missing_cluster(exercise, lab):
+    elif missing_cluster := _missing_cluster(exercise, usage, lab):
         lacks.append(missing_cluster)
     # Each lack above also leaves variables undefined, so those are reported only if nothing else is lacking.
-    if not lacks and (undefined := _undefined_variables(exercise, lab)):
+    if not lacks and (undefined := _undefined_variables(usage, lab)):
         lacks.append(Text("the addresses of the built-in lab ({names})", names=", ".join(undefined)))
     return Joined(", ", lacks) if lacks else ""
 
@@ -216,6 +217,7 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
     kinds = []
     options: dict[str, str | int] = {}
     fitted = sizes.fitted(exercise, lab)  # the exercise's smallest version, if the lab lacks some nodes
+    usage = _usage_of(fitted)
     scenario = scenario_of(exercise)  # a predefined layout of machines, such as "qdevice"; or ""
     if needs_vms(exercise):
         kinds.append("vm")
@@ -232,11 +234,11 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
     if scenario:
         kinds.append(scenario)
         options["scenario"] = scenario
-    elif _missing_nodes(fitted, lab) or _missing_cluster(fitted, lab):
+    elif _missing_nodes(usage, lab) or _missing_cluster(fitted, usage, lab):
         count = _required_node_count(exercise)
         kinds.append(f"nodes-{count}")
         options["nodes"] = count
-    if not kinds and _undefined_variables(fitted, lab):
+    if not kinds and _undefined_variables(usage, lab):
         kinds.append("built-in")  # the exercise uses addresses or disks that the built-in lab defines
     return (kinds[0] if kinds else ""), options
 
@@ -271,39 +273,47 @@ def scenario_of(exercise: Exercise) -> str:
     return next((need for need in exercise.needs if need in NEED_SCENARIO), "")
 
 
-def _missing_nodes(exercise: Exercise, lab: LabSpec) -> list[str]:
-    present = {node.name for node in lab.nodes}
-    return [name for name in _used_nodes(exercise) if name not in present]
+@dataclass(frozen=True)
+class _ExerciseUsage:
+    """What a learner's run of an exercise uses, which leaves out its test cases.
+
+    nodes: those of its key `nodes`, and any that a variable, step or check names.
+    """
+
+    variables: set[str]
+    nodes: list[str]
 
 
-def _used_nodes(exercise: Exercise) -> list[str]:
-    """List all nodes that an exercise uses: its key `nodes`, and any that a variable, step or check names."""
-    named = [variable.partition(".")[0] for variable in _used_variables(exercise)]  # as in node1.hostname
+def _usage_of(exercise: Exercise) -> _ExerciseUsage:
+    variables = set(used(exercise.model_dump_json(exclude={"also_right", "near_miss"})))
+    if exercise.experiment:
+        variables |= shop.VARIABLES
+    named = [variable.partition(".")[0] for variable in variables]  # as in node1.hostname
     named += [name for step in (*exercise.prepare, *exercise.solution) for name in step.on]
     named += [name for check in exercise.checks for name in texts_with_role(check, Role.NODE, Role.LAB_NODE)]
-    return list(dict.fromkeys([*exercise.nodes, *sorted(filter(NUMBERED_NODE.fullmatch, named))]))
+    nodes = dict.fromkeys([*exercise.nodes, *sorted(filter(NUMBERED_NODE.fullmatch, named))])
+    return _ExerciseUsage(variables, list(nodes))
 
 
-def _missing_cluster(exercise: Exercise, lab: LabSpec) -> str:
+def _missing_nodes(usage: _ExerciseUsage, lab: LabSpec) -> list[str]:
+    present = {node.name for node in lab.nodes}
+    return [name for name in usage.nodes if name not in present]
+
+
+def _missing_cluster(exercise: Exercise, usage: _ExerciseUsage, lab: LabSpec) -> str:
     """Describe the cluster that the exercise needs at its start if the lab lacks it; otherwise return ""."""
     if exercise.start == "nodes":  # it starts with bare nodes, and the learner builds the cluster
         return ""
     memberships = [{node.name for node in cluster.members} for cluster in lab.clusters]
     if _counts_four_members(exercise):
         return "" if FOUR_NODES in memberships else Text("a cluster of exactly four nodes")
-    wanted = set(filter(NUMBERED_NODE.fullmatch, _used_nodes(exercise)))
+    wanted = set(filter(NUMBERED_NODE.fullmatch, usage.nodes))
     if any(wanted <= members for members in memberships):
         return ""
     return Text("a cluster with {nodes}", nodes=", ".join(sorted(wanted)))
 
 
-def _used_variables(exercise: Exercise) -> set[str]:
-    """Return the variables that a learner's run of the exercise uses, which leaves out its test cases."""
-    names = set(used(exercise.model_dump_json(exclude={"also_right", "near_miss"})))
-    return names | shop.VARIABLES if exercise.experiment else names
-
-
-def _undefined_variables(exercise: Exercise, lab: LabSpec) -> list[str]:
+def _undefined_variables(usage: _ExerciseUsage, lab: LabSpec) -> list[str]:
     """List the variables that the exercise uses and the lab does not define.
 
     Only the kinds that depend on the lab file count: networks, disks, virtual addresses and nodes' addresses.
@@ -312,9 +322,7 @@ def _undefined_variables(exercise: Exercise, lab: LabSpec) -> list[str]:
     disk_variables = [f"disk.{disk.name}" for disk in lab.storage.disks]
     defined = {*lab_variables, *disk_variables}
     counted_prefixes = {"vip", "subnet", "prefix", "interface", "disk", *(node.name for node in lab.nodes)}
-    return sorted(
-        name for name in _used_variables(exercise) - defined if name.partition(".")[0] in counted_prefixes
-    )
+    return sorted(name for name in usage.variables - defined if name.partition(".")[0] in counted_prefixes)
 
 
 def _has_scenario(lab: LabSpec, scenario: str) -> bool:
@@ -331,5 +339,6 @@ def _required_node_count(exercise: Exercise) -> int:
     """The smallest --nodes with which the exercise can run."""
     smallest = sizes.smallest(exercise)
     # An exercise that uses node4 needs four nodes, even if it does not use all the others.
-    node_numbers = [int(match[0]) for name in _used_nodes(smallest) if (match := re.search(r"\d+$", name))]
+    used_nodes = _usage_of(smallest).nodes
+    node_numbers = [int(match[0]) for name in used_nodes if (match := re.search(r"\d+$", name))]
     return max([len(smallest.nodes), *node_numbers])

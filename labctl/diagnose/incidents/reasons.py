@@ -345,18 +345,21 @@ def _is_on_window_nodes(record: SymptomRecord, window: FaultWindow) -> bool:
 
 
 def _is_ban_of_step(ban: SymptomRecord, window: FaultWindow) -> bool:
-    """Whether a ban is about a resource and a node of the window's step.
-
-    The names are compared as substrings, because the ban may name the clone: db-clone for db.
-    """
+    """Whether a ban is about a resource and a node of the window's step."""
     step = window.step
-    banned_name = ban.event.resource
     if isinstance(step.event, events.ActionPlanned):
         # Such a step begins its incident, and stands for all actions of the incident's first plan.
         actions = step.incident.plans[0].disruptions
-        return any(action.resource in banned_name and action.node == node_of(ban) for action in actions)
+        return any(
+            _names_resource(ban, action.resource) and action.node == node_of(ban) for action in actions
+        )
     resource = resource_of(step.record)
-    return _is_on_window_nodes(ban, window) and bool(resource) and resource in banned_name
+    return _is_on_window_nodes(ban, window) and bool(resource) and _names_resource(ban, resource)
+
+
+def _names_resource(ban: SymptomRecord, resource: str) -> bool:
+    """Whether a ban names a resource, or what may be its clone: db-clone or ms_db for db, but not db2."""
+    return re.search(rf"(?<![A-Za-z0-9]){re.escape(resource)}(?![A-Za-z0-9])", ban.event.resource) is not None
 
 
 def _quotes_any(reason: StepReason, others: Sequence[StepReason]) -> bool:

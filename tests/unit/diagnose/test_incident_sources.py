@@ -110,6 +110,18 @@ def test_an_old_failure_is_the_main_fault_only_if_it_explains_the_ban(answer, fa
     assert (len(faults), min(faults, key=lambda fault: fault.rank).code) == (2, main)
 
 
+@pytest.mark.parametrize(
+    ("banned", "is_reason"),
+    [("db", True), ("db-clone", True), ("ms_db", True), ("db:0", True), ("db2", False), ("mydb", False)],
+)
+def test_a_ban_explains_only_a_move_of_its_own_resource(answer, banned, is_reason):
+    ban = (
+        f"s: {banned} cannot run on a due to reaching migration threshold (clean up resource to allow again)"
+    )
+    [incident] = answer((0, "a", ban, "s: Actions: Move db ( a -> b )", transition(1))).incidents
+    assert ("migration-threshold" in [reason.code for reason in incident.reasons]) == is_reason
+
+
 def test_a_start_in_two_logs_is_listed_once(answer):
     [incident] = answer(FAILED, (3, "b", result("start", "db", "b")), (20, "a", CONFIRMED)).incidents
     assert [(step.kind, step.time[17:19]) for step in incident.consequences] == [("started", "03")]

@@ -125,6 +125,8 @@ def prepare(request: UpRequest, progress: UpProgress) -> PreparedUp:
     if namespaces:
         _end_faults(paths, before, progress, dry_run=request.dry_run)
         if not record.active(paths):  # a remaining fault may have stalled a disk
+            if not request.dry_run:  # a stall from fsfreeze(8) is no injected fault
+                node_disk.end_stalls(paths.root, namespaces.root)
             node_disk.reveal_errors(paths.root, namespaces.root)
     asked = asked_for(request, before, hypervisor_of(paths), progress.notes.append)
     if not running:

@@ -325,12 +325,13 @@ def end_stalls(lab_directory: Path, root: Path | None) -> None:
 
 
 def reveal_errors(lab_directory: Path, root: Path) -> None:
-    """Write to each disk, so that one with an aborted journal turns read-only. A stalled disk blocks this.
+    """Write to each disk, so that one with an aborted journal turns read-only.
 
-    ext4 notices that only at the next write (ext4_journal_check_start() in Linux).
+    ext4 notices that only at the next write (ext4_journal_check_start() in Linux). The wait for a stalled
+    disk ends after JOURNAL_SECONDS.
     """
     for image in images(lab_directory):
-        NodeDisk(image, root).is_writable()
+        finishes_within(JOURNAL_SECONDS, NodeDisk(image, root).is_writable)
 
 
 def await_release(lab_directory: Path) -> None:

@@ -127,6 +127,12 @@ def test_up_reboots_a_node_whose_disk_has_turned_read_only(lab):
     assert (lab.failed_checks(), lab.started("node3")) == ([], bystander)
 
 
+def test_up_ends_a_stall_that_is_no_injected_fault(lab):
+    lab.engine.set_disk_stalled("node1", stalled=True)
+    lab.up()
+    assert shell(lab, "echo written >/root/work; sync /root/work; cat /root/work").stdout == "written\n"
+
+
 def test_a_stalled_disk_does_not_block_the_probe(lab):
     inject(lab, "stall-disk", "node1")
     assert not set(lab.failed_checks()) & {("disk.room", "node1"), ("node.running", "node1")}

@@ -359,7 +359,6 @@ class ProgressDisplay:
         self, what: str, *, quiet: bool = False, plain: bool = False, stages: Sequence[str] = ()
     ) -> None:
         self._stages, self._reached = stages, 0
-        self._what = what
         self._quiet = quiet
         self._stage = ""
         self._began = time.monotonic()

@@ -107,7 +107,10 @@ solution:
         `resource-stickiness` 100이 실행 중인 노드의 점수에 더해지므로 리소스는 node3에 그대로 머무릅니다.
   - on: node3
     run: systemd-run --quiet --on-active=1 systemctl reboot --force --force
-    unless: stonith_admin --history {node3.hostname} | grep successful
+    # A node that has just joined again does not have the fencing history yet.
+    unless: >-
+      stonith_admin --history {node3.hostname} | grep successful ||
+      ! crm_resource --resource vip --locate | grep {node3.hostname}
     why:
       en: Resets node3 without a shutdown, like a power failure. The timer only lets this command finish first.
       ko: 전원이 끊긴 것처럼 정상 종료 없이 node3을 리셋합니다. 타이머는 이 명령이 먼저 끝나게 할 뿐입니다.

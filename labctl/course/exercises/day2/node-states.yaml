@@ -107,6 +107,8 @@ prepare:
 solution:
   - on: node1
     run: pcs node unstandby {node1.hostname}
+    # The maintenance of node3 would hold back a resource that has not left for node1 yet.
+    settle: true
     unless: "! cibadmin --query --xpath '//node[@uname=\"{node1.hostname}\"]//nvpair[@name=\"standby\" and @value=\"on\"]'"
     why:
       en: >-

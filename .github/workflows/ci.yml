@@ -211,7 +211,7 @@ jobs:
           persist-credentials: false
       - env:
           LABCTL_FAMILY: debian
-        run: ./lab test storage tests/unit tests/quick --cov --cov-report=markdown:coverage.md
+        run: ./lab test storage tests/unit tests/quick -n 2 --cov --cov-report=markdown:coverage.md
       - run: cat coverage.md >> "$GITHUB_STEP_SUMMARY"
 
   lio:

@@ -93,7 +93,9 @@ class Recorder:
             "family": FAMILY,
             "at": time.strftime("%Y-%m-%dT%H:%M:%S%z"),
         }
-        if why := "".join(report.longreprtext[-FAILURE_CHARACTERS:] for report in reports):
+        # For a report that has passed, xdist's longreprtext is a line about the worker.
+        reasons = [report.longreprtext[-FAILURE_CHARACTERS:] for report in reports if not report.passed]
+        if why := "".join(reasons):
             entry["why"] = why
         self._record.add(entry)
 

@@ -48,7 +48,9 @@ def pytest_cmdline_main(config):
     if hasattr(config, "workerinput"):
         return
     is_one_file = len(config.args) == 1 and ".py" in config.args[0]
-    if option.numprocesses is None and not (is_one_file or option.usepdb):
+    # pytest-cov has started already, and supports several processes only if the command line has -n.
+    has_coverage = bool(getattr(option, "cov_source", None))
+    if option.numprocesses is None and not (is_one_file or option.usepdb or has_coverage):
         option.numprocesses = process_count(is_quick=is_quick)
     if option.numprocesses:
         option.dist, option.loadscopereorder = "loadfile", False

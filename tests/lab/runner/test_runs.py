@@ -11,6 +11,7 @@ import textwrap
 from pathlib import Path
 from types import SimpleNamespace
 
+import coverage
 import psutil
 import pytest
 
@@ -225,6 +226,15 @@ def test_an_area_runs_in_parallel_first_what_needs_the_host_and_then_the_longest
     assert len(by_process) == min(process_count(is_quick=False), len(repo.events))
     for names in by_process.values():
         assert names == sorted(names, key=["alone", "30", "20", "10", "5"].index)
+
+
+@pytest.mark.parametrize("processes", [None, 2])
+def test_a_run_measures_its_coverage(repo, processes):
+    result = repo.pytest("-p", "pytest_cov", "tests/unit", "--cov", "--cov-report=", processes=processes)
+    assert (result.rc, repo.ran) == (0, ["test_unit"])
+    data = coverage.CoverageData(repo.root / ".coverage")
+    data.read()
+    assert data.lines(str(ROOT / "labctl/base/paths.py"))
 
 
 def test_a_torn_line_of_the_record_costs_no_other(tmp_path):

@@ -11,4 +11,6 @@ paths:
   postgresql_data: /var/lib/postgresql/17/main
   postgresql_bin: /usr/lib/postgresql/17/bin
 values:
+  # pacemaker recommends fence-agents, which depends on the SDKs of four clouds.
+  cluster_install_option: --no-install-recommends pacemaker-cli-utils
   mail_server: postfix

@@ -238,7 +238,12 @@ def _test_id(exercise: Exercise) -> str:
 def assert_pass(tester: ExerciseTester, exercise: Exercise, attempts: Attempts) -> TestedExercise:
     # Without attempts, `near-misses` adds only the respelling to the solution.
     depth = "near-misses" if attempts == "none" else "thorough"
-    with patch("labctl.api.course.tester.Contract", ExtendedContract), deprecations.watched() as warnings:
-        result = assert_contract(tester, with_attempts(exercise, attempts), depth)
+
+    def contract(course: Course, fitted: Exercise, baselines: dict[str, Fingerprint]) -> Contract:
+        # Fitting an exercise to a small lab validates it, which fails once its near misses are removed.
+        return ExtendedContract(course, with_attempts(fitted, attempts), baselines)
+
+    with patch("labctl.api.course.tester.Contract", contract), deprecations.watched() as warnings:
+        result = assert_contract(tester, exercise, depth)
     assert not warnings, f"The exercise passes, but its commands draw deprecation warnings: {warnings}"
     return result

@@ -11,6 +11,6 @@ paths:
   postgresql_data: /var/lib/postgresql/17/main
   postgresql_bin: /usr/lib/postgresql/17/bin
 values:
-  # pacemaker recommends fence-agents, which depends on the SDKs of four clouds.
-  cluster_install_option: --no-install-recommends pacemaker-cli-utils
+  # pacemaker recommends fence-agents, which depends on the SDKs of four clouds. The minus excludes it (apt-get(8)).
+  cluster_install_option: fence-agents-
   mail_server: postfix

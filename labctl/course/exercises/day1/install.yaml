@@ -69,13 +69,13 @@ notes:
       en: >-
         The packages come from the distribution's mirror. Their libraries, the resource and fence agents, and the user
         `hacluster` are still on the nodes, so the download is small. On a new server, also install the fence agents.
-        On Debian 13, add `--no-install-recommends pacemaker-cli-utils`. Otherwise apt also installs the fence agents
-        for clouds, with their large libraries.
+        On Debian 13, add `fence-agents-` to the packages. The minus keeps apt from installing this recommended
+        package, which needs the large libraries of several clouds.
       ko: >-
         패키지는 배포판의 미러에서 받습니다. 라이브러리, 리소스 에이전트와 펜스 에이전트, `hacluster` 사용자는 노드에
         남아 있으므로 받을 양이 적습니다. 새 서버에서는 펜스 에이전트도 설치하세요. Debian 13에서는
-        `--no-install-recommends pacemaker-cli-utils` 인수를 붙이세요. 그러지 않으면 apt가 클라우드용 펜스 에이전트와
-        그 큰 라이브러리까지 설치합니다.
+        패키지 이름 뒤에 `fence-agents-` 인수도 적으세요. 끝에 빼기 기호를 붙이면 apt가 이 추천 패키지를 설치하지
+        않습니다. 이 패키지에는 여러 클라우드의 큰 라이브러리가 필요합니다.
 needs: [mirror]
 nodes: [node1, node2, node3]
 start: nodes
@@ -93,10 +93,10 @@ solution:
     why:
       en: >-
         Fetches the package lists, and installs the packages. CentOS has them in a repository that is disabled by
-        default. On Debian, tools such as `crm_mon` are in a separate package, which pacemaker only recommends.
+        default. On Debian, tools such as `crm_mon` come as a recommended package.
       ko: >-
         패키지 목록을 받고 패키지를 설치합니다. CentOS에서는 이 패키지가 기본적으로 비활성화된 저장소에 있습니다.
-        Debian에서는 `crm_mon` 같은 도구가 별도 패키지에 있고, pacemaker는 이 패키지를 추천만 합니다.
+        Debian에서는 `crm_mon` 같은 도구가 추천 패키지로 함께 설치됩니다.
   - on: all
     run: echo hacluster:{password.hacluster} | chpasswd
     why:

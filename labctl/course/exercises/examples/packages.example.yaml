@@ -27,12 +27,12 @@ steps:
     timeout: 600
     why:
       en: >-
-        Install Pacemaker and pcs; corosync comes with them. `-y` answers the questions. On CentOS, the other option
-        enables the repository with the cluster's packages; on Debian, it adds Pacemaker's tools. Leave out
+        Install Pacemaker and pcs; corosync comes with them. `-y` answers the questions. On CentOS, the next argument
+        enables the repository with the cluster's packages; on Debian, it selects the recommended packages. Leave out
         `>install.log 2>&1` to watch the installation.
       ko: >-
-        Pacemaker와 pcs를 설치합니다. corosync도 함께 설치됩니다. `-y`는 질문에 자동으로 답합니다. 다른 옵션은
-        CentOS에서는 클러스터 패키지가 있는 저장소를 활성화하고, Debian에서는 Pacemaker의 도구를 추가합니다. 설치 과정을
+        Pacemaker와 pcs를 설치합니다. corosync도 함께 설치됩니다. `-y`는 질문에 자동으로 답합니다. 그다음 인수는
+        CentOS에서는 클러스터 패키지가 있는 저장소를 활성화하고, Debian에서는 함께 설치할 추천 패키지를 정합니다. 설치 과정을
         보려면 `>install.log 2>&1` 부분을 빼세요.
     look:
       en: Both programs print their version. All nodes of a cluster should have the same.

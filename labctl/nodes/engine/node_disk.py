@@ -32,6 +32,7 @@ MOUNTS = Path("/run/labctl-disks")
 INSIDE = Path("/")  # the bubble's root directory for a process that runs in the bubble
 SECONDS = 60.0
 JOURNAL_SECONDS = 1.0
+TRIAL_WRITE_SECONDS = 5.0
 REPLACED_FILES_SECONDS = 5.0
 UNAVAILABLE = "node_disk.unavailable"
 # linux/fs.h and linux/ext4.h
@@ -328,10 +329,10 @@ def reveal_errors(lab_directory: Path, root: Path) -> None:
     """Write to each disk, so that one with an aborted journal turns read-only.
 
     ext4 notices that only at the next write (ext4_journal_check_start() in Linux). The wait for a stalled
-    disk ends after JOURNAL_SECONDS.
+    disk ends after TRIAL_WRITE_SECONDS.
     """
     for image in images(lab_directory):
-        finishes_within(JOURNAL_SECONDS, NodeDisk(image, root).is_writable)
+        finishes_within(TRIAL_WRITE_SECONDS, NodeDisk(image, root).is_writable)
 
 
 def await_release(lab_directory: Path) -> None:

@@ -9,7 +9,7 @@ from labctl import Lab
 from tests.rig.course import IN_MACHINES, open_tester
 from tests.rig.exercise_pass import assert_pass, attempts_for, parameters
 
-pytestmark = [pytest.mark.needs("faketime"), pytest.mark.minutes(240)]
+pytestmark = [pytest.mark.needs("faketime"), pytest.mark.minutes(240), pytest.mark.mostly_idle]
 
 
 @pytest.fixture(scope="module")

@@ -14,7 +14,6 @@ WITHOUT_A_LAB = ("lint", "unit")
 QUICK = (*WITHOUT_A_LAB, "quick")
 RELEASE = (*QUICK, "lab/upgrades", "lab/exercises", "machines/test_course.py")
 ALONE = ("machines", "hosts")  # one of their labs occupies every CPU
-MOSTLY_IDLE = TESTS / "machines/test_course.py"  # but these machines wait ten times as long (ADR 81)
 # The default timeout of each directory in seconds.
 TIMEOUTS = {"lint": 900, "unit": 300, "quick": 900, "lab": 1800, "machines": 7200, "hosts": 7200}
 
@@ -39,7 +38,7 @@ def add_markers(item):
     if not item.get_closest_marker("timeout"):
         # A lab's fixtures may have to build an image or wait for another run, and have their own timeouts.
         item.add_marker(pytest.mark.timeout(TIMEOUTS[folder], func_only=makes_labs(item)))
-    if folder in ALONE and item.path != MOSTLY_IDLE:
+    if folder in ALONE and not item.get_closest_marker("mostly_idle"):
         item.add_marker("alone")
     if makes_labs(item):
         item.add_marker(pytest.mark.lab)

@@ -13,10 +13,11 @@ import pytest
 from labctl.base.paths import lab_paths
 from labctl.base.run import kill_group, run, spawn
 from labctl.base.wait import wait_until
-from labctl.lab.snapshots import block_trace, changed_blocks
+from labctl.lab.snapshots import block_trace, changed_blocks, copying
 from labctl.lab.snapshots.live_copy import LabCopy
 from labctl.nodes.engine.node_disk import DiskSettings, NodeDisk, image_of
 from tests.rig.driver import ROOT, TIMEOUT
+from tests.rig.errors import raises_code
 
 pytestmark = pytest.mark.minutes(1)
 
@@ -142,6 +143,19 @@ def test_a_file_that_is_deleted_meanwhile_takes_no_space(copier, disk):
 def test_a_disk_that_fills_up_meanwhile(copier, disk):
     with copier.running(), pytest.raises(OSError, match="No space"):
         (disk.layer / "filler").write_bytes(b"x" * 192 * MIB)
+
+
+def test_a_copy_that_cannot_catch_up_is_refused(copier, disk, monkeypatch):
+    apply_changes = copying.apply_changes
+
+    def write_after_each_pass(*arguments, **keywords):
+        apply_changes(*arguments, **keywords)
+        change_database(disk, pages=1)
+        disk.flush()
+
+    monkeypatch.setattr(copying, "apply_changes", write_after_each_pass)
+    with raises_code("snapshot.files_changing"), copier.running():
+        pass
 
 
 def test_a_stalled_disk(copier, disk):

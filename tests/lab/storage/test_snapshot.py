@@ -11,13 +11,16 @@ from typing import Any
 
 import pytest
 
+from labctl import Lab
 from labctl.base.errors import BUSY, HOST_LACKS, INTERRUPTED, USAGE
 from labctl.base.paths import lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.bubble import freeze
+from labctl.lab.snapshots.live_copy import LabCopy
 from labctl.nodes.engine.base import State
 from tests.rig.driver import ALL, ROOT, TIMEOUT, Begun, Driver, refused
+from tests.rig.errors import raises_code
 
 pytestmark = pytest.mark.minutes(5)
 
@@ -166,6 +169,22 @@ def test_ended_while_the_lab_stands_still(kept: Driver, number: signal.Signals) 
     kept.snapshot("delete", "next")
     assert [path.name for path in kept.paths.snapshots.iterdir()] == [BASE]
     assert fencings(kept) == before
+
+
+def test_a_copy_that_outlasts_the_pause_is_no_snapshot(kept: Driver, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Its files would be from different moments."""
+    complete = LabCopy.complete_while_frozen
+
+    def complete_slowly(copy: LabCopy) -> None:
+        complete(copy)
+        await_thawed(kept)
+
+    monkeypatch.setattr(freeze, "LONGEST", 1.0)
+    monkeypatch.setattr(LabCopy, "complete_while_frozen", complete_slowly)
+    with raises_code("snapshot.too_many_writes"):
+        Lab(NAME).create_snapshot("slow")
+    assert [path.name for path in kept.paths.snapshots.iterdir()] == [BASE]
+    kept.await_online(*ALL)
 
 
 def test_a_lab_left_frozen_goes_on_with_up(kept: Driver) -> None:

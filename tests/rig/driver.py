@@ -36,6 +36,7 @@ ALL = ("node1", "node2", "node3", "node4")
 TIMEOUT = 240.0  # s; for any single command or wait, on a slow machine
 FQDN = ".example.com"
 NO_ANSWER = 125  # podman's own exit code for a command that it could not start
+LOG_TAIL = 4000  # bytes of each log of a lab that a failure shows
 
 
 def labctl(
@@ -60,6 +61,16 @@ def refused(result: RunResult, code: int, *words: str, error: str = "", fix: str
     if fix:
         [line] = [line for line in result.stderr.splitlines() if line.startswith("fix:")]
         assert fix in line
+
+
+def daemon_logs(state: Path) -> list[tuple[str, str]]:
+    """A title and the end of each log of the tests' labs in this state directory."""
+    logs = []
+    for log in sorted(state.glob("labs/t-*/log/*.log")):
+        with contextlib.suppress(OSError):
+            text = log.read_bytes()[-LOG_TAIL:].decode(errors="replace")
+            logs.append((f"{log.parts[-3]}: {log.name}", text))
+    return logs
 
 
 def dos(document: dict[str, Any]) -> list[tuple[str, str]]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Callable, Generator, Iterator
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
@@ -19,13 +18,12 @@ from labctl.lab.up.options import LabOptions
 from labctl.lab.up.request import UpRequest
 from labctl.pytest_plugin.provider import LabProvider
 from labctl.trials.acceptance.selection import select
-from tests.rig.driver import FAMILY, SHARE, Driver
+from tests.rig.driver import FAMILY, SHARE, Driver, daemon_logs
 from tests.rig.tiers import makes_labs
 
 MakeLab = Callable[[str], Driver]
 CURRENT_FILE = pytest.StashKey[Path]()
 PROVIDER = pytest.StashKey[LabProvider]()
-LOG_TAIL = 4000  # bytes of each log of a lab that a failure shows
 
 
 @pytest.hookimpl(wrapper=True)
@@ -33,10 +31,7 @@ def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.Tes
     """What the labs' own daemons said stands below a failure: the labs are gone when somebody reads it."""
     report = yield
     if report.failed:
-        for log in sorted(state_root().glob("labs/t-*/log/*.log")):
-            with suppress(OSError):
-                said = log.read_bytes()[-LOG_TAIL:].decode(errors="replace")
-                report.sections.append((f"{log.parts[-3]}: {log.name}", said))
+        report.sections.extend(daemon_logs(state_root()))
     return report
 
 

@@ -22,7 +22,7 @@ from labctl.bubble import start as bubble
 from labctl.host import processes
 from labctl.image.store import ImageStore
 from tests.rig import namespaces
-from tests.rig.driver import LABCTL, ROOT
+from tests.rig.driver import LABCTL, ROOT, daemon_logs
 from tests.rig.linked_store import link_store
 from tests.rig.terminal import on_terminal
 
@@ -115,6 +115,10 @@ class RebootableHost:
         try:
             self.boot()
             yield self
+        except Exception as error:
+            for title, text in daemon_logs(self.context.state_dir):
+                error.add_note(f"--- {title} ---\n{text}")
+            raise
         finally:
             self.reboot()
             self.labctl("down", "--all", "--yes", "--wait", "60")

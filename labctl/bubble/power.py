@@ -118,11 +118,10 @@ class PowerSupply:
         with self._lock:
             if by_bmc:
                 self._off_by_bmc.add(name)
-            cancel_start = self._pending_starts.pop(name, None)
+            if cancel_start := self._pending_starts.pop(name, None):
+                cancel_start.set()  # under the lock, for which _boot() may be waiting
             self._on_but_removed.discard(name)
             self._io_pending.add(name)
-        if cancel_start is not None:
-            cancel_start.set()
 
     def _cut_power(self, name: str, *, by_bmc: bool) -> None:
         if by_bmc:  # only a fenced node's last lines tell a cut network from a crash
@@ -229,7 +228,7 @@ class PowerSupply:
                     self._off_by_bmc.discard(name)
                     self._cut_by_bmc_at.pop(name, None)
                     return True
-            except LabError as error:
+            except (LabError, OSError) as error:  # the engine also mounts the node's disk
                 if deadline.expired:
                     log.error("%s did not start and stays off: %s", name, error)
                     return False

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import time
 from collections.abc import Sequence
 
@@ -175,6 +176,15 @@ def test_a_node_starts_after_errors_of_the_engine(
     engine.failures.clear()
     wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=30)
     assert {entry.levelname for entry in caplog.records if "restarting" in entry.message} == {"WARNING"}
+
+
+def test_a_node_starts_after_an_error_of_its_disk(supply: PowerSupply, engine: FakeEngine) -> None:
+    engine.failures["power_on"] = OSError(errno.EIO, "Input/output error")
+    supply.power_off("node1")
+    supply.power_on("node1")
+    wait_until("an attempt", lambda: engine.called("power_on"), timeout=30)
+    engine.failures.clear()
+    wait_until("node1 to be on", lambda: engine.is_on("node1"), timeout=30)
 
 
 def test_a_node_that_never_starts_is_reported_off(

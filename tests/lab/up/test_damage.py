@@ -32,6 +32,10 @@ def older(path: Path) -> None:
     path.write_text('{"format": 0, "version": "0.0.1", "lab": "t-worn"}')
 
 
+def newer(path: Path) -> None:
+    path.write_text('{"format": 99, "version": "99.0.1", "lab": "t-worn"}')
+
+
 @pytest.fixture(scope="module")
 def worn(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     """A lab of bare nodes, to be damaged."""
@@ -68,6 +72,7 @@ def test_a_daemon_that_does_not_run_is_reported(worn: Driver) -> None:
 
 DAMAGES = [
     *((what, damage) for what in ("lab.json", "secrets/secrets.json") for damage in (garbage, older)),
+    ("lab.json", newer),
     *((what, emptied) for what in ("lab.json", "secrets/secrets.json", "conf/bubble.json", "ready.json")),
     *(
         (what, remove)
@@ -94,8 +99,10 @@ def test_a_damaged_folder(worn: Driver, what: str, damage: Callable[[Path], None
         assert worn("up", *TWO).rc == OK
         return
     refused(seen, BAD_FILE, fix=f"labctl down --lab {worn.name} && labctl up --lab {worn.name}")
-    if what == "lab.json" and damage is older:
-        assert "0.0.1" in seen.stderr
+    if damage is newer:
+        refused(seen, BAD_FILE, "99.0.1", error="lab.unsupported_version")
+    elif what == "lab.json":  # no version has written format 0
+        refused(seen, BAD_FILE, error="lab.state_damaged")
     worn.down()
     assert not worn.runs()
     assert not worn.paths.root.exists()

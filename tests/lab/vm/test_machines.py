@@ -2,7 +2,9 @@
 
 import pytest
 
+from labctl import Lab
 from labctl.base.wait import wait_until
+from labctl.nodes.engine.libvirt import LibvirtEngine
 from tests.rig.driver import FQDN, Driver
 from tests.rig.engine_contract import check_large_io
 from tests.rig.machines import (
@@ -17,7 +19,7 @@ from tests.rig.machines import (
 )
 from tests.rig.small_course import BLOCK, IS_BLOCKED, UNBLOCK
 
-pytestmark = [pytest.mark.needs("vm"), pytest.mark.alone, pytest.mark.minutes(14), pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.needs("vm"), pytest.mark.alone, pytest.mark.minutes(17), pytest.mark.timeout(3600)]
 
 NODES = ["node1", "node2"]
 BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")
@@ -65,6 +67,18 @@ def test_a_power_off_keeps_unflushed_writes_and_the_volatile_state(vm):
     vm("up")
     assert vm.on("node1", "sh", "-c", "cat /root/work /tmp/work").stdout.split() == ["kept", "kept"]
     vm.on("node1", "sh", "-ec", f"{IS_BLOCKED}; {UNBLOCK}")
+
+
+def test_a_snapshot_without_space_for_the_memory_keeps_the_disks(vm, monkeypatch):
+    monkeypatch.setattr(LibvirtEngine, "held_in_memory", lambda *_: 1024**5)
+    boots = outputs(vm, *BOOT_ID)
+    vm.on("node1", "sh", "-c", "echo kept >/root/unsynced")
+    Lab(vm.name).create_snapshot("disks")
+    assert outputs(vm, *BOOT_ID) == boots
+    vm.on("node1", "rm", "/root/unsynced")
+    vm.snapshot("restore", "disks")
+    assert set(outputs(vm, *BOOT_ID).values()).isdisjoint(boots.values())
+    assert vm.on("node1", "cat", "/root/unsynced").stdout == "kept\n"
 
 
 def test_gfs2_survives_a_fencing_by_fence_scsi(vm):

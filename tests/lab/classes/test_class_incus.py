@@ -177,11 +177,16 @@ def test_a_student_continues_when_their_host_is_lost(class_, browser):
     name = lost[0]
     with new_tab(browser) as student, new_tab(browser) as teacher:
         class_("copy", name)
+        [instance] = class_.running(name)
+        [copy] = class_.instances(f"{name}-").keys() - {instance}
+        cluster.incus("snapshot", "create", instance, "teachers")
         class_("exercise", SECOND_EXERCISE, "--student", name)
         student.open(class_.link(name))
         student.run("node1", "touch /root/copied")
         began = time.time()
         class_("copy", name)
+        # The files of a copy are incomplete if the host is lost during a transfer.
+        cluster.incus("file", "push", class_.file, f"{copy}/root/half-transferred")
         student.run("node1", "touch /root/late /root/done")
         student.press("hint")
         student.finished("course.hint")
@@ -202,6 +207,8 @@ def test_a_student_continues_when_their_host_is_lost(class_, browser):
 
         expect(student.find(lost=True)).to_have_count(0)
         student.run("node1", "test -e /root/copied && test ! -e /root/late && pcs status >/dev/null")
+    cluster.incus("exec", copy, "--", "test", "!", "-e", "/root/half-transferred")
+    assert "teachers" in cluster.incus("snapshot", "list", copy)
     status = class_.status()
     assert [student["state"] for student in status.values()] == ["running"] * 4
     assert (status[name]["passed"], status[name]["hints"]) == (True, 1)

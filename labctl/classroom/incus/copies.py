@@ -7,16 +7,18 @@ btrfs and ZFS send only the difference.
 
 from __future__ import annotations
 
+import logging
 import time
 from collections.abc import Mapping
 
-from labctl.base.errors import HostLacks
+from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.text import Text
 from labctl.classroom.incus.client import ListedInstance
 from labctl.classroom.incus.instances import Instances
 from labctl.classroom.record import InstanceCopy, Student, StudentInstance
 
 SNAPSHOT = "labctl-"
+log = logging.getLogger(__name__)
 
 
 def usable(instance: StudentInstance, found: Mapping[int, ListedInstance]) -> InstanceCopy | None:
@@ -34,26 +36,16 @@ def refresh(
 ) -> InstanceCopy:
     """Copy a student's instance to another member (host) of the Incus cluster, or update the copy there.
 
+    If the update fails, this makes a new copy, and the caller removes the previous one.
     found: the student's instances by their numbers.
     members: the status of each member of the cluster.
     Raises HostLacks if no other member is online.
     """
-    incus = instances.incus
     source = found[instance.number]
-    previous_copy = usable(instance, found)  # the latest copy, if it still exists and its member answers
     other_members = sorted(
         name for name, status in members.items() if status == "Online" and name != source.member
     )
-    if previous_copy and found[previous_copy.number].member in other_members:
-        copy_number = previous_copy.number
-        target_member = found[previous_copy.number].member
-        options = ["--refresh"]
-    elif other_members:
-        # Incus has no anti-affinity, so the student's id spreads one member's copies over the others.
-        target_member = other_members[int(student.id) % len(other_members)]
-        copy_number = instances.next_number(student)
-        options = []
-    else:
+    if not other_members:
         raise HostLacks(
             Text("No other member of the Incus cluster is online to hold a copy."),
             fix="sudo incus cluster list",
@@ -65,19 +57,22 @@ def refresh(
     )
     now = time.time()
     snapshot = f"{SNAPSHOT}{now * 1000:.0f}"
-    incus("snapshot", "create", "--no-expiry", source.name, snapshot)
-    target = instances.name(student, copy_number)
-    incus(
-        "copy",
-        source.name,
-        target,
-        "--target",
-        target_member,
-        "--stateless",
-        "--allow-inconsistent",
-        *options,
-    )
-    return InstanceCopy(number=copy_number, snapshot=snapshot, time=now)
+    instances.incus("snapshot", "create", "--no-expiry", source.name, snapshot)
+
+    def transfer(number: int, member: str, *options: str) -> InstanceCopy:
+        target = (instances.name(student, number), "--target", member)
+        instances.incus("copy", source.name, *target, "--stateless", "--allow-inconsistent", *options)
+        return InstanceCopy(number=number, snapshot=snapshot, time=now)
+
+    previous_copy = usable(instance, found)
+    if previous_copy and (member := found[previous_copy.number].member) in other_members:
+        try:
+            return transfer(previous_copy.number, member, "--refresh")
+        except ActionFailed as error:
+            # E.g. btrfs does not find the parent of a snapshot. Every later refresh would fail in that way.
+            log.warning("cannot refresh the copy of %s; making a new one: %s", source.name, error)
+    # Incus has no anti-affinity, so the student's id spreads one member's copies over the others.
+    return transfer(instances.next_number(student), other_members[int(student.id) % len(other_members)])
 
 
 def restore(instances: Instances, student: Student, copy: InstanceCopy) -> None:

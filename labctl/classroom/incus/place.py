@@ -193,9 +193,13 @@ class OnIncus(ClassBackend):
             copy = copies.refresh(
                 self._instances, stored_student, stored_student.instance, instances, self._incus.members()
             )
-            self._update_student(
+            updated_student = self._update_student(
                 stored_student, instance=stored_student.instance.model_copy(update={"latest_copy": copy})
             )
+            if copy.number not in instances:  # a new copy replaces the previous one
+                prefix = self._instances.prefix_of(student)
+                remaining = self._instances.of(student, self._instances.find(prefix))
+                self._remove_leftovers(updated_student, remaining)
 
     @functools.cached_property
     def _class_image(self) -> image.Image:

@@ -178,13 +178,13 @@ def test_a_student_continues_when_their_host_is_lost(class_, browser):
     with new_tab(browser) as student, new_tab(browser) as teacher:
         class_("copy", name)
         [instance] = class_.running(name)
-        [copy] = class_.instances(f"{name}-").keys() - {instance}
         cluster.incus("snapshot", "create", instance, "teachers")
         class_("exercise", SECOND_EXERCISE, "--student", name)
         student.open(class_.link(name))
         student.run("node1", "touch /root/copied")
         began = time.time()
         class_("copy", name)
+        [copy] = class_.instances(f"{name}-").keys() - {instance}
         # The files of a copy are incomplete if the host is lost during a transfer.
         cluster.incus("file", "push", class_.file, f"{copy}/root/half-transferred")
         student.run("node1", "touch /root/late /root/done")

@@ -6,6 +6,7 @@ import re
 
 import pytest
 
+from labctl.api.exam.session import read_exam
 from labctl.base.run import run
 from labctl.course import catalog
 from labctl.course.contents import named_by_exercises
@@ -45,6 +46,10 @@ def deprecated(value) -> list[str]:
 @pytest.mark.parametrize("command", DEPRECATED.values())
 def test_deprecated_syntax_is_found(command):
     assert deprecated({"solution": [{"run": f"true && {command}"}]})
+
+
+def test_the_exam_uses_no_deprecated_syntax():
+    assert deprecated(read_exam().model_dump()) == []
 
 
 def test_the_course_teaches_no_deprecated_syntax():

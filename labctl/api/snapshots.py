@@ -13,6 +13,7 @@ from labctl.api.common.result import Message, Result, Stage, internal, optional,
 from labctl.base.errors import LabError
 from labctl.base.text import recognised
 from labctl.lab import record
+from labctl.lab.flush import flush_lab
 from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import capture, snapshot
 from labctl.lab.snapshots.copying import format_size
@@ -171,3 +172,11 @@ def delete(lab: LabHandle, *names: str, lock_timeout: float = 0) -> SnapshotsDel
     refuse_after_submission(lab)
     snapshot.delete(lab.require_exists(), list(names), say=lab.context.say, lock_timeout=lock_timeout)
     return SnapshotsDeleted(lab=lab.name, deleted=list(names))
+
+
+@operation
+def flush_disks(lab: LabHandle) -> None:
+    """Prepare the lab for a snapshot of the file system that it is on. A lab that is off needs nothing."""
+    if lab.running:
+        with lab.engine() as engine:
+            flush_lab(engine, lab.description(), lab.paths, lab.context.say)

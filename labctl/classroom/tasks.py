@@ -14,6 +14,7 @@ from labctl.api.course.following import attempt_state, continues_active_exercise
 from labctl.api.exam.session import Exam
 from labctl.api.lab import Lab
 from labctl.api.ls import states
+from labctl.api.snapshots import flush_disks
 from labctl.api.up import remove_defaults, set_defaults, up
 from labctl.base.language import Code
 from labctl.classroom.last_grading import grade_open_exercise
@@ -207,6 +208,16 @@ class ListFaults(Model):
         return document
 
 
+class Flush(Model):
+    """Write what the student's nodes have cached to their disks, so that a copy of the instance has it."""
+
+    task: Literal["flush"] = "flush"
+
+    def run(self, lab: Lab, _: ClassLabSpec) -> None:
+        for student_lab in _with_second_labs(lab):
+            flush_disks(student_lab)
+
+
 class Remove(Model):
     """Remove the lab and the student's second labs. keep: only power them off."""
 
@@ -219,10 +230,8 @@ class Remove(Model):
         Before a removal, the open exercise is graded. Returns that grading, if there is one.
         """
         last_grading = None if self.keep else _grade_before_ending(lab, spec)
-        for name in states(lab.context):
-            is_second_lab = name.startswith(f"{lab.name}-")
-            if name == lab.name or is_second_lab:
-                Lab(name, lab.context).down(keep=self.keep, lock_timeout=LOCK_SECONDS)
+        for student_lab in _with_second_labs(lab):
+            student_lab.down(keep=self.keep, lock_timeout=LOCK_SECONDS)
         if not self.keep:
             remove_defaults(lab)
         return last_grading
@@ -238,6 +247,7 @@ Task = Annotated[
     | Inject
     | Heal
     | ListFaults
+    | Flush
     | Remove,
     Field(discriminator="task"),
 ]
@@ -247,6 +257,12 @@ def _grade_before_ending(lab: Lab, spec: ClassLabSpec) -> JsonValue:
     """Grade the exercise that a task is about to end. Returns the LastGrading as JSON, or None."""
     graded = grade_open_exercise(lab, spec.courses, lock_timeout=LOCK_SECONDS)
     return graded.document() if graded else None
+
+
+def _with_second_labs(lab: Lab) -> list[Lab]:
+    """Return those of a student's labs that exist: this one, and those that their exercises have made."""
+    names = [name for name in states(lab.context) if name == lab.name or name.startswith(f"{lab.name}-")]
+    return [Lab(name, lab.context) for name in names]
 
 
 def _working_lab(lab: Lab) -> Lab:

@@ -19,9 +19,9 @@ from labctl.guest.scripts import volatile_state
 from labctl.lab import lock, resolved
 from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
+from labctl.lab.flush import flush_caches
 from labctl.lab.power_cycle import POWER_OFF_FILE, PowerOffRecord
 from labctl.lab.snapshots import capture, copying
-from labctl.lab.snapshots.live_copy import flush_caches
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.engine.base import Engine, State
 from labctl.pacemaker.cib.elements import xml_or_none

@@ -69,7 +69,7 @@ def refresh(
         try:
             return transfer(previous_copy.number, member, "--refresh")
         except ActionFailed as error:
-            # E.g. btrfs does not find the parent of a snapshot. Every later refresh would fail in that way.
+            # E.g. btrfs does not find the parent of a snapshot that the teacher has made.
             log.warning("cannot refresh the copy of %s; making a new one: %s", source.name, error)
     # Incus has no anti-affinity, so the student's id spreads one member's copies over the others.
     return transfer(instances.next_number(student), other_members[int(student.id) % len(other_members)])

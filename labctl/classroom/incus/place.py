@@ -27,7 +27,7 @@ from labctl.classroom.incus.instances import Instances
 from labctl.classroom.place import CPUS_PER_START, ClassBackend, Page, PlacedLab
 from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, StudentInstance
 from labctl.classroom.results import LabState, StudentOutcome
-from labctl.classroom.tasks import ClassLabSpec, Remove, Reset, Start, StartExerciseTask, Task
+from labctl.classroom.tasks import ClassLabSpec, Flush, Remove, Reset, Start, StartExerciseTask, Task
 
 MAX_WORKERS = 64
 LOCK_SECONDS = 3600.0  # the gateway may be copying the instance
@@ -190,16 +190,24 @@ class OnIncus(ClassBackend):
             ):
                 raise self._not_running(stored_student)
             self._remove_leftovers(stored_student, instances)  # such as half of a first copy
+            if instances[stored_student.instance.number].state == "running":
+                self._flush_disks(stored_student)
+            previous_copy = copies.usable(stored_student.instance, instances)
             copy = copies.refresh(
                 self._instances, stored_student, stored_student.instance, instances, self._incus.members()
             )
-            updated_student = self._update_student(
+            self._update_student(
                 stored_student, instance=stored_student.instance.model_copy(update={"latest_copy": copy})
             )
-            if copy.number not in instances:  # a new copy replaces the previous one
-                prefix = self._instances.prefix_of(student)
-                remaining = self._instances.of(student, self._instances.find(prefix))
-                self._remove_leftovers(updated_student, remaining)
+            if previous_copy and previous_copy.number != copy.number:
+                self._instances.remove(instances[previous_copy.number])
+
+    def _flush_disks(self, student: Student) -> None:
+        """Flush the caches of the student's nodes. A failure does not prevent the copy."""
+        try:
+            run_task(self._endpoint(self.store.load(), student), Flush())
+        except (ActionFailed, BadFile) as error:  # e.g. the instance's labctl is older than this task
+            log.warning("the copy for student %s may lack the last writes: %s", student.id, error)
 
     @functools.cached_property
     def _class_image(self) -> image.Image:

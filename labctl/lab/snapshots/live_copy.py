@@ -15,19 +15,18 @@ from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
+from labctl.lab import flush
 from labctl.lab.snapshots import changed_blocks, copying, memory, swap
 from labctl.lab.up import vms
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
-from labctl.nodes.engine.flush import flush_shared_disks
-from labctl.nodes.engine.node_disk import NodeDisk, images
+from labctl.nodes.engine.node_disk import NodeDisk
 from labctl.nodes.facts import NodeFacts
 
 # This much can be copied in 0.1 to 0.2 s, an acceptable time to freeze the lab.
 FROZEN_COPY_BYTES = 64 * 1024**2
 ROUNDS = 3
-FLUSH_SECONDS = 20.0
 MAX_LISTED_PATHS = 10  # in an error's details
 # File timestamps come from the kernel's coarse clock, which lags by up to one tick.
 CLOCK_TICK_SECONDS = 0.1
@@ -136,9 +135,9 @@ def copy_lab(
     max_frozen_seconds = freeze.LONGEST if lab.has_vms else scaled(freeze.LONGEST, engine)
     with freeze.Freezer(paths, longest=max_frozen_seconds) as freezer, contextlib.ExitStack() as stack:
         machines, quorate = _flush_and_observe(engine, say, fast=fast)
-        vm_names, container_disks = vms.names(lab), _node_disks(paths)
+        vm_names, container_disks = vms.names(lab), flush.container_disks(paths)
         if vm_names:
-            _sync_vms(engine, vm_names, say)
+            flush.sync_vms(engine, vm_names, say)
         if vm_names or container_disks:  # flushing makes their image files grow, so measure again
             in_parallel(NodeDisk.flush, container_disks)
             used = copying.usage(paths.root, swap.content(paths))
@@ -175,42 +174,6 @@ def copy_lab(
     return StateDuringCopy(machines, quorate, frozen_seconds)
 
 
-def _node_disks(paths: LabPaths) -> list[NodeDisk]:
-    """Return the disks of a running lab's containers."""
-    running = bubble.find(paths)
-    return [NodeDisk(image, running.root) for image in images(paths.root)] if running else []
-
-
-def flush_caches(engine: Engine, lab: LabSpec, say: ProgressCallback) -> None:
-    """Write what the machines have cached to their disks, so that a power-off does not lose it."""
-    powered_on = [name for name, machine in engine.observe().items() if machine.state is State.ON]
-    say(Text("flushing the shared disks"))
-    in_parallel(lambda name: _flush_disks(engine, name, say), powered_on)
-    if vm_names := vms.names(lab):
-        _sync_vms(engine, vm_names, say)
-
-
-def _flush_disks(engine: Engine, name: str, say: ProgressCallback) -> None:
-    try:
-        flush_shared_disks(engine.node(name))
-    except LabError as error:
-        say(Text("{node}: could not flush the shared disks: {refused}", node=name, refused=error.message))
-
-
-def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
-    """Make the VMs flush their caches, so that their disk images are complete."""
-    say(Text("flushing the disk caches of the VMs"))
-
-    def sync(name: str) -> None:
-        try:
-            if engine.is_on(name):
-                engine.node(name).run(["sync"], timeout=FLUSH_SECONDS)
-        except LabError as error:
-            say(Text("{node}: could not flush the disk cache: {refused}", node=name, refused=error.message))
-
-    in_parallel(sync, names)
-
-
 def _flush_and_observe(
     engine: Engine, say: ProgressCallback, *, fast: bool
 ) -> tuple[Mapping[str, ObservedMachine], bool]:
@@ -231,7 +194,7 @@ def _flush_and_observe(
     say(Text("flushing the shared disks"))
 
     def flush_and_ask(name: str) -> NodeFacts:
-        _flush_disks(engine, name, say)
+        flush.try_flush_shared_disks(engine, name, say)
         return state.ask(engine.node(name))
 
     members = in_parallel(flush_and_ask, powered_on)

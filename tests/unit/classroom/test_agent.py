@@ -22,7 +22,7 @@ from labctl.classroom.incus.channel import HEADER, FrameKind, Multiplexer
 from labctl.classroom.incus.connection import AgentEndpoint, run_task
 from labctl.classroom.incus.page import InstancePage
 from labctl.classroom.record import ClassRecord, LabSettings, Store
-from labctl.classroom.tasks import ClassLabSpec, Heal, Remove
+from labctl.classroom.tasks import ClassLabSpec, Flush, Heal, Remove
 from labctl.course.records import progress
 from tests.rig.classroom import new_lab
 from tests.rig.errors import raises_code
@@ -94,6 +94,13 @@ def test_a_tasks_error_keeps_its_code_and_its_translation(outside, target):
         run_task(target, Heal())
     assert caught.value.code == "lab.not_found"
     assert replace(outside, language="ko").translate(caught.value.message) != caught.value.message
+
+
+@needs_root
+def test_a_task_that_is_newer_than_the_instance_fails_as_an_action(outside, target):
+    assert run_task(target, Flush()) is None
+    with pytest.raises(ActionFailed):
+        run_task(target, Flush.model_construct(task="of a later release"))
 
 
 @pytest.mark.parametrize(

@@ -124,6 +124,10 @@ class Driver:
         self.disconnect()
         return self("down", "--wait", "60")
 
+    def power_off(self) -> RunResult:
+        self.disconnect()
+        return self("down", "--keep")
+
     def disconnect(self) -> None:
         if self._engine is not None:
             self._engine.close()

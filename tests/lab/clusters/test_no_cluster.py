@@ -32,8 +32,7 @@ def test_no_start_forms_a_cluster(make_lab, tmp_path):
     assert dos(lab.up_json()) == []
 
     lab.on("node1", "touch", "/root/work")
-    lab.disconnect()
-    lab("down", "--keep")
+    lab.power_off()
     lab.up()
     assert_healthy_without_cluster(lab)
 

@@ -34,26 +34,20 @@ def work(lab):
     return text
 
 
-def power_off(lab):
-    """Return the warnings and the progress."""
-    lab.disconnect()
-    return lab("down", "--keep").stderr
-
-
 def files_with(lab, node, text):
     return lab.on(node, "grep", "-ls", text, ON_DISK, IN_MEMORY, check=False).stdout.split()
 
 
 def test_a_stalled_disk_loses_nothing(lab, work):
     labctl("fault", "inject", "stall-disk", "node1", "--lab", lab.name)
-    power_off(lab)
+    lab.power_off()
     lab("up", "--until", "nodes")
     assert [files_with(lab, node, work) for node in NODES] == [[ON_DISK, IN_MEMORY]] * 2
 
 
 def test_a_node_that_cannot_save_is_named_and_keeps_its_disk(lab, work):
     lab.on("node2", "mount", "--bind", "/dev/null", "/bin/tar")
-    said = power_off(lab)
+    said = lab.power_off().stderr
     lab("up", "--until", "nodes")
     assert ("node1" in said, "node2" in said) == (False, True)
     assert [files_with(lab, node, work) for node in NODES] == [[ON_DISK, IN_MEMORY], [ON_DISK]]
@@ -61,7 +55,7 @@ def test_a_node_that_cannot_save_is_named_and_keeps_its_disk(lab, work):
 
 def test_a_power_off_that_cannot_be_recorded_keeps_the_disks(lab, work):
     lab.paths.power_off.mkdir()
-    said = power_off(lab)
+    said = lab.power_off().stderr
     lab.paths.power_off.rmdir()
     lab("up", "--until", "nodes")
     assert lab.paths.power_off.name in said

@@ -28,7 +28,7 @@ def remove(path: Path) -> None:
     shutil.rmtree(path) if path.is_dir() else path.unlink()
 
 
-def older(path: Path) -> None:
+def format_0(path: Path) -> None:
     path.write_text('{"format": 0, "version": "0.0.1", "lab": "t-worn"}')
 
 
@@ -71,7 +71,7 @@ def test_a_daemon_that_does_not_run_is_reported(worn: Driver) -> None:
 
 
 DAMAGES = [
-    *((what, damage) for what in ("lab.json", "secrets/secrets.json") for damage in (garbage, older)),
+    *((what, damage) for what in ("lab.json", "secrets/secrets.json") for damage in (garbage, format_0)),
     ("lab.json", newer),
     *((what, emptied) for what in ("lab.json", "secrets/secrets.json", "conf/bubble.json", "ready.json")),
     *(

@@ -41,11 +41,6 @@ def shell(lab, script, node="node1"):
     return lab.on(node, "sh", "-c", script, check=False)
 
 
-def power_off(lab):
-    lab.disconnect()
-    lab("down", "--keep")
-
-
 def crash(lab):
     lab.disconnect()
     bubble.stop(lab.paths)
@@ -88,7 +83,7 @@ def test_a_node_gets_its_volatile_state_back_only_after_an_orderly_power_off(lab
     """
     look = "cat '/srv/a b/x' /tmp/x; findmnt -no SIZE '/srv/a b'; systemctl is-active worker pcsd"
     lab.on("node1", "sh", "-ec", change)
-    power_off(lab)
+    lab.power_off()
     (host_directory / "x").write_text("newer")
     host_directory.chmod(0o751)
     lab("up")
@@ -115,7 +110,7 @@ def test_an_interrupted_power_off_does_not_bring_an_old_state_back(lab, tmp_path
 def test_every_command_names_the_way_back_and_the_exercise_continues(lab, tmp_path):
     start(lab, tmp_path)
     assert shell(lab, "systemctl disable --now pacemaker corosync", "node2").ok
-    power_off(lab)
+    lab.power_off()
     way_back = f"labctl up --lab {lab.name}"
     for words in (["status"], ["exercise"]):
         assert way_back in lab(*words).stdout
@@ -129,12 +124,12 @@ def test_every_command_names_the_way_back_and_the_exercise_continues(lab, tmp_pa
 
 def test_a_volatile_step_is_repeated_until_a_grade_has_seen_its_repair(lab, tmp_path):
     start(lab, tmp_path, fault=ADD_ADDRESS, has_fault=HAS_ADDRESS, volatile=True, breaks="open")
-    for power_loss in (crash, power_off):  # an orderly power-off does not save addresses either
+    for power_loss in (crash, Driver.power_off):  # an orderly power-off does not save addresses either
         power_loss(lab)
         lab("up")
         assert grade(lab) == "failed"
     assert shell(lab, ADD_ADDRESS.replace(" add ", " delete ")).ok
-    for power_loss in (power_off, crash):
+    for power_loss in (Driver.power_off, crash):
         power_loss(lab)
         lab("up")
     assert grade(lab) == "passed"

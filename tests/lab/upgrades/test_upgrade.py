@@ -267,8 +267,7 @@ def the_old_init_starts_the_new_daemon(left):
 
 
 def the_lab_restarts(left):
-    left.lab.disconnect()
-    left.lab("down", "--keep")
+    left.lab.power_off()
     assert not left.lab.runs()
     left.lab("up")
     assert marks(left.lab) == ("later", "later")

@@ -54,8 +54,7 @@ def assert_work_outlasts_the_upgrade(old, lab, assert_healthy):
     assert [lab.started(node) for node in NODES] == boots
     assert_healthy_with("later")
 
-    lab.disconnect()
-    lab("down", "--keep")
+    lab.power_off()
     lab("up")
     assert_healthy_with("later")
 

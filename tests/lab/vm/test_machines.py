@@ -62,8 +62,7 @@ def test_input_and_output_of_any_size(vm):
 def test_a_power_off_keeps_unflushed_writes_and_the_volatile_state(vm):
     no_writeback = "sysctl --quiet vm.dirty_writeback_centisecs=0"
     vm.on("node1", "sh", "-ec", f"{no_writeback}; {BLOCK}; echo kept | tee /root/work /tmp/work")
-    vm.disconnect()
-    vm("down", "--keep")
+    vm.power_off()
     vm("up")
     assert vm.on("node1", "sh", "-c", "cat /root/work /tmp/work").stdout.split() == ["kept", "kept"]
     vm.on("node1", "sh", "-ec", f"{IS_BLOCKED}; {UNBLOCK}")

@@ -444,8 +444,7 @@ def test_an_exercise_from_elsewhere_is_shown_without_its_answer(lab, tab):
 
 def test_the_lab_is_started_and_followed_through_a_restore_a_stop_and_its_removal(lab, blank):
     tab = blank
-    lab.disconnect()
-    lab("down", "--keep")
+    lab.power_off()
     with serving(lab.name) as server, server.events() as events, server.terminal("node2") as terminal:
         events.until("state", healthy)
         tab.open(server.url)

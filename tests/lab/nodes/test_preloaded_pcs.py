@@ -86,7 +86,10 @@ def lab(image):
     lab.up("--nodes", "2", "--storage", "none", "--no-snapshot")
     packages = lab.on("node1", "sh", "-c", "dirname /usr/lib/python3*/*-packages/pcs").stdout.strip()
     counter = File(f"{packages}/zz_count.pth", COUNT_NORMAL_STARTS.encode())
-    lab.engine.node("node1").put([*preloaded_pcs.files(), counter])
+    # These tests restart the socket more often than systemd allows by default (systemd.unit(5)).
+    drop_in = f"/etc/systemd/system/{preloaded_pcs.SOCKET}.d/restarts.conf"
+    no_start_limit = File(drop_in, b"[Unit]\nStartLimitIntervalSec=0\n")
+    lab.engine.node("node1").put([*preloaded_pcs.files(), counter, no_start_limit])
     lab.on("node1", "systemctl", "daemon-reload")
     yield lab
     lab.down()

@@ -47,7 +47,8 @@ HANDED_OVER = {
     "nohup": f"trap '' HUP; {START_BLOCKED}; kill -HUP $!; sleep 1; kill $!; wait $! 2>/dev/null; echo $?",
 }
 STARTED_NORMALLY = {
-    "other-user": "runuser -u hacluster -- pcs cluster cib | head -c 5; runuser -u nobody -- pcs cluster cib",
+    "other-user": "runuser -u hacluster -- pcs cluster cib >out; head -c 5 out;"
+    " runuser -u nobody -- pcs cluster cib",
     "other-namespace": "unshare --mount sh -c 'mount -t tmpfs none /etc/corosync; pcs cluster corosync'",
     "closed-stdin": "pcs --version <&-",
     "other-encoding": "LC_ALL=C python3 -X utf8=0 /usr/sbin/pcs --version",

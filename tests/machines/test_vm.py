@@ -26,7 +26,7 @@ from tests.rig.host_snapshot import (
     assert_as_before,
     down_leaves_nothing,
     marked,
-    namespaces_in,
+    processes_in,
     snapshot,
 )
 from tests.rig.machines import (
@@ -76,7 +76,7 @@ def vm(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]
     assert marked(mark), "the mark does not reach the lab's processes"
     yield lab
     # libvirt gives QEMU an environment of its own; its namespaces tell that it is the lab's.
-    down_leaves_nothing(lab, mark, namespaces_in(lab))
+    down_leaves_nothing(lab, mark, processes_in(lab))
     assert_as_before(before, NAME)
 
 

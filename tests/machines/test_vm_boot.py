@@ -10,7 +10,7 @@ import pytest
 from labctl.base.errors import FAILED
 from labctl.nodes.engine.domain import SWITCHED_ON
 from tests.rig.driver import FAMILY, Driver, refused
-from tests.rig.host_snapshot import MARK, assert_as_before, down_leaves_nothing, namespaces_in, snapshot
+from tests.rig.host_snapshot import MARK, assert_as_before, down_leaves_nothing, processes_in, snapshot
 from tests.rig.machines import BOOT_ID, UP_SECONDS, WITHOUT_ACCEPTANCE
 
 pytestmark = pytest.mark.minutes(5)
@@ -30,7 +30,7 @@ def lab(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver
     begun.await_words("waiting for the nodes to boot", UP_SECONDS)
     begun.kill()
     yield made
-    down_leaves_nothing(made, mark, namespaces_in(made))
+    down_leaves_nothing(made, mark, processes_in(made))
     assert_as_before(before, NAME)
 
 

@@ -17,12 +17,7 @@ from labctl.labfile.family import auto_families
 from labctl.nodes.engine.base import State
 from tests.rig.course import LONG, graded, wrong
 from tests.rig.driver import ALL, FAMILY, FQDN, TIMEOUT, Driver, dos
-from tests.rig.host_snapshot import (
-    alive,
-    clock,
-    namespaces_in,
-    of_the_lab,
-)
+from tests.rig.host_snapshot import of_the_lab, processes_in, survivors
 
 pytestmark = pytest.mark.minutes(3)
 
@@ -164,12 +159,12 @@ def test_an_exercise_of_day_3_is_graded(lab: Driver) -> None:
 
 def test_down_leaves_nothing(lab: Driver) -> None:
     """After everything above. tests/lab/up compares the rest of the host."""
-    inside = namespaces_in(lab)
-    assert len(inside) > 16, "the nodes' namespaces were not seen"
+    inside = processes_in(lab)
+    namespaces = {name for process in inside for name in process.namespaces}
+    assert len(namespaces) > 16, "the nodes' namespaces were not seen"
     found = of_the_lab(NAME)
     assert found["cgroups"]
     assert found["files"]
-    began = clock()
     lab.down()
-    assert alive(inside, older_than=began) == {}
+    assert survivors(inside) == {}
     assert not any(of_the_lab(NAME).values()), of_the_lab(NAME)

@@ -11,10 +11,9 @@ import contextlib
 import json
 import os
 import shutil
-import time
 from collections.abc import Collection, Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from labctl.base.paths import image_store, labs_root, state_root, vm_images
 from labctl.base.run import run
@@ -49,6 +48,14 @@ SYSCTLS = (
     "net/ipv6/conf/all/forwarding",
     "vm/overcommit_memory",
 )
+
+
+class LabProcess(NamedTuple):
+    """A process in a lab's namespaces. Its start time tells it from a later process with the same pid."""
+
+    pid: int
+    started: int
+    namespaces: frozenset[str]  # without those that it shares with the host
 
 
 def snapshot(lab: str) -> dict[str, Any]:
@@ -97,18 +104,17 @@ def assert_as_before(before: dict[str, Any], lab: str, *, but: Collection[str] =
             assert after[subject] == was, f"{subject}: not as before: {was} -> {after[subject]}"
 
 
-def down_leaves_nothing(lab: Driver, mark: str, namespaces: set[str]) -> None:
-    """Numbers of namespaces are used again at once, so only what is older than `down` counts.
+def down_leaves_nothing(lab: Driver, mark: str, processes: set[LabProcess]) -> None:
+    """Run `down`, and check that the lab's loop devices and processes are gone.
 
-    mark: of the environment that the lab was brought up in.  namespaces: as namespaces_in() saw them.
+    `mark` is in the environment that the lab was started with, and `processes` come from processes_in().
     """
     disks = loops_of(lab) if lab.runs() else set()
-    began = clock()
     lab.down()
     assert not disks & loops(), "its nodes' loop devices are still there"
     left = marked(mark)
     assert left == {}, f"processes live on: {left}"
-    inside = alive(namespaces, older_than=began)
+    inside = survivors(processes)
     assert inside == {}, f"namespaces live on: {inside}"
 
 
@@ -136,9 +142,7 @@ def marked(mark: str) -> dict[int, str]:
     for pid in _pids():
         with contextlib.suppress(OSError):
             if wanted in Path(f"/proc/{pid}/environ").read_bytes().split(b"\0"):
-                found[pid] = (
-                    Path(f"/proc/{pid}/cmdline").read_bytes().replace(b"\0", b" ").decode(errors="replace")
-                )
+                found[pid] = _command_line(pid)
     return found
 
 
@@ -158,25 +162,35 @@ def namespaces_below(init: int) -> set[str]:
     return found - ours
 
 
-def namespaces_in(lab: Driver) -> set[str]:
-    """Those of all that runs of the lab now."""
-    return namespaces_below(lab.bubble().init) if lab.runs() else set()
+def processes_in(lab: Driver) -> set[LabProcess]:
+    """Return the processes in any of the lab's namespaces, also those that entered from outside.
 
-
-def clock() -> int:
-    """Now, in the kernel's ticks since boot, as processes' start times are told (proc_pid_stat(5))."""
-    return int(time.clock_gettime(time.CLOCK_BOOTTIME) * os.sysconf("SC_CLK_TCK"))
-
-
-def alive(namespaces: set[str], *, older_than: int) -> dict[str, list[int]]:
-    """Which of these namespaces some process is still in that started before a time of clock()."""
-    found: dict[str, list[int]] = {}
+    The kernel gives an ended namespace's number to the next new one. So a number identifies a process
+    of the lab only while the lab has that namespace, and a unit in a node may end its own at any time.
+    """
+    if not lab.runs():
+        return set()
+    init = lab.bubble().init
+    before = namespaces_below(init)
+    on_host = []
     for pid in _pids():
         with contextlib.suppress(OSError):
-            if int(_stat(pid)[19]) >= older_than:
-                continue
-            for namespace in namespaces & namespaces_of(pid):
-                found.setdefault(namespace, []).append(pid)
+            on_host.append((pid, _start_time(pid), namespaces_of(pid)))
+    lasting = frozenset(before & namespaces_below(init))
+    return {
+        LabProcess(pid, started, lasting & namespaces)
+        for pid, started, namespaces in on_host
+        if lasting & namespaces
+    }
+
+
+def survivors(processes: set[LabProcess]) -> dict[int, str]:
+    """Return the command line, by pid, of each of these processes that is still in its namespaces."""
+    found = {}
+    for pid, started, namespaces in processes:
+        with contextlib.suppress(OSError):  # the process has ended, or is a zombie without namespaces
+            if _start_time(pid) == started and namespaces & namespaces_of(pid):
+                found[pid] = _command_line(pid)
     return found
 
 
@@ -190,6 +204,14 @@ def _descends(pid: int, ancestor: int) -> bool:
             return True
         pid = int(_stat(pid)[1])
     return False
+
+
+def _command_line(pid: int) -> str:
+    return Path(f"/proc/{pid}/cmdline").read_bytes().replace(b"\0", b" ").decode(errors="replace")
+
+
+def _start_time(pid: int) -> int:
+    return int(_stat(pid)[19])
 
 
 def _stat(pid: int) -> list[str]:

@@ -17,14 +17,12 @@ from labctl.host.namespaces import unshare
 from tests.rig.driver import TIMEOUT, Begun, Driver, labctl
 from tests.rig.host_snapshot import (
     MARK,
-    alive,
     assert_as_before,
-    clock,
     down_leaves_nothing,
     marked,
-    namespaces_below,
-    namespaces_in,
+    processes_in,
     snapshot,
+    survivors,
 )
 from tests.rig.labs import MakeLab
 
@@ -61,7 +59,7 @@ def test_after_a_killed_up_and_down(lab: Driver, mark: str, words: str) -> None:
     begun = lab.begin("up", *FRESH, env={MARK: mark})
     begun.await_words(words)
     begun.kill()
-    down_leaves_nothing(lab, mark, namespaces_in(lab))
+    down_leaves_nothing(lab, mark, processes_in(lab))
 
 
 def kill_init(lab: Driver) -> None:
@@ -76,8 +74,7 @@ def kill_outer(lab: Driver) -> None:
 def test_after_a_killed_bubble(lab: Driver, mark: str, kill: Callable[[Driver], None]) -> None:
     """Every process goes with it, before `down` is called; `down` takes the files."""
     lab.up(*FRESH, "--until", "nodes", env={MARK: mark})
-    inside = namespaces_below(lab.bubble().init)
-    killed = clock()
+    inside = processes_in(lab)
     kill(lab)
     wait_until(
         "the processes to end",
@@ -86,13 +83,13 @@ def test_after_a_killed_bubble(lab: Driver, mark: str, kill: Callable[[Driver], 
         last_seen=lambda: str(marked(mark)),
     )
     assert not lab.runs()
-    assert alive(inside, older_than=killed) == {}
+    assert survivors(inside) == {}
     down_leaves_nothing(lab, mark, inside)
 
 
 def test_after_a_killed_down(lab: Driver, mark: str) -> None:
     lab.up(*FRESH, "--until", "nodes", env={MARK: mark})
-    inside = namespaces_below(lab.bubble().init)
+    inside = processes_in(lab)
     begun = lab.begin("down", env={MARK: mark})
     wait_until("the lab to end", lambda: not lab.runs(), timeout=TIMEOUT, every=0.002)
     begun.signal(signal.SIGKILL)

@@ -15,7 +15,7 @@ from tests.rig.host_snapshot import (
     down_leaves_nothing,
     loops_of,
     marked,
-    namespaces_in,
+    processes_in,
     snapshot,
 )
 
@@ -42,7 +42,7 @@ def test_two_labs_have_the_same_addresses(main: Driver) -> None:
         assert len({tuple(entry["ports"]) for entry in known if entry["lab"] in {main.name, twin.name}}) == 2
         assert marked(mark), "the mark does not reach the lab's processes"
         assert bool(loops_of(twin)) == (twin.json("status")["storage"]["driver"] == "userspace")
-        down_leaves_nothing(twin, mark, namespaces_in(twin))
+        down_leaves_nothing(twin, mark, processes_in(twin))
         assert_as_before(before, twin.name, but=OF_ALL_LABS)
     finally:
         twin.down()

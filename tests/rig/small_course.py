@@ -1,4 +1,4 @@
-"""A teacher's exercise for two nodes, whose fault is given as a shell command."""
+"""A teacher's exercise, by default for two nodes, whose fault is given as a shell command."""
 
 import yaml
 
@@ -14,7 +14,7 @@ def text(words):
 
 def write_course(
     directory, *, exercise=EXERCISE, start="nodes", fault=BLOCK, has_fault=IS_BLOCKED, repair=UNBLOCK,
-    needs=(), loses_writes=False, **step_keys,
+    nodes=("node1", "node2"), needs=(), loses_writes=False, **step_keys,
 ):  # fmt: skip
     """step_keys: more keys of the step that prepares the fault. Its check has the id `open`."""
     check = {"id": "open", "type": "command", "task": 1, "on": "node1", "run": f"! {{ {has_fault}; }}"}
@@ -25,7 +25,7 @@ def write_course(
     }
     miss = {
         "why": text("Nothing."),
-        "steps": [{"on": "node2", "run": "true"}],
+        "steps": [{"on": nodes[-1], "run": "true"}],
         "fails": "open",
         "says": "still",
     }
@@ -35,7 +35,7 @@ def write_course(
         "aim": text("node1 has a fault."),
         "tasks": [text("Repair node1.")],
         "hints": [text("Look at node1.")],
-        "nodes": ["node1", "node2"],
+        "nodes": list(nodes),
         "start": start,
         "needs": list(needs),
         "prepare": [{"on": "node1", "run": fault, **step_keys}],

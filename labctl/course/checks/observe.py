@@ -22,13 +22,12 @@ PROBE_SECONDS = 15.0
 def observe(env: ExerciseEnv, exercise: Exercise, *, fresh: bool = True) -> ExerciseFacts:
     """Gather the facts that the exercise's checks judge.
 
-    They cover the exercise's nodes. If the exercise has a closing check, which tests that everything else
-    still works, they cover all nodes of the lab.
+    They cover all nodes of the lab, not only the exercise's. Any node may be the DC, which alone knows
+    whether the cluster is busy, and a closing check tests that everything else still works.
     fresh: run every tool again. Otherwise, the resident probe on each node reuses the results that cannot
     have changed.
     """
-    nodes = env.node_names if exercise.has_closing_check else exercise.nodes
-    facts = _gather(env, nodes, _judged_units(env, exercise), fresh=fresh)
+    facts = _gather(env, env.node_names, _judged_units(env, exercise), fresh=fresh)
     return ExerciseFacts(env.lab, exercise.nodes, facts, env.units, env.engine.timeout_factor)
 
 

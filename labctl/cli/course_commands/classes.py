@@ -388,7 +388,7 @@ def down(
     """Remove the labs, revoke the links and stop the gateway. The grades are kept.
 
     With STUDENT, the other students and the gateway continue. On a terminal, it asks first if an exercise or
-    exam is unfinished, and proceeds after a minute.
+    exam is unfinished. Without an answer, the labs stay.
     """
     from labctl.classroom import lifecycle
     from labctl.classroom.unfinished import unfinished_work

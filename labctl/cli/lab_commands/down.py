@@ -42,7 +42,7 @@ def down(
 ) -> int:
     """Remove the lab with its nodes, networks, disks and snapshots. The node image is kept.
 
-    On a terminal, it asks first if an exercise or exam is unfinished, and proceeds after a minute.
+    On a terminal, it asks first if an exercise or exam is unfinished. Without an answer, the lab stays.
     """
     from labctl.api.down import down_all
 

@@ -1,6 +1,7 @@
 """The questions about unfinished work: before it is lost, and when it can be continued.
 
 They are asked only on a terminal. A script may have one, so the frequent questions end after a minute.
+Silence declines.
 """
 
 from __future__ import annotations
@@ -67,18 +68,17 @@ def may_remove(unfinished: Sequence[str], keep_command: str) -> bool:
     for sentence in unfinished:
         console.warning(sentence)
     question = Text(
-        "`{keep}` would keep this work. Without an answer in a minute, it is deleted. Delete it?",
-        keep=keep_command,
+        "`{keep}` would keep this work, and --yes skips this question. Delete it?", keep=keep_command
     )
     return _may_delete(question)
 
 
 def _may_delete(question: str) -> bool:
-    """Ask the question. Enter declines, but silence agrees, because the terminal may belong to a script."""
+    """Ask the question. Enter declines, and so does a minute of silence."""
     is_agreed = console.confirm_within(question, ANSWER_SECONDS, default=False)
-    if is_agreed is False:
+    if not is_agreed:
         console.note(Text("Nothing was changed."))
-    return is_agreed is not False
+    return bool(is_agreed)
 
 
 def wants_to_continue(work: SavedWork) -> bool:
@@ -106,7 +106,7 @@ def may_displace(work: SavedWork | None) -> bool:
             list=f"labctl snapshot list{lab_flag(work.lab)}",
         )
     )
-    return _may_delete(Text("Without an answer in a minute, it is deleted. Delete it?"))
+    return _may_delete(Text("Delete it?"))
 
 
 def may_replace_work_in(lab: str, *, restored: str = "") -> bool:

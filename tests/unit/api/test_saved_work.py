@@ -285,8 +285,9 @@ def test_without_space_a_terminal_asks(course, monkeypatch, line):
 @pytest.mark.parametrize("line", [f"exercise {MORE[-1]}", "finish", "snapshot restore fresh-nodes"])
 def test_a_terminal_asks_before_saved_work_is_deleted(course, monkeypatch, capsys, line):
     before = state(course)
-    with typing(monkeypatch, "\n"):
-        assert run(line.split()) == FAILED
+    for no_consent in ("\n", ""):
+        with typing(monkeypatch, no_consent):
+            assert run(line.split()) == FAILED
     assert FIRST in capsys.readouterr().err
     assert (state(course), FIRST in saved_exercises(course)) == (before, True)
     with typing(monkeypatch, "y\n"):
@@ -313,7 +314,7 @@ def test_a_terminal_offers_to_continue(course, monkeypatch, keys, content):
 @pytest.mark.parametrize(
     ("typed", "stays"),
     [
-        ("down:\n", True), ("down --all:n\n", True), ("down:y\n", False), ("down:", False),
+        ("down:\n", True), ("down --all:n\n", True), ("down:y\n", False), ("down:", True),
         ("down --yes:n\n", False), ("down --json:n\n", False),
     ],
 )  # fmt: skip

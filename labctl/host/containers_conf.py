@@ -31,7 +31,8 @@ HOST_FILES = (
 # Name more such files. podman reads the second one in addition to ours, so it has to be emptied.
 NAMED_BY = ("CONTAINERS_CONF", "CONTAINERS_CONF_OVERRIDE")
 LAB_TMP_DIR = Path("/run/libpod")  # tmp_dir of a lab's podman, in the lab's own /run
-RUNTIMES = ("crun", "runc")  # as podman prefers them
+# runc refuses a node's mounts below /proc/sys (checkProcMount() in its libcontainer/rootfs_linux.go).
+RUNTIME = "crun"
 # helper_binaries_dir's default.
 HELPERS = (
     "/usr/local/libexec/podman", "/usr/local/lib/podman", "/usr/libexec/podman", "/usr/lib/podman",
@@ -66,13 +67,11 @@ def programs(root: Path = Path("/")) -> Programs:
     root: where the host's files are.
     """
     engine = host_engine(root)
-    runtimes = engine.get("runtimes", {})
-    found = (newest(candidates(name, _paths(runtimes.get(name)))) for name in RUNTIMES)
     named = _paths(engine.get("helper_binaries_dir"))
     netavark = newest(candidates("netavark", [f"{folder}/netavark" for folder in (*named, *HELPERS)]))
     first = [str(netavark.parent)] if netavark else []
     return Programs(
-        runtime=next(filter(None, found), None),
+        runtime=newest(candidates(RUNTIME, _paths(engine.get("runtimes", {}).get(RUNTIME)))),
         conmon=newest(candidates("conmon", _paths(engine.get("conmon_path")))),
         netavark=netavark,
         helpers=tuple(dict.fromkeys((*first, *named, *HELPERS))),
@@ -146,6 +145,7 @@ def containers_conf(
     engine: dict[str, object] = {
         "cgroup_manager": "cgroupfs",
         "events_logger": events,
+        "runtime": RUNTIME,
         "tmp_dir": str(tmp),
         "helper_binaries_dir": list(chosen.helpers),
         "env": [f"{name}={value}" for name, value in (env or {}).items()],
@@ -156,8 +156,7 @@ def containers_conf(
     if chosen.conmon:
         engine["conmon_path"] = [str(chosen.conmon)]
     if chosen.runtime:
-        engine["runtime"] = chosen.runtime.name
-        runtimes[chosen.runtime.name] = [str(chosen.runtime)]
+        runtimes[RUNTIME] = [str(chosen.runtime)]
     network: dict[str, object] = {"network_backend": "netavark", "network_config_dir": str(networks)}
     tables = {"network": network, "engine": engine, "engine.runtimes": runtimes}
     return "".join(line for name, table in tables.items() for line in _table(name, table))

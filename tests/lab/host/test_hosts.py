@@ -53,9 +53,8 @@ def test_doctor_starts_a_container_beside_a_running_lab(calm: Driver) -> None:
             break
     else:
         pytest.fail(found["message"])
-    for name in ("conmon", "netavark"):
+    for name in ("crun", "conmon", "netavark"):
         assert f"{name} " in found["message"]
-    assert "crun " in found["message"] or "runc " in found["message"]
     assert left_behind() == []
     assert calm.bubble() == before
 

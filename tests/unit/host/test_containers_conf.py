@@ -68,9 +68,9 @@ def test_nobody_is_asked_where_there_is_no_choice(host: Path) -> None:
     assert not (host / "asked").exists()
 
 
-def test_runc_serves_where_there_is_no_crun(host: Path) -> None:
-    runc = program(host / "usr/bin/runc", "echo runc version 1.1.5")
-    assert containers_conf.programs(host).runtime == runc
+def test_runc_is_no_substitute_for_crun(host: Path) -> None:
+    program(host / "usr/bin/runc", "echo runc version 1.1.5")
+    assert containers_conf.programs(host).runtime is None
 
 
 def test_helpers_come_from_the_folder_with_the_newest_netavark(host: Path) -> None:

@@ -146,10 +146,11 @@ def test_debian_gets_no_libvirt_of_its_own() -> None:
 
 def test_missing_takes_any_alternative() -> None:
     def find(name: str) -> Path | None:
-        return Path(name) if name in {"runc", "podman"} else None
+        return Path(name) if name in {"runc", "pasta", "podman"} else None
 
     names = {need.name for need in packages.missing(["up"], find=find)}
-    assert "crun|runc" not in names
+    assert "slirp4netns|pasta" not in names
+    assert "crun" in names  # Docker's runc cannot start a node
     assert "podman" not in names
     assert "conmon" in names
     assert "ipmitool" not in names

@@ -12,7 +12,7 @@ from pathlib import Path
 from labctl.base import files
 from labctl.base.resolver import RESOLVER
 from labctl.base.run import python_module
-from labctl.host.namespaces import unshare
+from labctl.host.namespaces import OWN_MOUNTS, unshare
 from labctl.host.packages import find_program
 
 # pasta may not open /proc/1/ns, so the bubble's network namespace is bound to a file, as by ip-netns(8).
@@ -50,7 +50,7 @@ def command() -> list[str]:
         enforcing = files.read(SELINUX_ENFORCE) == "1"
         pasta = [*(AS_COPY if enforcing else ()), str(program), *PASTA]
         # pasta may not open /proc/1/ns, so the lab's network namespace is first bound to a file.
-        with_netns = [*unshare("--mount"), "sh", "-c", WITH_NETNS, "sh"]
+        with_netns = [*unshare(*OWN_MOUNTS), "sh", "-c", WITH_NETNS, "sh"]
         # This wrapper restarts pasta when the host changes networks.
         return python_module("labctl.bubble.pasta", *with_netns, *pasta)
     return []

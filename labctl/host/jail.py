@@ -29,7 +29,7 @@ NAMESPACES = 0x00020000 | 0x04000000 | 0x08000000 | 0x20000000 | 0x40000000
 USER_NAMESPACE = 0x10000000
 SYS_MOUNT_SETATTR, AT_RECURSIVE, ENOSYS = 442, 0x8000, 38
 MS_RDONLY, MS_NOSUID, MS_NODEV, MS_NOEXEC = 1, 2, 4, 8
-MS_BIND, MS_MOVE, MS_REC, MS_PRIVATE = 0x1000, 0x2000, 0x4000, 0x40000
+MS_BIND, MS_MOVE, MS_REC, MS_SLAVE = 0x1000, 0x2000, 0x4000, 0x80000
 PR_SET_PDEATHSIG, PR_SET_NO_NEW_PRIVS = 1, 38
 SIGKILL, SIGPIPE = 9, 13  # the module signal is slow to import
 
@@ -81,7 +81,7 @@ def _unshare(*, as_user: bool) -> None:
 
 
 def _protect_host(scratch: str) -> None:
-    _mount("none", "/", "", MS_REC | MS_PRIVATE)
+    _mount("none", "/", "", MS_REC | MS_SLAVE)
     attributes = (ctypes.c_uint64 * 4)(MS_RDONLY | MS_NOSUID)  # struct mount_attr of mount_setattr(2)
     size = ctypes.c_size_t(ctypes.sizeof(attributes))
     answer = _libc.syscall(ctypes.c_long(SYS_MOUNT_SETATTR), -1, b"/", AT_RECURSIVE, attributes, size)
@@ -93,7 +93,7 @@ def _protect_host(scratch: str) -> None:
 
 
 def _enter(directory: str, layers: str) -> None:
-    _mount("none", "/", "", MS_REC | MS_PRIVATE)
+    _mount("none", "/", "", MS_REC | MS_SLAVE)
     os.chdir(directory)
     _mount("overlay", directory, "overlay", MS_RDONLY | MS_NOSUID | MS_NODEV, f"lowerdir={layers}")
     os.chdir(directory)

@@ -7,8 +7,11 @@ from pathlib import Path
 
 SECURITY = Path("/sys/kernel/security/apparmor/profiles")
 APPARMOR = Path("/sys/module/apparmor/parameters/enabled")
+# A mount namespace that follows the host's unmounts (mount_namespaces(7)). With unshare's default
+# propagation, it would keep a disk mounted that the user has unmounted, and is about to unplug.
+OWN_MOUNTS = ("--mount", "--propagation", "slave")
 # All that a command starts and mounts in these ends with it.
-PRIVATE = ("--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "--propagation", "private")
+PRIVATE = (*OWN_MOUNTS, "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
 def unshare(*options: str) -> list[str]:

@@ -3,7 +3,7 @@
 The profile is bound to /usr/bin/unshare; the system call behind it is open to root.  Runs alone, with
 nothing but the standard library, so that it starts immediately.
 
-Run as: python -I -S unshare.py [--mount] [--net] [--pid] [--propagation private]
+Run as: python -I -S unshare.py [--mount] [--net] [--pid] [--propagation slave]
         [--fork] [--kill-child] [--mount-proc] -- COMMAND …
 """
 
@@ -16,7 +16,7 @@ import sys
 
 # linux/sched.h, linux/mount.h, linux/prctl.h
 NAMESPACES = {"--mount": 0x00020000, "--pid": 0x20000000, "--net": 0x40000000}
-MS_NOSUID, MS_NODEV, MS_NOEXEC, MS_REC, MS_PRIVATE = 2, 4, 8, 0x4000, 0x40000
+MS_NOSUID, MS_NODEV, MS_NOEXEC, MS_REC, MS_SLAVE = 2, 4, 8, 0x4000, 0x80000
 PR_SET_PDEATHSIG = 1
 
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -32,7 +32,7 @@ def main(words: list[str]) -> int:
         flags |= NAMESPACES["--mount"]
     _check(_libc.unshare(flags), "unshare")
     if flags & NAMESPACES["--mount"]:
-        _mount(b"none", b"/", None, MS_REC | MS_PRIVATE)
+        _mount(b"none", b"/", None, MS_REC | MS_SLAVE)
     child = os.fork() if "--fork" in options else 0
     if child:
         # Ctrl-C is for the command; we end when it ends.

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from labctl.base.run import converse, finish
+from labctl.host.namespaces import OWN_MOUNTS, unshare
 
 HELPER_SECONDS = 20.0
 EVENT = "events/block/block_rq_complete"
@@ -89,7 +90,7 @@ def block_trace(name: str) -> Iterator[BlockTrace]:
     our_end, helper_end = socket.socketpair()
     with our_end:
         with helper_end:
-            helper = converse(["unshare", "--mount", "sh", "-c", HELPER, "sh", name], helper_end.fileno())
+            helper = converse([*unshare(*OWN_MOUNTS), "sh", "-c", HELPER, "sh", name], helper_end.fileno())
         try:
             our_end.settimeout(HELPER_SECONDS)
             is_ready = bool(our_end.recv(64))

@@ -15,7 +15,7 @@ from labctl.bubble import start
 from labctl.host import namespaces, processes
 from tests.rig.markers import needs_root
 
-ALL = ("--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "--propagation", "private")
+ALL = ("--net", *namespaces.PRIVATE)
 OURS = (sys.executable, "-I", "-S", str(Path(namespaces.__file__).with_name("unshare.py")))
 WAYS = pytest.mark.parametrize("way", [("unshare",), OURS], ids=["unshare", "ours"])
 
@@ -53,6 +53,19 @@ def test_what_a_command_finds(way: tuple[str, ...], tmp_path: Path) -> None:
     mine = next(line for line in Path("/proc/self/status").read_text().splitlines() if "CapEff" in line)
     assert result.stdout.splitlines() == ["1", "1", "1", mine]
     assert list(tmp_path.iterdir()) == []
+
+
+@needs_root
+@WAYS
+def test_an_unmount_of_the_host_reaches_the_command(way, tmp_path):
+    host = """
+    mount --make-rshared / && mount -t tmpfs stick "$0/stick" && mkfifo "$0/started" "$0/unmounted"
+    "$@" sh -c 'echo >"$0/started"; read _ <"$0/unmounted"; grep -c ^stick /proc/mounts' "$0" &
+    read _ <"$0/started"; umount "$0/stick"; echo >"$0/unmounted"; wait
+    """
+    (tmp_path / "stick").mkdir()
+    result = run(["unshare", "--mount", "sh", "-ec", host, tmp_path, *way, *ALL, "--"], timeout=20)
+    assert result.stdout == "0\n"
 
 
 @needs_root

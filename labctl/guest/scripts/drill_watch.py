@@ -158,11 +158,15 @@ def view(xml: bytes) -> dict[str, Any] | None:
         if node.get("online") == "true" and "true" not in (node.get("unclean"), node.get("pending"))
     ]
     started: dict[str, list[str]] = {}
+    failing: dict[str, list[str]] = {}  # a failed instance keeps its role until it has been stopped
     for item in root.iterfind("resources//resource"):
         if item.get("role") in ACTIVE and item.get("pending", "Monitoring") in ("Monitoring", "Notifying"):
             name = item.get("id", "").partition(":")[0]  # an instance of a unique clone is NAME:NUMBER
+            nodes = [str(node.get("name")) for node in item.iterfind("node")]
             for key in (name, name + PROMOTED_SUFFIX) if item.get("role") in PROMOTED else (name,):
-                started.setdefault(key, []).extend(str(node.get("name")) for node in item.iterfind("node"))
+                started.setdefault(key, []).extend(nodes)
+            if item.get("failed") == "true":
+                failing.setdefault(name, []).extend(nodes)
     return {
         "dc": dc.get("name", "") if dc.get("present") == "true" else "",
         "quorate": dc.get("with_quorum") == "true",
@@ -171,6 +175,7 @@ def view(xml: bytes) -> dict[str, Any] | None:
             node.get("name") for node in root.iterfind("nodes/node") if node.get("unclean") == "true"
         ],
         "started": started,
+        "failing": failing,
         "failed": sorted({str(item.get("op_key")) for item in root.iterfind("failures/failure")}),
         "fenced": [
             [item.get("target"), item.get("completed", "")]

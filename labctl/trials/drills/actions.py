@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from labctl.base.deadline import Deadline, scaled
@@ -21,6 +21,7 @@ from labctl.trials.drills.cleanup import Undo, undo_on_failure
 from labctl.trials.drills.members import STOP_SECONDS, Members
 from labctl.trials.drills.plan import FAULTS
 from labctl.trials.drills.power_restorer import PowerRestorer
+from labctl.trials.drills.takeover import Takeover, serving_nodes
 from labctl.trials.drills.trace import NodeTrace, quorate, recovered
 from labctl.trials.drills.trace_reader import TraceReader
 from labctl.trials.drills.watchlist import Watchlist, resource_of
@@ -28,6 +29,7 @@ from labctl.trials.drills.watchlist import Watchlist, resource_of
 REJOIN_SECONDS = 240.0  # for a fenced node to boot and rejoin
 MAX_SECONDS = 300.0  # the longest duration of a fault
 FENCING_POLL_SECONDS = 15.0
+SETTLE_SECONDS = 5.0  # for the traces to show the state in which the recovery has ended
 # Like `pcs cluster start`: systemd stops corosync-qdevice with corosync, but does not restart it.
 QDEVICE = "systemctl --quiet is-enabled corosync-qdevice && systemctl start corosync-qdevice"
 START = ("sh", "-c", f"systemctl start corosync pacemaker && {{ {QDEVICE}; :; }}")
@@ -43,6 +45,8 @@ class ClusterActions:
     service_nodes: where it ran before the current fault, once per instance.
     began: the start time of that fault.
     switched_on: the nodes that the drill powered on because fencing left them off.
+    is_answered: waits for a reply of the service to its client; True if there is no client.
+    takeover: the result of observe_takeover() for the current fault.
     """
 
     members: Members
@@ -53,6 +57,8 @@ class ClusterActions:
     service_nodes: tuple[str, ...] = ()
     began: float = 0.0
     switched_on: list[str] = field(default_factory=list)
+    is_answered: Callable[[], bool] = lambda: True
+    takeover: Takeover | None = None
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -100,7 +106,8 @@ class ClusterActions:
     def await_recovery(self, *, timeout: float) -> None:
         """Wait until the cluster has recovered from losing a node. A timeout is not an error.
 
-        It waits longer while a fencing is pending, because a node that returned would shorten the outage.
+        It waits longer while a fencing or an operation is pending, because a node that returned would
+        shorten the outage.
         """
         deadline, grace = Deadline(MAX_SECONDS - timeout, self.members.engine), False
         while not self.reader.await_(
@@ -108,13 +115,37 @@ class ClusterActions:
             lambda traces: recovered(traces, self.service, self.began, len(self.service_nodes)),
             timeout=timeout,
         ):
-            is_fencing = self._is_fencing()
-            if deadline.expired or not (is_fencing or grace):
+            is_busy = self._is_busy()
+            if deadline.expired or not (is_busy or grace):
                 return
-            timeout, grace = FENCING_POLL_SECONDS, is_fencing  # one more wait, for the recovery
+            timeout, grace = FENCING_POLL_SECONDS, is_busy  # one more wait, for the recovery
 
-    def _is_fencing(self) -> bool:
-        return any(view.being_fenced for _, view in ClusterQuery(self.members.engine, self.nodes).views())
+    def _is_busy(self) -> bool:
+        return any(
+            view.being_fenced
+            or any(resource.pending not in ("", "Monitoring") for resource in view.resources)
+            for _, view in ClusterQuery(self.members.engine, self.nodes).views()
+        )
+
+    def observe_takeover(self, *, may_stay: bool) -> None:
+        """Record where the service runs and whether it replies. Call this while the fault lasts.
+
+        may_stay: see serving_nodes().
+        """
+        victim = self.service_node
+
+        def serving(traces: Sequence[NodeTrace]) -> tuple[str, ...]:
+            return serving_nodes(traces, self.service, victim, may_stay=may_stay)
+
+        traces = self.reader.await_(
+            Text("the service to run"), lambda now: bool(serving(now)), timeout=SETTLE_SECONDS
+        )
+        nodes = serving(traces or ())
+        responded = not nodes or self.is_answered()
+        views = [view for trace in self.reader.look() for view in trace.views]
+        earlier = {name for view in views if view.at < self.began for name in view.failed}
+        failures = {name for view in views for name in view.failed} - earlier
+        self.takeover = Takeover(victim, nodes, responded, tuple(sorted(failures)))
 
     def await_leaving(self, node: str, *, timeout: float) -> None:
         """Wait until the service runs on other nodes only. A timeout is not an error."""

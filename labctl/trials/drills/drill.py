@@ -90,7 +90,9 @@ class DrillRun:
         steps: Callable[[ClusterActions], Iterable[DrillStep]],
         watch: internal_failures.FailureWatch,
     ) -> DrillOutcome:
-        outcome = DrillOutcome(self.paths.lab, promotable=bool(testbed.actions.watchlist.promotable))
+        outcome = DrillOutcome(
+            self.paths.lab, resource=self.resource_name, promotable=bool(testbed.actions.watchlist.promotable)
+        )
         try:
             for step in steps(testbed.actions):
                 try:
@@ -118,6 +120,7 @@ class DrillRun:
         reader.begin(timeout=REJOIN_SECONDS)
         actions.locate_service()
         actions.switched_on.clear()
+        actions.takeover = None
         step = replace(step, nodes=(actions.service_node,)) if step.at_service else step
         self.say(
             Text(
@@ -150,12 +153,14 @@ class DrillRun:
             lost=tuple(number for number in testbed.compare(earlier).lost if number not in known),
             switched_on=tuple(actions.switched_on),
             unresponsive=unresponsive,
+            takeover=actions.takeover,
             error=error,
         )
         if healthy_after is None:
             stopped = rounds.stopped(traces, testbed.running)
             return replace(measured, missing=rounds.missing(traces), stopped=stopped)
-        if any(view.failed for trace in traces for view in trace.views[-1:]):
+        has_failures = any(view.failed for trace in traces for view in trace.views[-1:])
+        if has_failures and not measured.takeover_failed:  # those failures explain the verdict
             with contextlib.suppress(LabError):  # the next round waits for every node anyway
                 self.members.run("crm_resource", "--cleanup")  # so that the next failure is detected as new
         return replace(measured, healthy_after=max(0.0, healthy_after - began))
@@ -165,6 +170,8 @@ def _summary(measured: Round) -> Text:
     values = {"number": measured.step.number, "test": measured.step.test, "gap": measured.gap}
     if measured.twice:
         return Text("fault {number} ({test}): {names} ran twice", names=", ".join(measured.twice), **values)
+    if measured.takeover_failed:
+        return Text("fault {number} ({test}): outage of {gap:.1f} s; the takeover failed", **values)
     if measured.healthy_after is None:
         return Text("fault {number} ({test}): outage of {gap:.1f} s; the cluster did not recover", **values)
     return Text(

@@ -13,6 +13,7 @@ from labctl.diagnose.ledger import OUTAGE_SECONDS, Gap
 from labctl.trials.drills import instances
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.plan import DrillStep
+from labctl.trials.drills.takeover import Takeover
 from labctl.trials.drills.trace import ActivePeriod, NodeTrace, ResourceOverlap, TracedView, quorate
 from labctl.trials.drills.watchlist import Watchlist, resource_of
 
@@ -32,6 +33,7 @@ class Round:
     switched_on: the nodes that the drill powered on because fencing left them off.
     lost: the acknowledged writes that are not on the disk.
     unresponsive: the service was running again but did not reply.
+    takeover: None if the fault does not require one.
     error: why the fault could not be injected or healed.
     """
 
@@ -52,7 +54,12 @@ class Round:
     overlaps: tuple[ResourceOverlap, ...] = ()
     excesses: tuple[PromotionExcess, ...] = ()
     unresponsive: bool = False
+    takeover: Takeover | None = None
     error: str = ""
+
+    @property
+    def takeover_failed(self) -> bool:
+        return self.takeover is not None and not self.takeover.succeeded
 
     @property
     def twice(self) -> list[str]:

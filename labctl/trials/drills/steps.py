@@ -27,20 +27,25 @@ def failover(actions: ClusterActions, _: DrillStep) -> None:
     """Power off the node that runs the service."""
     with actions.fault(Fault("power-off", nodes=(actions.service_node,))):
         actions.await_recovery(timeout=HOLD_SECONDS)
+        actions.observe_takeover(may_stay=False)
 
 
 def split_brain(actions: ClusterActions, _: DrillStep) -> None:
-    """Isolate the node that runs the service from all other nodes."""
+    """Isolate the node that runs the service from all other nodes.
+
+    The service may stay if that node keeps the quorum, as the one of two nodes that fences first does.
+    """
     others = [node for node in actions.members.traced if node != actions.service_node]
-    _cut(actions, f"{actions.service_node}/{','.join(others)}")
+    with actions.fault(Fault("cut", between=f"{actions.service_node}/{','.join(others)}")):
+        _await_end_of_split(actions)
+        actions.observe_takeover(may_stay=True)
 
 
-def _cut(actions: ClusterActions, between: str) -> None:
+def _await_end_of_split(actions: ClusterActions) -> None:
     """Without fencing both sides live on, and need time to act and to be sampled."""
-    with actions.fault(Fault("cut", between=between)):
-        actions.await_recovery(timeout=HOLD_SECONDS)
-        if (view := actions.members.roster.view) and view.stonith is False:
-            cancellation().sleep(scaled(UNFENCED_SECONDS, actions.members.engine))
+    actions.await_recovery(timeout=HOLD_SECONDS)
+    if (view := actions.members.roster.view) and view.stonith is False:
+        cancellation().sleep(scaled(UNFENCED_SECONDS, actions.members.engine))
 
 
 def flip(actions: ClusterActions, step: DrillStep) -> None:
@@ -134,7 +139,8 @@ def any_fault(actions: ClusterActions, step: DrillStep) -> None:
 
 
 def split(actions: ClusterActions, step: DrillStep) -> None:
-    _cut(actions, step.where)
+    with actions.fault(Fault("cut", between=step.where)):
+        _await_end_of_split(actions)
 
 
 def reattach(actions: ClusterActions, step: DrillStep) -> None:

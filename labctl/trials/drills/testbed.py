@@ -126,6 +126,7 @@ def prepared(
         testbed = Testbed(
             ClusterActions(members, paths, reader, watched, watchlist), running, created, workload
         )
+        testbed.actions.is_answered = testbed.is_answered
         if workload and not testbed.is_answered():
             message = Text("Resource {resource} is running but does not respond.", resource=resource)
             raise ActionFailed(message, details=workload.output(), fix=fix, code="drill.no_response")

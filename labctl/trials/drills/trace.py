@@ -33,6 +33,7 @@ class TracedView:
     answers: whether Pacemaker responded.
     unclean: the nodes that await fencing.
     started: the nodes of each key (labctl.trials.drills.watchlist), one per instance.
+    failing: the nodes on which each resource has failed and is not stopped yet.
     fenced: (target, time) of each successful fencing.
     before: the last time at which the previous view is known to have been true.
     """
@@ -48,6 +49,12 @@ class TracedView:
     failed: frozenset[str] = frozenset()
     fenced: frozenset[tuple[str, str]] = frozenset()
     before: float = 0.0
+    failing: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+
+    def working(self, key: str) -> list[str]:
+        """Return the healthy nodes that run the key without a failure, one per instance."""
+        failing = self.failing.get(resource_of(key), ())
+        return [node for node in self.started.get(key, ()) if node in self.healthy and node not in failing]
 
 
 @dataclass(frozen=True)
@@ -122,6 +129,7 @@ def _view(node: str, data: Mapping[str, Any], names: Mapping[str, str]) -> Trace
         healthy=frozenset(names[name] for name in seen["healthy"] if name in names),
         unclean=frozenset(map(short, seen["unclean"])),
         started={name: tuple(map(short, nodes)) for name, nodes in seen["started"].items()},
+        failing={name: tuple(map(short, nodes)) for name, nodes in seen.get("failing", {}).items()},
         failed=frozenset(seen["failed"]),
         fenced=frozenset((short(target), when) for target, when in seen["fenced"]),
         before=before,
@@ -187,7 +195,7 @@ def recovered(traces: Sequence[NodeTrace], service: str, since: float, instances
     everyone = frozenset(trace.node for trace in traces)
 
     def count(view: TracedView, key: str) -> int:
-        return sum(node in view.healthy for node in view.started.get(key, ()))
+        return len(view.working(key))
 
     return any(
         view.healthy != everyone

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
@@ -28,6 +29,7 @@ SHOWN = 5  # items of a list in a message
 class DrillOutcome:
     """The raw results of a drill.
 
+    resource: the user's resource under test; "" for the built-in service.
     promotable: whether the cluster has a promotable clone.
     has_client: whether a client used the service.
     answered: the number of acknowledged writes or successful probes.
@@ -41,6 +43,7 @@ class DrillOutcome:
 
     lab: str
     rounds: tuple[Round, ...] = ()
+    resource: str = ""
     promotable: bool = False
     has_client: bool = False
     answered: int = 0
@@ -57,6 +60,7 @@ def verdict(outcome: DrillOutcome) -> list[CheckResult]:
     """Return all checks of a drill, in a fixed order."""
     after_faults = [
         _faults(outcome),
+        *([_takeover(outcome)] if any(result.takeover for result in outcome.rounds) else []),
         _twice(outcome),
         *([_promoted(outcome)] if outcome.promotable else []),
         _members(outcome),
@@ -83,6 +87,33 @@ def _faults(outcome: DrillOutcome) -> CheckResult:
     ]
     good = Text("faults injected and healed: {count}", count=len(outcome.rounds))
     return judged("drill.faults", None, errors, good=good, hint=f"labctl logs{lab_flag(outcome.lab)}")
+
+
+def _takeover(outcome: DrillOutcome) -> CheckResult:
+    """Check the service while each fault lasted: after it, the service may simply return to its node."""
+    problems: list[str] = []
+    successes: list[str] = []
+    for result in outcome.rounds:
+        if not (takeover := result.takeover):
+            continue
+        values = {"victim": takeover.victim, "nodes": _abbreviated(takeover.nodes), **_round_values(result)}
+        if not takeover.nodes:
+            problems.append(Text("no node took over from {victim} during fault {number} ({test})", **values))
+        elif not takeover.responded:
+            problems.append(
+                Text(
+                    "the service ran on {nodes} but did not respond during fault {number} ({test})", **values
+                )
+            )
+        elif takeover.nodes == (takeover.victim,):
+            successes.append(Text("the service stayed on {victim}, which kept the quorum", **values))
+        else:
+            successes.append(Text("the service ran on {nodes} while the fault lasted", **values))
+        if takeover.failures and not takeover.succeeded:
+            problems.append(Text("failed operations: {names}", names=_abbreviated(takeover.failures)))
+    command = f"why {shlex.quote(outcome.resource)}" if outcome.resource else "why"
+    hint = f"labctl {command}{lab_flag(outcome.lab)}"
+    return judged("drill.takeover", None, problems, good=Joined("; ", _truncated(successes)), hint=hint)
 
 
 def _writes(outcome: DrillOutcome) -> CheckResult:

@@ -20,6 +20,7 @@ from labctl.trials.drills import plan, power_restorer, rounds, trace
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.takeover import Takeover, serving_nodes
 from labctl.trials.drills.trace import ActivePeriod, NodeTrace, ResourceOverlap
 from labctl.trials.drills.verdict import DrillOutcome, verdict
 from labctl.trials.drills.watchlist import Watchlist
@@ -162,6 +163,24 @@ def test_a_cluster_has_recovered_when_it_got_on_without_a_node(view: dict[str, o
     assert not trace.recovered(found, "web", 106.0)
 
 
+@pytest.mark.parametrize(
+    ("view", "after_power_loss", "after_split"),
+    [
+        (seen(), (), ()),
+        (seen(healthy=NODES[1:], service_node="node2"), ("node2",), ("node2",)),
+        (seen(healthy=NODES[1:], service_node="node2", failing={"web": ["node2.example.com"]}), (), ()),
+        (seen(healthy=NODES[1:], service_node="node2", quorate=False), (), ()),
+        (seen(healthy=NODES[1:], service_node="node1"), (), ()),
+        (seen(healthy=NODES[1:], service_node=""), (), ()),
+        (seen(healthy=NODES[:1], service_node="node1"), (), ("node1",)),
+    ],
+    ids=["not noticed", "moved", "start failed", "no quorum", "on the lost node", "stopped", "victim won"],
+)
+def test_where_the_service_runs_during_a_fault(view, after_power_loss, after_split):
+    assert serving_nodes(traces(view), "web", "node1", may_stay=False) == after_power_loss
+    assert serving_nodes(traces(view), "web", "node1", may_stay=True) == after_split
+
+
 def test_a_clone_runs_as_before_when_each_instance_does() -> None:
     everywhere = [f"{node}.example.com" for node in NODES]
     running = ["web", "dlm", "dlm", "dlm"]
@@ -276,6 +295,11 @@ def test_a_good_drill() -> None:
     ("end", "check"),
     [
         (replace(END, rounds=(replace(GOOD, error="podman was gone"),)), "drill.faults"),
+        (replace(END, rounds=(replace(GOOD, takeover=Takeover("node1", ())),)), "drill.takeover"),
+        (
+            replace(END, rounds=(replace(GOOD, takeover=Takeover("node1", ("node2",), False)),)),
+            "drill.takeover",
+        ),
         (replace(END, lost=tuple(range(100))), "drill.writes"),
         (replace(END, interleaved=(Run("a", "node1", 1, 2),)), "drill.twice"),
         (

@@ -146,7 +146,7 @@ def test_a_witness_finds_a_resource_by_its_process(tmp_path) -> None:
 def test_what_crm_mon_says_in_short() -> None:
     told = drill_watch.view((RECORDED / "many-faults.crm_mon.xml").read_bytes())
     assert told is not None
-    assert set(told) == {"dc", "quorate", "healthy", "unclean", "started", "failed", "fenced"}
+    assert set(told) == {"dc", "quorate", "healthy", "unclean", "started", "failing", "failed", "fenced"}
     assert drill_watch.view(b"") is None
 
 

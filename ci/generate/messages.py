@@ -19,7 +19,9 @@ from typing import Any
 from babel.messages.catalog import Catalog
 from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po, write_po
+from jinja2.ext import extract_from_ast
 
+from labctl.base import html_page
 from labctl.host import packages
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -43,6 +45,9 @@ def said() -> Catalog:
     for path in sorted((ROOT / "labctl").rglob("*.py")):
         for template in templates(path.read_text(encoding="utf-8")):
             found.add(template, locations=[(str(path.relative_to(ROOT)), 0)])
+    for path in sorted((ROOT / "labctl").rglob("*.j2")):
+        for template in page_templates(path.read_text(encoding="utf-8")):
+            found.add(template, locations=[(str(path.relative_to(ROOT)), 0)])
     for text in helps():
         found.add(text, locations=[("--help", 0)])
     for need in packages.table():
@@ -61,6 +66,17 @@ def templates(source: str) -> Iterator[str]:
         ):
             with contextlib.suppress(ValueError):
                 yield ast.literal_eval(node.args[0])
+
+
+def page_templates(source: str) -> Iterator[str]:
+    """The first argument of each Text(…) in a Jinja2 template. Raises ValueError if it is no literal."""
+    for line, _, literals in extract_from_ast(
+        html_page.environment().parse(source), ["Text"], babel_style=True
+    ):
+        template = literals[0] if isinstance(literals, tuple) else literals
+        if template is None:
+            raise ValueError(f"line {line}: the first argument of Text must be a literal")
+        yield template
 
 
 def helps() -> Iterator[str]:

@@ -1,38 +1,58 @@
-"""The frame and the style of the HTML files that labctl writes. They have no scripts and load nothing."""
+"""Renders the HTML that labctl writes, from Jinja2 templates. Its pages have no scripts and load nothing.
+
+A template lies next to its module, and is named by its path in the package. Every value is translated and
+escaped. Templates can use `Text`, `Joined` and the filter `prose`; a page extends base/page.html.j2.
+"""
 
 from __future__ import annotations
 
-import html
+import functools
 import re
+from typing import TYPE_CHECKING, Any
 
-from labctl.base.context import Context
+from labctl.base.context import Context, current
+from labctl.base.text import Joined, Text
 
-POLICY = "default-src 'none'; style-src 'unsafe-inline'"
-STYLE = """
-@page { margin: 18mm }
-body { font: 11pt/1.5 system-ui, "Noto Sans CJK KR", "Malgun Gothic", sans-serif; max-width: 46em;
-       margin: auto; word-break: keep-all; overflow-wrap: break-word }
-article + article { break-before: page }
-@media screen { article { margin: 3em 1em } }
-h1 { font-size: 17pt; line-height: 1.25; margin: 0 0 .5em }
-h2 { font-size: 12pt; margin: 1.3em 0 .3em; border-bottom: 1px solid #999; break-after: avoid }
-li { margin: .4em 0; break-inside: avoid }
-code, pre { font: 9.5pt/1.4 ui-monospace, "DejaVu Sans Mono", Consolas, monospace }
-pre { white-space: pre-wrap; margin: .2em 0; padding: .4em .6em; border: 1px solid #bbb }
-.facts { color: #444; font-size: 9.5pt; margin: 0 }
-"""
+if TYPE_CHECKING:
+    from jinja2 import Environment
+    from markupsafe import Markup
 
 
-def inline(words: str, context: Context) -> str:
-    """Translated and escaped; `backticks` become code."""
-    return re.sub(r"`([^`]+)`", r"<code>\1</code>", html.escape(context.translate(words)))
+def render(template: str, context: Context, **values: object) -> str:
+    """Fill in a template, in the context's language."""
+    with context.active():
+        return environment().get_template(template).render(values, language=context.language)
 
 
-def document(title: str, body: str, context: Context, style: str = "") -> str:
-    """A complete document in the context's language. body: HTML.  style: additional rules."""
-    return (
-        f'<!doctype html>\n<html lang="{context.language}">\n<meta charset="utf-8">\n'
-        f'<meta http-equiv="Content-Security-Policy" content="{POLICY}">\n'
-        '<meta name="viewport" content="width=device-width, initial-scale=1">\n'
-        f"<title>{inline(title, context)}</title>\n<style>{STYLE}{style}</style>\n{body}\n</html>\n"
+def macros(template: str, **values: object) -> Any:
+    """Return a template's macros as functions of a module. They write in the active context's language."""
+    return environment().get_template(template).make_module(values)
+
+
+@functools.cache
+def environment() -> Environment:
+    import jinja2  # only a command that writes a page pays for this import
+
+    templates = jinja2.Environment(
+        loader=jinja2.PackageLoader("labctl", "."),
+        autoescape=True,
+        finalize=_translated,
+        undefined=jinja2.StrictUndefined,
+        trim_blocks=True,
+        lstrip_blocks=True,
     )
+    templates.globals.update(Text=Text, Joined=Joined)
+    templates.filters["prose"] = _prose
+    return templates
+
+
+def _translated(value: object) -> object:
+    return current().translate(value) if isinstance(value, Text) else value
+
+
+def _prose(words: str) -> Markup:
+    """Translate and escape a text, and turn its `backticks` into code."""
+    from markupsafe import Markup, escape
+
+    escaped = str(escape(_translated(words)))
+    return Markup(re.sub(r"`([^`]+)`", r"<code>\1</code>", escaped))  # noqa: S704 (it is escaped)

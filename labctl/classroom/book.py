@@ -15,11 +15,13 @@ from typing import Final
 from labctl.api.course.offline import guide
 from labctl.api.course.reading import BookContents, Chapter
 from labctl.api.course.teaching import Sheet
+from labctl.base import html_page
 from labctl.base.context import Context
 from labctl.base.text import Text
-from labctl.classroom.handout import SheetHtml
 from labctl.classroom.theory import DividedGuide, with_links
 
+BOOK_PARTS: Final = "classroom/book.html.j2"
+SHEET_PARTS: Final = "classroom/sheet.html.j2"
 INDEX: Final = "README.md"
 PLACEHOLDER: Final = re.compile(r"<p>SHEET(\d+)</p>")
 # Blocks and links come first, so that the code inside them does not count.
@@ -75,16 +77,13 @@ class BookPage:
         rendered: the HTML that the Markdown parser has made of `markdown`.
         """
         whole = PLACEHOLDER.sub(lambda found: self.html_parts[int(found[1])], rendered)
-        return CODE_OR_LINK.sub(_copy_button, whole)
+        copy_button: Callable[[str], str] = html_page.macros(BOOK_PARTS).copy_button
 
+        def copyable(match: re.Match[str]) -> str:
+            inline_code = match["text"]
+            return copy_button(" ".join(html.unescape(inline_code).splitlines())) if inline_code else match[0]
 
-def _copy_button(match: re.Match[str]) -> str:
-    """Turn inline code that CODE_OR_LINK has matched into a copy button. Blocks and links stay the same."""
-    is_inline_code = bool(match["text"])
-    if not is_inline_code:
-        return match[0]
-    text = html.escape(" ".join(html.unescape(match["text"]).splitlines()))
-    return f'<code role="button" tabindex="0" data-clipboard-text="{text}">{text}</code>'
+        return CODE_OR_LINK.sub(copyable, whole)
 
 
 class Book:
@@ -98,7 +97,8 @@ class Book:
         """Build all pages: the index, and for each chapter its overview and its exercises."""
         self._contents = contents
         self._translate = context.translate
-        self._sheet_html = SheetHtml(context, heading_tag="h3")
+        self._sheet_parts = html_page.macros(SHEET_PARTS, heading_tag="h3")
+        self._book_parts = html_page.macros(BOOK_PARTS, heading_tag="h3")
         # An exercise has a sheet for each family of nodes. Any of them will do for titles and durations.
         self._sheets = {
             name: _first_sheet(sheets)
@@ -110,13 +110,14 @@ class Book:
         self._guides = {page.page: DividedGuide.of(page.markdown) for page in guides}
         self.diagrams = {path: svg for page in guides for path, svg in page.diagrams.items()}
         self.index = self._index()
-        self.chapters = [
-            [
-                self._overview(chapter),
-                *(self._exercise(chapter, sheets) for sheets in chapter.exercises.values()),
+        with context.active():
+            self.chapters = [
+                [
+                    self._overview(chapter),
+                    *(self._exercise(chapter, sheets) for sheets in chapter.exercises.values()),
+                ]
+                for chapter in contents.chapters
             ]
-            for chapter in contents.chapters
-        ]
 
     @property
     def pages(self) -> list[BookPage]:
@@ -171,24 +172,22 @@ class Book:
         sheets: the exercise as it reads in each family of nodes, such as Debian.
         """
         sheet = _first_sheet(sheets)
-        render = self._sheet_html
+        sheet_parts, book_parts = self._sheet_parts, self._book_parts
         page = BookPage(f"{sheet.id}.md", self._translate(sheet.title))
-        how_to_start = Text("To start it: `{command}`", command=f"./lab exercise {sheet.id}")
         blocks = [
             self._heading(sheet.title, "#"),
-            page.placeholder(f'{render.facts(sheet)}<p class="facts">{render.text(how_to_start)}</p>'),
-            *_by_family(page, sheets, render.aim),
+            page.placeholder(book_parts.opening(sheet)),
+            *_by_family(page, sheets, sheet_parts.aim),
             *self._theory(chapter, sheet.id),
         ]
         if sheet.example:
             blocks.append(self._heading(Text("Worked example: {title}", title=sheet.example.title)))
-            blocks += _by_family(page, sheets, render.example)
-        blocks += [self._heading(render.title_of_tasks(sheet)), *_by_family(page, sheets, render.tasks)]
+            blocks += _by_family(page, sheets, sheet_parts.example)
+        blocks += [f"## {sheet_parts.title_of_tasks(sheet)}", *_by_family(page, sheets, sheet_parts.tasks)]
         blocks.append(self._heading(Text("Answer") if sheet.choices else Text("Hints and solution")))
-        blocks += _by_family(page, sheets, self._answers)
+        blocks += _by_family(page, sheets, book_parts.answers)
         if sheet.links:
-            links = "".join(f"<li>{_manual_link(target)}</li>" for target in sheet.links)
-            blocks += [self._heading(Text("Manuals")), page.placeholder(f"<ul>{links}</ul>")]
+            blocks += [self._heading(Text("Manuals")), page.placeholder(book_parts.manuals(sheet))]
         page.markdown = "\n\n".join([*blocks, *self._next_on_path(sheet.id)])
         return page
 
@@ -214,23 +213,6 @@ class Book:
             link = self._link_to(next_exercise, root="../")
             yield "---"
             yield self._translate(Text("Next on the beginners' path: {link}", link=link))
-
-    def _answers(self, sheet: Sheet) -> str:
-        """Return the HTML of the hints and the solution, each in a collapsed block."""
-        if sheet.answers is None:
-            return ""
-        render = self._sheet_html
-        folded = [
-            _collapsed_block(
-                "tip", render.text(Text("Hint {number}", number=number)), f"<p>{render.text(hint)}</p>"
-            )
-            for number, hint in enumerate(sheet.answers.hints, start=1)
-        ]
-        title = Text("Answer") if sheet.choices else Text("Reference solution")
-        folded.append(
-            _collapsed_block("success", render.text(title), "".join(render.solution(sheet, sheet.answers)))
-        )
-        return "\n".join(folded)
 
     def _from_guide(self, markdown: str, exercise: str = "") -> str:
         """Adapt a guide's Markdown to a page in a chapter's directory, and link the exercises that it names.
@@ -281,21 +263,5 @@ def _by_family(page: BookPage, sheets: Mapping[str, Sheet], render: Callable[[Sh
         return
     for position, (family, body) in enumerate(bodies.items()):
         # Only the first tab is indexed, or the site's search would find the exercise once per family.
-        content = body if position == 0 else f"<section data-search-exclude>{body}</section>"
+        content = body if position == 0 else html_page.macros(BOOK_PARTS).unindexed(body)
         yield f'=== "{family}"\n\n    {page.placeholder(content)}'  # the syntax of pymdownx.tabbed
-
-
-def _manual_link(target: str) -> str:
-    """Return the HTML for a reference to a manual. target: a URL, or a command that prints help."""
-    escaped = html.escape(target)
-    return (
-        f'<a href="{escaped}">{escaped}</a>' if target.startswith("https://") else f"<code>{escaped}</code>"
-    )
-
-
-def _collapsed_block(style: str, summary: str, content: str) -> str:
-    """Return a collapsed block. The site's search skips it, because a result would reveal the content.
-
-    style: a type of the theme's admonitions.
-    """
-    return f'<details class="{style}" data-search-exclude><summary>{summary}</summary>{content}</details>'

@@ -1,7 +1,7 @@
 """The client of a bubble's podman service: libpod's HTTP API, through podman-py's APIClient.
 
-podman-py's container model cannot name interfaces or set a read timeout per call, so requests use libpod's
-JSON documents directly (https://docs.podman.io/en/latest/_static/api.html).
+podman-py's container model sorts a container's networks, and has no timeout for most calls, so requests
+use libpod's JSON documents directly (https://docs.podman.io/en/latest/_static/api.html).
 """
 
 from __future__ import annotations

@@ -14,6 +14,7 @@ pytestmark = pytest.mark.minutes(9)
 def start_a_lab(user):
     assert re.search("[가-힣]", user("LABCTL_LANG=ko labctl up --help"))
     assert "_LABCTL_COMPLETE" in user("labctl completion bash")
+    assert "<article>" in user("labctl class handout day1 --family debian")
     assert user.json("labctl doctor")["ready"]
     user("./lab up")
     assert failed(user.json("labctl validate")) == set()

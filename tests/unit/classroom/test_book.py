@@ -55,6 +55,6 @@ def test_inline_code_is_copied_as_it_reads():
     page = BookPage("a.md", "A")
     placeholder = page.placeholder('<code>echo &lt;a&gt;\n"b"</code>')
     rendered = page.filled(f"<p>{placeholder}</p>")
-    assert 'data-clipboard-text="echo &lt;a&gt; &quot;b&quot;"' in rendered
+    assert 'data-clipboard-text="echo &lt;a&gt; &#34;b&#34;"' in rendered
     others = '<pre><span></span><code>block</code></pre><a href="b"><code>link</code></a>'
     assert page.filled(others) == others

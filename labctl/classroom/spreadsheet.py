@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import contextlib
 import csv
 import io
@@ -17,6 +16,7 @@ from pathlib import Path
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
+from labctl.base.text_encoding import best_encoding, unicode_encoding
 
 MAX_BYTES = 5 * 1024 * 1024
 MAX_UNPACKED_BYTES = 50 * 1024 * 1024
@@ -27,6 +27,7 @@ DELIMITERS = ",;\t"
 ZIP, OLE = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"
 # A cell that starts with one of these is a formula (OWASP, "CSV Injection"), also in its full-width form.
 FORMULA = re.compile(r"\s*[=+\-@]|[\t\r\n]")
+KOREAN_WORD = re.compile(r"(?<![A-Za-z가-힣])[가-힣]{2,}(?![A-Za-z])")
 
 Table = list[list[str]]
 
@@ -113,40 +114,21 @@ def _decode(path: Path, data: bytes) -> str:
 
     Raises BadFile.
     """
-    text = None
-    for encoding in _encodings(data):
-        with contextlib.suppress(UnicodeDecodeError):
-            decoded = data.decode(encoding)
-            # Western text may decode as the Korean CP949 by accident, so that result must look Korean.
-            if encoding != "cp949" or _is_korean(decoded):
-                text = decoded
-                break
+    try:
+        text: str | None = data.decode(unicode_encoding(data))
+    except UnicodeDecodeError:
+        text = _legacy_text(data)
     if text is None or "\0" in text:
         raise unreadable(path, Text("it is not a text file in UTF-8, UTF-16, CP949 or Windows-1252"))
-    return text
+    return text.removeprefix("\ufeff")
 
 
-def _encodings(data: bytes) -> tuple[str, ...]:
-    """Return the encodings to try for a file, in order."""
-    if data.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
-        return ("utf-32",)
-    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return ("utf-16",)
-    if data.startswith(codecs.BOM_UTF8):
-        return ("utf-8-sig",)
-    if re.search(rb"\0[\r\n]|[\r\n]\0", data):  # a line end has a zero byte in UTF-16
-        # In big-endian order, the zero byte of an ASCII character comes first, at an even offset.
-        is_big_endian = data[::2].count(0) > data[1::2].count(0)
-        return ("utf-16-be",) if is_big_endian else ("utf-16-le",)
-    return ("utf-8", "cp949", "cp1252")
-
-
-def _is_korean(text: str) -> bool:
-    """Whether the text has a word of Hangul alone.
-
-    Western text such as "Größe" may decode as CP949, too, but then has no such word.
-    """
-    return re.search(r"(?<![A-Za-z가-힣])[가-힣]{2,}(?![A-Za-z])", text) is not None
+def _legacy_text(data: bytes) -> str | None:
+    # Western names such as Åsa are valid CP949, too, and charset-normalizer would prefer that.
+    may_be_korean = KOREAN_WORD.search(data.decode("cp949", errors="replace"))
+    with contextlib.suppress(UnicodeDecodeError):
+        return data.decode(best_encoding(data, ["cp949", "cp1252"] if may_be_korean else ["cp1252"]))
+    return None
 
 
 def _sheets(path: Path, data: bytes) -> Iterator[Table]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import re
 import stat
 from collections.abc import Callable, Mapping
@@ -11,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from labctl.base.text import Text
+from labctl.base.text_encoding import unicode_encoding
 from labctl.base.yamlfile.mistake import Mistake, Where
 from labctl.base.yamlfile.tree import Item, parse
 
@@ -56,23 +56,10 @@ def read_text(path: Path, *, most: int = MAX_BYTES) -> tuple[str | None, list[Mi
     if len(content) > most:
         return wrong(Text("the file is larger than {most} KiB", most=most // 1024))
     try:
-        text = content.decode(encoding_of(content))
+        text = content.decode(unicode_encoding(content)).removeprefix("\ufeff")
     except UnicodeDecodeError as error:
         line = content.count(b"\n", 0, error.start) + 1
         return wrong(Text("this line is not valid UTF-8; save the file as UTF-8"), line)
     if "\0" in text:
         return wrong(Text("contains NUL bytes: the file is binary, or is not saved as UTF-8"))
     return text, []
-
-
-def encoding_of(content: bytes) -> str:
-    """UTF-8, or the UTF-16 that PowerShell and editors of Windows write, with its mark or without."""
-    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return "utf-16"
-    # Such a file begins with an ASCII character: a key, a comment or a brace.
-    match [byte == 0 for byte in content[:4]]:
-        case [False, True, False, True]:
-            return "utf-16-le"
-        case [True, False, True, False]:
-            return "utf-16-be"
-    return "utf-8-sig"

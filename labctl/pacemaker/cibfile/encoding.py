@@ -9,15 +9,9 @@ from collections.abc import Iterator
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text, without_colours
+from labctl.base.text_encoding import HEAD_BYTES, unicode_encoding
 from labctl.pacemaker.cibfile.streams import InputStream
 
-# UTF-32 first: its little-endian mark begins with that of UTF-16.
-MARKS = (
-    (codecs.BOM_UTF32_LE, "utf-32"),
-    (codecs.BOM_UTF32_BE, "utf-32"),
-    (codecs.BOM_UTF16_LE, "utf-16"),
-    (codecs.BOM_UTF16_BE, "utf-16"),
-)
 DECLARED = re.compile(rb"""<\?xml[^>]{0,100}encoding=["']([\w.-]{1,40})["']""")
 LEGACY_ENCODINGS = ("iso", "cp", "euc", "shift", "gb", "big5", "koi8")
 # What errors="surrogateescape" makes of a byte that is invalid in the encoding.
@@ -44,8 +38,8 @@ def as_utf8(stream: InputStream) -> InputStream:
     """The stream without a byte order mark, and converted if it is UTF-16 or UTF-32."""
     if stream.head(3) == codecs.BOM_UTF8:
         stream.read(3)
-    wide = _wide_encoding(stream.head(400))
-    return InputStream(_converted(stream, wide)) if wide else stream
+    encoding = unicode_encoding(stream.head(HEAD_BYTES))
+    return stream if encoding == "utf_8" else InputStream(_converted(stream, encoding))
 
 
 def unknown(path: str, line: int) -> BadFile:
@@ -74,21 +68,13 @@ def _converted(stream: InputStream, encoding: str) -> Iterator[bytes]:
         yield text.encode()
 
 
-def _wide_encoding(data: bytes) -> str:
-    """The codec's name if the data is UTF-16 or UTF-32, and otherwise an empty string."""
-    for mark, name in MARKS:
-        if data.startswith(mark):
-            return name
-    return _unmarked_utf16(data[:400])
-
-
 def _characters(data: bytes) -> str:
     """Decode the data as UTF-16 or UTF-32, as UTF-8, or in the encoding that it declares.
 
     An XML declaration counts last, because an editor that converts a file leaves it unchanged.
     """
-    if wide := _wide_encoding(data):
-        return data.decode(wide, errors="replace")
+    if (encoding := unicode_encoding(data)) != "utf_8":
+        return data.decode(encoding, errors="replace")
     with contextlib.suppress(UnicodeDecodeError):
         return data.decode()
     if declared := DECLARED.search(data[:4096]):
@@ -97,16 +83,3 @@ def _characters(data: bytes) -> str:
             if name.startswith(LEGACY_ENCODINGS):
                 return data.decode(name)
     return data.decode(errors="surrogateescape")
-
-
-def _unmarked_utf16(start: bytes) -> str:
-    """Recognize UTF-16 without a byte order mark: every second byte of its ASCII text is zero.
-
-    Returns the codec's name, or an empty string.
-    """
-    even_zeros, odd_zeros = start[::2].count(0), start[1::2].count(0)
-    has_many_zeros = max(even_zeros, odd_zeros) > len(start) // 4
-    is_padding = min(even_zeros, odd_zeros) > len(start) // 8  # as a crash leaves it in a log
-    if not has_many_zeros or is_padding:
-        return ""
-    return "utf-16-be" if even_zeros > odd_zeros else "utf-16-le"

@@ -26,10 +26,11 @@ EXERCISE = catalog.BUILT_IN_DIRECTORY / "day1" / "names.yaml"
         lambda text: text.encode("utf-16"),
         lambda text: text.encode("utf-16-le"),
         lambda text: text.encode("utf-16-be"),
+        lambda text: text.encode("utf-32"),
         lambda text: text.replace("\n", "\r\n").encode(),
         lambda text: unicodedata.normalize("NFD", text).encode(),
     ],
-    ids=["BOM", "UTF-16", "UTF-16LE", "UTF-16BE", "CRLF", "macOS's Hangul"],
+    ids=["BOM", "UTF-16", "UTF-16LE", "UTF-16BE", "UTF-32", "CRLF", "macOS's Hangul"],
 )
 def test_a_file_reads_the_same_however_it_was_saved(tmp_path, saved) -> None:
     (tmp_path / "lab.yaml").write_bytes(saved(LAB))
@@ -50,7 +51,7 @@ def test_a_file_reads_the_same_however_it_was_saved(tmp_path, saved) -> None:
         ("```yaml\na: 1\n```\n", 1, "Markdown"),
         ("# 가\n# 나\na: 다\n".encode("cp949"), 1, "not valid UTF-8"),
         ("a: 1\nb: é\n".encode("cp1252"), 2, "not valid UTF-8"),
-        ("a: 1\n".encode("utf-32"), 1, "not saved as UTF-8"),
+        (b"a: 1\n" + bytes(8), 1, "not saved as UTF-8"),
     ],
 )
 def test_a_mistake_names_its_line_and_cause(tmp_path, content, line, cause) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
+import itertools
 import unicodedata
 import zipfile
 
@@ -53,6 +54,20 @@ def workbook(*sheets):
 @pytest.mark.parametrize(("delimiter", "end"), [(",", "\r\n"), (";", "\n"), ("\t", "\r")])
 def test_text_in_any_form(read, encoding, delimiter, end):
     assert read(end.join(delimiter.join(map(str, row)) for row in ROWS).encode(encoding)) == KOREAN
+
+
+@pytest.mark.parametrize(
+    ("encoding", "name"),
+    [
+        *(("cp1252", name) for name in ("Åsa Berg", "Sean O\u2019Brien", "Ana Conceição", "Miloš Weiß")),
+        *(("cp949", name) for name in ("최수은", "이똠방", "김민수(Kim)")),
+        *itertools.product(["utf-8", "utf-16", "utf-32"], ["김Ann", "é", "王小明", "Иван", "Kim 😀"]),
+    ],
+)
+@pytest.mark.parametrize("others", [0, 29])
+def test_a_single_name_is_enough_to_tell_the_encoding(read, encoding, name, others):
+    names = [*["Tom Clark"] * others, name]
+    assert [entry.name for entry in read("\r\n".join(["name", *names]).encode(encoding))] == names
 
 
 def test_a_workbook_whose_roster_is_not_its_first_sheet_or_has_another_suffix(read):

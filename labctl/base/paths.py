@@ -103,7 +103,7 @@ class LabPaths:
 
     socket = _Child("podman.sock")
     power = _Child("power.sock")
-    faults = _Child("faults")  # one file for each that is active (labctl.faults)
+    faults = _Child("faults")  # one file for each that is active (labctl.bubble.faults.record)
     fault_history = _Child("fault-history.jsonl")  # a snapshot has it, like the nodes' journals
     fault_socket = _Child("faults.sock")
     networks = _Child("networks")

@@ -18,7 +18,7 @@ import pytest
 from labctl.base.errors import HOST_LACKS, OK
 from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
-from labctl.faults import active
+from labctl.bubble.faults.record import active
 from labctl.nodes.engine.base import State
 from labctl.nodes.engine.podman import PodmanEngine
 from tests.rig.driver import FQDN, Driver, labctl, refused

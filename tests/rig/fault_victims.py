@@ -9,7 +9,7 @@ import pytest
 
 from labctl import Lab
 from labctl.base.wait import wait_until
-from labctl.faults import active
+from labctl.bubble.faults.record import active
 from tests.rig.fault_contract import fault, inject, tables
 
 WITHOUT_CLUSTER = "x-lab: {cluster: {enabled: false}}\n"

@@ -1,8 +1,8 @@
 """The probe as a resident process, which runs a tool again only if its output can have changed.
 
-Argument: JSON, {"socket": where to listen, "request": the first one}. It prints the answer to that request
-and stays in the background. On each connection it sends GREETING, reads a request up to the end of the input,
-and sends the probe's document as one line. A request with "access" gets only the node's share in "lab",
+Argument: JSON, {"socket": where to listen}. It prints the answer to the request on stdin, and stays in the
+background. On each connection it sends GREETING, reads a request up to the end of the input, and sends the
+probe's document as one line. A request with "access" gets only the node's share in "lab",
 and one with "argv" the result of that command.
 """
 
@@ -193,7 +193,7 @@ def main(argument: Mapping[str, Any]) -> None:
     os.umask(0o077)
     os.chdir("/")
     monitor = NodeMonitor()
-    request = argument.get("request") or json.load(sys.stdin)  # as the probe gets it
+    request = json.load(sys.stdin)  # as the probe gets it
     print(json.dumps(monitor.answer(request)), flush=True)
     listener = listen(argument["socket"])
     if listener and not os.fork():

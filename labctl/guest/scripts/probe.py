@@ -3,8 +3,8 @@
 labctl.nodes.probe_client passes this file to `python3 -I -S -c`, so its version is always that of labctl.
 It changes nothing; labctl.nodes.facts parses its output. monitor.py and stream.py call it repeatedly.
 
-Input: a JSON document, see labctl.nodes.probe_client.BASIC_REQUEST. It has the BMCs' password, so only a
-server of labctl 0.4.0 or older passes it as an argument. Output: a JSON document.
+Input: a JSON document on stdin, because it has the BMCs' password; see
+labctl.nodes.probe_client.BASIC_REQUEST. Output: a JSON document.
 """
 
 from __future__ import annotations
@@ -83,14 +83,14 @@ def commands(request: Mapping[str, Any]) -> dict[str, Sequence[str]]:
     pace = request.get("pace", 1.0)
     units = ["systemctl", "show", f"--property={UNIT_PROPERTIES}", *request["units"]]
     programs = {"units": units, **TOOLS, "controller": controller(f"--timeout={2 * pace:.0f}s")}
-    if request.get("only"):
+    if request["only"]:
         programs = {name: programs[name] for name in request["only"]}
     if request.get("resources_only"):
         programs = {name: programs[name] for name in OF_RESOURCES}
         programs["cib"] = ["cibadmin", "--query"]  # with the status section
     if request.get("blocks"):  # with more columns, lsblk would read from every disk
         programs["blocks"] = ["lsblk", "-J", "-b", "-o", "NAME,SIZE"]
-    if not (request.get("member", True) or os.path.exists(COROSYNC_CONF)):
+    if not (request["member"] or os.path.exists(COROSYNC_CONF)):
         programs = {name: words for name, words in programs.items() if name not in OF_MEMBERS}
     elif request.get("since"):  # seconds ago: what has happened since, and what the scheduler thinks now
         programs["journal"] = [*JOURNAL, "--since", f"-{request['since']:.0f}s"]
@@ -347,8 +347,8 @@ def run_tools(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str,
         outputs["crm_mon"]["cib"] = run_all({"cib": TOOLS["cib"]}, pace)["cib"]["out"]
     for name in outputs.keys() & {"crm_mon", "quorum"}:
         outputs[name]["out"] = CLOCKS.sub("", outputs[name]["out"])
-    if journal := outputs.get("journal"):  # a server of labctl 0.2.0 or older sends no markers
-        journal["out"] = "\n".join(marked(journal["out"].splitlines(), request.get("markers", [""])))
+    if journal := outputs.get("journal"):
+        journal["out"] = "\n".join(marked(journal["out"].splitlines(), request["markers"]))
     return outputs | {name: known[name] for name in programs if name in known}
 
 
@@ -361,8 +361,8 @@ def collect(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str, A
         "reach": lambda: ping(request["ping"], PING_TIMEOUT * pace) if request["ping"] else {},
         "names": lambda: each(resolve, request["names"], NAMES_TIMEOUT * pace, late=()),
         "outside": lambda: nameserver_answers(NAME_SERVER_TIMEOUT * pace) if request["outside"] else None,
-        "pcsd": lambda: pcsd(request["pcsd"], PCSD_TIMEOUT * pace) if request.get("pcsd") else {},
-        "qnetd": lambda: {host: qnetd(host, QNETD_TIMEOUT * pace) for host in request.get("qnetd", ())},
+        "pcsd": lambda: pcsd(request["pcsd"], PCSD_TIMEOUT * pace) if request["pcsd"] else {},
+        "qnetd": lambda: {host: qnetd(host, QNETD_TIMEOUT * pace) for host in request["qnetd"]},
         "disks": lambda: disks(request["disks"]),
     }
     results = each(lambda name: known.get(name) or parts[name](), parts, TOTAL_TIMEOUT * pace, late=None)
@@ -444,8 +444,5 @@ def listing(directory: str) -> list[str]:
 
 
 if __name__ == "__main__":
-    print(
-        json.dumps(collect(json.loads(sys.argv[1] if len(sys.argv) > 1 else sys.stdin.read()), {})),
-        flush=True,
-    )
+    print(json.dumps(collect(json.load(sys.stdin), {})), flush=True)
     os._exit(0)  # without waiting for threads that have no answer yet

@@ -13,7 +13,7 @@ import pytest
 from labctl.base import files
 from labctl.base.errors import HOST_LACKS, USAGE
 from labctl.base.wait import wait_until
-from labctl.faults import active
+from labctl.bubble.faults.record import active
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
 from tests.rig.fault_contract import fault, heard_by_client, inject, tables

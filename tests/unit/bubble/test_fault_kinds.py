@@ -9,21 +9,19 @@ from dataclasses import replace
 
 import pytest
 
-from labctl import faults
-from labctl.base.errors import FAILED, HOST_LACKS, USAGE, ActionFailed, LabError
+from labctl.base.errors import HOST_LACKS, USAGE, ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
 from labctl.bubble.faults import amount, client, flows
 from labctl.bubble.faults.base import DaemonAccess, LabConnection
 from labctl.bubble.faults.disks import without
-from labctl.bubble.faults.record import ActiveFault, Fault, save
+from labctl.bubble.faults.record import ActiveFault, Fault, active, save
 from labctl.bubble.faults.registry import ALL, kind_of
 from labctl.bubble.faults.server import FaultServer
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine.container import mac
 from labctl.nodes.storage import saveconfig
-from labctl.places import lab_places
 from tests.fakes import fault_daemon
 from tests.fakes.engine import FakeEngine
 from tests.fakes.fault_daemon import Power
@@ -61,16 +59,11 @@ def refused(connection: LabConnection, fault: Fault, code: int = USAGE) -> LabEr
         client.inject(connection, fault)
     assert caught.value.exit_code == code, caught.value
     assert caught.value.fix
-    assert faults.active(connection.paths) == ()
+    assert active(connection.paths) == ()
     return caught.value
 
 
 # -- what is refused -----------------------------------------------------------------------------
-
-
-def test_a_kind_that_the_running_daemon_lacks_is_refused(connection: LabConnection) -> None:
-    connection.paths.ready.write_text('{"forwards": [], "confirms_power": true}')  # as labctl 0.4.0 writes it
-    assert refused(connection, Fault("unplug", ("node1",)), FAILED).code == "fault.daemon_outdated"
 
 
 @pytest.mark.parametrize(
@@ -183,14 +176,14 @@ def test_amounts() -> None:
 def test_inject_list_and_heal(connection: LabConnection, engine: FakeEngine, server: FaultServer) -> None:
     begun = client.inject(connection, Fault("freeze", ("node2.example.com",)))
     assert (begun.fault.nodes, begun.left) == (("node2",), None)
-    assert [fault.id for fault in faults.active(connection.paths)] == [begun.id]
+    assert [fault.id for fault in active(connection.paths)] == [begun.id]
     assert engine.observe()["node2"].state == "frozen"
     with pytest.raises(LabError) as caught:
-        faults.heal(connection.paths, ["freeze-99"])
+        client.heal(connection.paths, ["freeze-99"])
     assert caught.value.exit_code == USAGE
-    assert [fault.id for fault in faults.heal(connection.paths)] == [begun.id]
+    assert [fault.id for fault in client.heal(connection.paths)] == [begun.id]
     assert engine.observe()["node2"].state == "on"
-    assert faults.active(connection.paths) == faults.heal(connection.paths) == ()
+    assert active(connection.paths) == client.heal(connection.paths) == ()
 
 
 def test_no_shared_ssh_connection_outlives_an_injection(connection, server) -> None:
@@ -206,7 +199,7 @@ def test_no_shared_ssh_connection_outlives_an_injection(connection, server) -> N
 def test_a_timed_fault_expires(connection: LabConnection, engine: FakeEngine, server: FaultServer) -> None:
     client.inject(connection, Fault("freeze", ("node2",), seconds=0.4))
     assert engine.observe()["node2"].state == "frozen"
-    wait_until("its end", lambda: not faults.active(connection.paths), timeout=20)
+    wait_until("its end", lambda: not active(connection.paths), timeout=20)
     assert engine.observe()["node2"].state == "on"
 
 
@@ -237,7 +230,7 @@ def test_a_failed_injection_is_rolled_back(
     monkeypatch.setattr(engine, "freeze", only_the_first)
     with pytest.raises(ActionFailed):
         client.inject(connection, Fault("freeze", ("node1", "node2")))
-    assert faults.active(connection.paths) == ()
+    assert active(connection.paths) == ()
     assert engine.called("thaw") == [("thaw", "node1")]
     assert {machine.state for machine in engine.observe().values()} == {"on"}
 
@@ -261,15 +254,15 @@ def test_a_failed_heal_is_retried_and_logged_once(
         broken.setattr(engine, "thaw", refuses)
         client.inject(connection, Fault("freeze", ("node1",), seconds=0.1))
         wait_until("several attempts", lambda: len(tried) > 2, timeout=20)
-        assert [fault.trouble for fault in faults.active(connection.paths)] == ["no"]
-    wait_until("its end", lambda: not faults.active(connection.paths), timeout=20)
+        assert [fault.trouble for fault in active(connection.paths)] == ["no"]
+    wait_until("its end", lambda: not active(connection.paths), timeout=20)
     assert len([line for line in caplog.messages if "cannot be healed" in line]) == 1
 
 
 def test_a_power_failure_lasts(connection: LabConnection, power: Power, server: FaultServer) -> None:
     client.inject(connection, Fault("power-off", ("node1",)))
     assert power.asked == ["hold node1", "power_off node1"]
-    faults.heal(connection.paths)
+    client.heal(connection.paths)
     assert power.asked[2:] == ["release node1", "power_on node1"]
 
 
@@ -284,7 +277,7 @@ def left_by_a_former_daemon(
     save(connection.paths, replace(active_fault, **description))
     stop = threading.Event()
     threading.Thread(target=fault_server.watch, args=(stop,), daemon=True).start()
-    wait_until("the daemon to look", lambda: power.asked or not faults.active(connection.paths), timeout=20)
+    wait_until("the daemon to look", lambda: power.asked or not active(connection.paths), timeout=20)
     stop.set()
 
 
@@ -299,7 +292,7 @@ def test_a_restarted_daemon_rolls_back_a_partial_injection(
     connection: LabConnection, engine: FakeEngine, power: Power
 ) -> None:
     left_by_a_former_daemon(connection, engine, power, stage="beginning")
-    wait_until("its end", lambda: not faults.active(connection.paths), timeout=20)
+    wait_until("its end", lambda: not active(connection.paths), timeout=20)
     assert power.asked == ["release node1", "power_on node1"]
 
 
@@ -350,15 +343,3 @@ def test_a_target_without_a_disk(connection: LabConnection) -> None:
     assert all(len(acl["mapped_luns"]) == 2 for acl in tpg["node_acls"])
     assert whole == saveconfig.document(connection.lab)
     assert less["targets"][1] == whole["targets"][1]
-
-
-def test_the_released_names_and_keywords_work(connection, engine, server) -> None:
-    places = lab_places("x")
-    place = faults.Place(places=places, lab=connection.lab, engine=engine)
-    with faults.turn(places=place.places, pace=engine.timeout_factor):
-        frozen = faults.inject(place=place, fault=faults.Fault("freeze", ("node2",), seconds=300))
-    assert isinstance(frozen, faults.Active)
-    assert (frozen.fault.words, frozen.trouble, frozen.left > 0) == ("freeze node2", "", True)
-    assert faults.names_of(faults=faults.active(places=places)) == "freeze-1 (freeze node2)"
-    assert [fault.id for fault in faults.heal(places=places, ids=[frozen.id], pace=1.0)] == [frozen.id]
-    assert engine.observe()["node2"].state == "on"

@@ -1,7 +1,6 @@
 """The interface of the releases is still there (docs/reference/stability.md)."""
 
 import json
-import sys
 from pathlib import Path
 
 import pytest
@@ -9,12 +8,10 @@ import yaml
 
 from ci.generate.interface import command_line
 from labctl.base import errors
-from labctl.base import run as programs
 from labctl.bubble.faults.registry import KINDS
 from labctl.cli.main import run
 from labctl.course import catalog
 from labctl.diagnose.checks.lab_checks import validate
-from labctl.guest import scripts
 from labctl.host import doctor
 from labctl.labfile.load import load_lab
 from tests.fakes import recorded
@@ -109,18 +106,3 @@ def test_findings_that_are_no_longer_needed_keep_their_ids(tmp_path):
     findings = {finding.id: finding for finding in doctor.examine(tmp_path)}
     for name in ("iptables", "program-iptables"):
         assert (findings[name].ok, findings[name].required) == (True, False)
-
-
-def test_an_older_server_gets_the_keys_that_it_reads():
-    argv = [sys.executable, "-I", "-S", "-c", scripts.source("watch.py"), '{"once": true}']
-    report = json.loads(programs.run(argv, timeout=120).stdout)
-    texts = {"links", "quorum", "cmap", "crm_mon", "addresses", "conf", "hosts", "cib"}
-    assert {key for key, value in report.items() if isinstance(value, str)} >= texts
-    assert (float(report["used"]) > 0, report["time"] > 0, report["disks"]) == (True, True, {})
-
-
-def test_the_probe_accepts_the_request_of_an_older_server():
-    request = {"only": ["addresses"], "units": [], "names": [], "ping": [], "disks": [], "bmcs": []}
-    argv = [sys.executable, "-I", "-S", "-c", scripts.source("probe.py")]
-    output = programs.run([*argv, json.dumps({**request, "outside": False, "since": 1})], timeout=120).stdout
-    assert json.loads(output)["commands"].keys() == {"addresses", "journal", "scores"}

@@ -161,11 +161,9 @@ def test_a_public_path_exports_every_class_of_its_module(name):
 
 
 def test_no_two_classes_have_the_same_name():
-    """Except labctl.faults, whose released names cannot change."""
-    exempt = (PACKAGE / "course/exercises", PACKAGE / "faults.py")
     modules = {}
     for path in PACKAGE.rglob("*.py"):
-        if not any(map(path.is_relative_to, exempt)):
+        if not path.is_relative_to(PACKAGE / "course/exercises"):
             for name in re.findall(r"^class ([A-Z]\w*)", path.read_text(), re.MULTILINE):
                 modules.setdefault(name, []).append(str(path.relative_to(PACKAGE)))
     assert {name: paths for name, paths in modules.items() if len(paths) > 1} == {}

@@ -53,7 +53,6 @@ OWNERS = {
     "Errors": lambda: [LabError("")],
     "Context": lambda: [Context()],
     "Course": lambda: [Lab("docs").course(), *imported_modules("labctl.api.course.offline")],
-    "Faults without a Lab": lambda: imported_modules("labctl.faults"),
 }
 
 

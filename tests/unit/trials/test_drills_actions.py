@@ -11,13 +11,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl import faults
 from labctl.base import daemon_socket
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult, run
 from labctl.bubble.faults import client
-from labctl.bubble.faults.record import ActiveFault, Fault
+from labctl.bubble.faults.record import ActiveFault, Fault, active
 from labctl.diagnose.ledger import Gap
 from labctl.labfile.load import load_lab
 from labctl.trials.drills import actions, drill, plan, steps
@@ -57,7 +56,7 @@ def daemon(made: ClusterActions, engine: FakeEngine) -> Iterator[None]:
 def test_a_drill_injects_and_heals_each_kind(name: str, made: ClusterActions, daemon: None) -> None:
     hit, others = plan.FAULTS[name](SimpleNamespace(choice=lambda nodes: nodes[0]), NODES)
     steps.any_fault(made, DrillStep(1, name, hit, others, "corosync" if name == "hang-daemon" else ""))
-    assert faults.active(made.paths) == ()
+    assert active(made.paths) == ()
 
 
 def test_times_count_from_the_fault_itself(made: ClusterActions, daemon: None, monkeypatch) -> None:
@@ -95,7 +94,7 @@ def test_a_fault_that_cannot_end_yet_is_waited_for(
     monkeypatch.setattr(engine, "thaw", at_last)
     with made.fault(Fault("freeze", ("node1",))):
         pass
-    assert faults.active(made.paths) == ()
+    assert active(made.paths) == ()
 
 
 def test_ctrl_c_before_the_daemon_has_answered_leaves_no_fault(made, daemon, engine, monkeypatch) -> None:
@@ -110,7 +109,7 @@ def test_ctrl_c_before_the_daemon_has_answered_leaves_no_fault(made, daemon, eng
     with pytest.raises(KeyboardInterrupt), made.fault(Fault("freeze", ("node1",))):
         pass
     assert engine.called("freeze", "thaw") == [("freeze", "node1"), ("thaw", "node1")]
-    assert faults.active(made.paths) == ()
+    assert active(made.paths) == ()
 
 
 def test_waits_for_the_daemon_follow_the_timeout_factor(

@@ -1,23 +1,51 @@
-"""Restarts the daemon of a running lab, after a crash or with new port forwards and BMC settings."""
+"""Restarts the daemon of a running lab: after a crash, with new settings, or with this version of labctl.
+
+A daemon understands only the requests of its own version, so a client first calls replace_if_outdated().
+"""
 
 from __future__ import annotations
 
+import hashlib
 import os
 import signal
-from pathlib import Path
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from labctl.base import crashes, files, internal_failures
-from labctl.base.deadline import Deadline
+from labctl.base.context import current
+from labctl.base.deadline import Deadline, scaled
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.bubble import code, start
 from labctl.bubble.listeners import listen
-from labctl.bubble.settings import BubbleSettings
+from labctl.bubble.settings import BubbleSettings, restart_required
 from labctl.host import processes
 
 MODULE = "labctl.bubble.labd"
 SECONDS = 30.0  # the daemon's imports take a second or more, and longer on a busy host
+
+
+def code_version() -> str:
+    """Return a hash of the daemon's source, which also differs between two commits of one release."""
+    digest = hashlib.sha256()
+    for part in code.PARTS:
+        for path in sorted((code.PACKAGE / part).rglob("*.py"), key=str):
+            digest.update(path.read_bytes())
+    return digest.hexdigest()[:12]
+
+
+def replace_if_outdated(paths: LabPaths) -> None:
+    """Restart a running lab's daemon if it has other code than this labctl, or has lost its Python.
+
+    Raises ActionFailed.
+    """
+    bubble = start.find(paths)
+    if bubble and _is_outdated(paths, bubble):
+        with _restart_lock(paths, bubble):
+            if _is_outdated(paths, bubble):  # another command may have replaced it meanwhile
+                current().say(Text("restarting the lab's daemon with this version of labctl"))
+                _restart(paths, bubble)
 
 
 def renew(paths: LabPaths, settings: BubbleSettings) -> None:
@@ -34,27 +62,42 @@ def renew(paths: LabPaths, settings: BubbleSettings) -> None:
     restart(paths)
 
 
-def has_lost_python(bubble: start.Bubble) -> bool:
-    """Whether the daemon needs restart(), because its virtual environment is gone."""
-    return code.is_installed(bubble.root) and not code.has_python(bubble.root)
-
-
-def can_restart(paths: LabPaths, bubble: start.Bubble) -> bool:
-    """Whether the daemon's code still exists. An older daemon runs from the clone, which may have moved."""
-    if code.is_installed(bubble.root):
-        return True
-    settings = BubbleSettings.load(paths.conf / "bubble.json")
-    return Path(settings.environment.get("PYTHONPATH", ""), "labctl").is_dir()
-
-
 def restart(paths: LabPaths) -> None:
-    """Make the daemon start again with this labctl, and wait for it. The nodes keep running.
+    """Make a running lab's daemon start again with this labctl. The nodes keep running.
 
     Raises ActionFailed.
     """
-    # The daemon runs from a copy of labctl inside the lab's namespaces, so update that copy first.
-    if (bubble := start.find(paths)) and code.is_installed(bubble.root):
-        code.install(bubble.enter("--mount", "--pid"))
+    if bubble := start.find(paths):
+        with _restart_lock(paths, bubble):
+            _restart(paths, bubble)
+
+
+def _is_outdated(paths: LabPaths, bubble: start.Bubble) -> bool:
+    # The lab's PID 1 writes this file when the lab has started. The daemon then adds "since" and "code".
+    ready = files.read_object(paths.ready)
+    if ready and not code.has_python(bubble.root):
+        return True
+    return "since" in ready and ready.get("code") != code_version()
+
+
+@contextmanager
+def _restart_lock(paths: LabPaths, bubble: start.Bubble) -> Iterator[None]:
+    """Lock the lab's copy of labctl. Raises ActionFailed if this labctl cannot run the lab's daemon."""
+    if not code.is_installed(bubble.root):
+        raise restart_required(paths.lab)
+    # With settings that it cannot read, the new daemon would crash until the lab ends.
+    settings = BubbleSettings.load(paths.conf / "bubble.json")
+    with files.locked(
+        bubble.root / code.DIRECTORY.relative_to("/"),
+        Text("another command to restart the lab's daemon"),
+        timeout=code.COPY_SECONDS + scaled(SECONDS, settings.pace),
+    ):
+        yield
+
+
+def _restart(paths: LabPaths, bubble: start.Bubble) -> None:
+    """Update the lab's copy of labctl, make the daemon execute that, and wait until it is ready."""
+    code.install(bubble.enter("--mount", "--pid"))
     path = paths.conf / "bubble.json"
     previous_start = files.read_object(paths.ready).get("since")  # the daemon writes it when it is ready
     crashes.clear(paths)

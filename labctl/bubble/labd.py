@@ -24,11 +24,9 @@ from labctl.base import crashes, files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import python_module
-from labctl.bubble import memory_limits, stale_mounts, switch
+from labctl.bubble import daemon, memory_limits, stale_mounts, switch
 from labctl.bubble.exits import exits
 from labctl.bubble.faults.base import DaemonAccess
-from labctl.bubble.faults.client import KINDS_OF_DAEMON
-from labctl.bubble.faults.registry import KINDS
 from labctl.bubble.faults.server import FaultServer
 from labctl.bubble.forward import start_forwarding
 from labctl.bubble.listeners import fitting
@@ -51,6 +49,7 @@ APPLIANCE_STARTS_PER_MINUTE = 5
 def main() -> int:
     """Start a thread for each of the daemon's tasks, write ready.json, and then forward ports forever."""
     logging.basicConfig(level=logging.INFO, stream=sys.stderr, format="%(asctime)s %(levelname)s %(message)s")
+    code_version = daemon.code_version()
     settings = BubbleSettings.load(Path(sys.argv[1]))
     host_network_fd, connections_fd, *listener_fds = map(int, sys.argv[2:])
     has_vms = bool(settings.machines)  # this stored key names only the VMs
@@ -97,9 +96,8 @@ def main() -> int:
     peer_filter = PeerUidFilter(connections_fd, frozenset(settings.callers))
     forwards = list(zip(settings.listeners, listeners, strict=True))
     ready = settings.ready([listener.getsockname()[1] for listener in listeners])
-    # A newer labctl reads from ready.json what this daemon supports, and from "since" when it has restarted.
-    abilities = {switch.CONFIRMS: True, KINDS_OF_DAEMON: list(KINDS)}
-    files.write(paths.ready, json.dumps(ready | abilities | {"since": time.time_ns()}))
+    # With these keys, labctl.bubble.daemon sees whether this daemon is outdated, and when it has restarted.
+    files.write(paths.ready, json.dumps(ready | {"code": code_version, "since": time.time_ns()}))
     asyncio.run(serve_forwards(forwards, peer_filter))
     return 0
 

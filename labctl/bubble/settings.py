@@ -9,6 +9,9 @@ from pathlib import Path
 from typing import Any
 
 from labctl.base import files
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import lab_flag
+from labctl.base.text import Text
 from labctl.bubble.bmc.spec import BmcSpec
 
 
@@ -97,21 +100,33 @@ class BubbleSettings:
         return {"forwards": mappings[:count], "ssh": dict(zip(self.ssh, ports[count:], strict=True))}
 
     def save(self, path: Path) -> None:
-        """Write the settings as JSON, without values of None: an older lab's daemon rejects unknown keys."""
-        document = asdict(
-            self, dict_factory=lambda pairs: {key: value for key, value in pairs if value is not None}
-        )
-        files.write(path, json.dumps(document, indent=1), mode=0o600)
+        files.write(path, json.dumps(asdict(self), indent=1), mode=0o600)
 
     @classmethod
     def load(cls, path: Path) -> BubbleSettings:
-        """Read the settings from the JSON file that save() has written."""
+        """Read the file that save() has written. Raises ActionFailed if it has the keys of another version.
+
+        So a new key needs a default if a running lab can do without it. Otherwise that lab must be restarted.
+        """
         raw: dict[str, Any] = json.loads(path.read_text())
-        raw["forwards"] = [BubbleForward(**item) for item in raw["forwards"]]
-        raw["bmcs"] = [BmcSpec(**item) for item in raw["bmcs"]]
-        raw["bridges"] = [Bridge(**item) for item in raw["bridges"]]
-        raw["ssh"] = {name: BubbleForward(**item) for name, item in raw.get("ssh", {}).items()}
-        return cls(**raw)
+        try:
+            raw["forwards"] = [BubbleForward(**item) for item in raw["forwards"]]
+            raw["bmcs"] = [BmcSpec(**item) for item in raw["bmcs"]]
+            raw["bridges"] = [Bridge(**item) for item in raw["bridges"]]
+            raw["ssh"] = {name: BubbleForward(**item) for name, item in raw["ssh"].items()}
+            return cls(**raw)
+        except (KeyError, TypeError):
+            raise restart_required(raw["lab"]) from None
+
+
+def restart_required(lab: str) -> ActionFailed:
+    """Return the error for a running lab whose services this version of labctl cannot replace."""
+    flag = lab_flag(lab)
+    return ActionFailed(
+        Text("Another version of labctl has started lab {lab}, so it needs a restart.", lab=lab),
+        fix=f"labctl down --keep{flag} && labctl up{flag}",
+        code="lab.restart_required",
+    )
 
 
 def libvirt_mount_points_file(labs: Path) -> Path:

@@ -9,10 +9,11 @@ import logging
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from labctl.base import daemon_socket, files
+from labctl.base import daemon_socket
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
+from labctl.bubble import daemon
 
 if TYPE_CHECKING:
     from labctl.bubble.power import PowerSupply
@@ -20,7 +21,6 @@ if TYPE_CHECKING:
 log = logging.getLogger("labctl.power")
 ANSWER_SECONDS: Final = 120.0  # a power-off first waits until the node's disk I/O is aborted
 DONE: Final = "done"
-CONFIRMS: Final = "confirms_power"  # a key of ready.json; the daemons of labctl 0.2.0 answer "" for success
 
 
 def serve(path: Path, supply: PowerSupply) -> None:
@@ -45,12 +45,11 @@ def serve(path: Path, supply: PowerSupply) -> None:
 def switch(paths: LabPaths, action: str, name: str) -> None:
     """Change a node's power state; "off" and "cycle" return after it has stopped. Raises ActionFailed."""
     no_answer = Text("The power control service of lab {lab} is not responding.", lab=paths.lab)
-    # A current daemon answers DONE for success, and says so in ready.json. An old one answers "".
-    confirms = files.read_object(paths.ready).get(CONFIRMS)
+    daemon.replace_if_outdated(paths)
 
     def refusal(answer: str) -> str:
         """Return the daemon's error message, or "" for success."""
-        if confirms and not answer:
+        if not answer:
             raise ValueError("the connection ended without an answer")
         return "" if answer == DONE else answer
 

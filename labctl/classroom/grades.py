@@ -13,6 +13,7 @@ from labctl.api.exam.results import Sitting, for_teacher
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.paths import class_flag
+from labctl.base.revision import version_line
 from labctl.base.text import Text
 from labctl.base.times import epoch
 from labctl.classroom import exercises, process
@@ -44,9 +45,8 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
     store = Store(name)
     record = store.load()
     gateway = process.find(store)
-    # The gateway of an old release imports its code from the git clone, which an update has since changed.
-    if gateway and not gateway.runs_from_copy:
-        advice = Text("The gateway is from before the update, so its pages may fail. Restart it: {command}")
+    if gateway and gateway.version != version_line():
+        advice = Text("The gateway runs another version of labctl. To restart it: {command}")
         context.warn(advice.with_values(command=f"labctl class up{class_flag(name)}"))
     backend = backend_of(store, record)
     labs_by_student, problem = labs or survey(context, store, backend)

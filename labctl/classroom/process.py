@@ -12,6 +12,7 @@ import threading
 from collections.abc import Iterator
 
 import psutil
+from pydantic import ConfigDict
 
 from labctl.base import files, run
 from labctl.base.deadline import Deadline
@@ -26,17 +27,14 @@ START_SECONDS, STOP_SECONDS = 120.0, 30.0
 
 
 class RunningGateway(Model):
-    """The content of the gateway's lock file, which describes the running gateway.
+    """The content of the gateway's lock file, which describes the running gateway."""
 
-    created: the start time of its process. Only earlier releases read it, to identify the process.
-    """
+    model_config = ConfigDict(extra="ignore")  # a gateway of any version must be found, to be replaced
 
     pid: int
-    created: float
     settings: GatewaySettings
     incus: IncusSettings | None = None
-    version: str = "0.1.0"  # which did not write this key; 0.2.0 wrote no commit
-    runs_from_copy: bool = False  # up to 0.5.0, the gateway imports from the clone, which an update changes
+    version: str = ""
 
 
 def require_valid(settings: GatewaySettings) -> None:
@@ -114,12 +112,7 @@ def serving_as_gateway(store: Store, record: ClassRecord) -> Iterator[socket.soc
             ) from None
         listener = stack.enter_context(listen(record.gateway))
         this_gateway = RunningGateway(
-            pid=os.getpid(),
-            created=_started_after_boot(os.getpid()),
-            settings=record.gateway,
-            incus=record.incus,
-            version=version_line(),
-            runs_from_copy=True,  # of the code; up to 0.5.0, a gateway ran from the git clone
+            pid=os.getpid(), settings=record.gateway, incus=record.incus, version=version_line()
         )
         os.ftruncate(lock_file, 0)
         os.write(lock_file, this_gateway.model_dump_json().encode())
@@ -198,11 +191,3 @@ def _await_exit(store: Store) -> bool:
             return True
     except TimedOut:
         return False
-
-
-def _started_after_boot(pid: int) -> float:
-    """Return the seconds from the host's boot to a process's start.
-
-    Setting the clock does not change them.
-    """
-    return round(psutil.Process(pid).create_time() - psutil.boot_time(), 1)

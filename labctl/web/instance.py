@@ -16,6 +16,7 @@ from pathlib import Path
 from labctl.base import files
 from labctl.base.errors import HostLacks, TimedOut
 from labctl.base.paths import LabPaths
+from labctl.base.revision import version_line
 from labctl.base.stored_file import StoredFile
 from labctl.base.text import Text
 
@@ -89,7 +90,12 @@ class ServerRecord:
 
     def write(self, address: Address) -> None:
         """In place, because the lock belongs to the file."""
-        self._path.write_bytes(FILE.encode({"owner": self._owner, **vars(address)}))
+        self._path.write_bytes(
+            FILE.encode({"owner": self._owner, "version": version_line(), **vars(address)})
+        )
+
+    def is_of_this_version(self) -> bool:
+        return (FILE.read(self._path) or {}).get("version") == version_line()
 
     def touch(self) -> None:
         with contextlib.suppress(OSError):

@@ -135,4 +135,8 @@ def reserved(lab: Lab, port: int | None) -> Iterator[Server]:
                 fix=Text("stop it with Ctrl-C, or omit --port to open its page"),
                 code="web.already_running",
             )
+        if not record.is_of_this_version():
+            lab.context.warn(
+                Text("The web server runs another version of labctl. Stop it with Ctrl-C, and restart it.")
+            )
         yield Server(lab, record, running, None)

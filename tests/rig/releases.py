@@ -24,19 +24,23 @@ class Release:
     has_faults: bool = True
     has_classes: bool = True
     has_exams: bool = True
-    copies_server_code: bool = False
+    copies_daemon_code: bool = True
+    copies_server_code: bool = True
 
 
+_IN_CLONE = {"copies_daemon_code": False, "copies_server_code": False}
 RELEASES = (
-    Release("fae43a7", "0.1.0", has_faults=False, has_classes=False, has_exams=False),
-    Release("8f124bd", "0.1.0", has_classes=False, has_exams=False),
-    Release("91fe942", "0.1.0", has_exams=False),
-    Release("1f5b1f2", "0.2.0"),
-    Release("145d06f", "0.3.0"),
-    Release("80cd56b", "0.4.0"),
-    Release("64dbd4c", "0.5.0"),
-    Release("268a64c", "0.6.0", copies_server_code=True),
-    Release("87223c0", "0.6.1", copies_server_code=True),
+    Release("fae43a7", "0.1.0", has_faults=False, has_classes=False, has_exams=False, **_IN_CLONE),
+    Release("8f124bd", "0.1.0", has_classes=False, has_exams=False, **_IN_CLONE),
+    Release("91fe942", "0.1.0", has_exams=False, **_IN_CLONE),
+    Release("1f5b1f2", "0.2.0", **_IN_CLONE),
+    Release("145d06f", "0.3.0", **_IN_CLONE),
+    Release("80cd56b", "0.4.0", copies_server_code=False),
+    Release("64dbd4c", "0.5.0", copies_server_code=False),
+    Release("268a64c", "0.6.0"),
+    Release("87223c0", "0.6.1"),
+    Release("2cbd3e2", "0.7.0"),
+    Release("91f196f", "0.7.1"),
 )
 PREVIOUS = RELEASES[-1]
 # A patch release stores nothing new, so the long tests of upgrades begin with this one.

@@ -14,6 +14,7 @@ from labctl.base.errors import ActionFailed, HostLacks, LabError, UsageError, un
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
+from labctl.bubble import daemon
 from labctl.bubble.faults.base import FaultType, LabConnection
 from labctl.bubble.faults.network import sides
 from labctl.bubble.faults.record import ActiveFault, Fault, active
@@ -30,12 +31,6 @@ LOCK_SECONDS = 200.0
 RECORD_SECONDS = 3.0  # for the daemon to record a requested fault
 HEAL_SECONDS = 240.0  # for a fenced node to boot
 HEAL_PENDING = "fault.heal_pending"
-KINDS_OF_DAEMON = "fault_kinds"  # a key of ready.json
-# The daemons of labctl 0.4.0 and earlier do not write that key, and crash on any other kind.
-KINDS_OF_0_4 = (
-    "power-off", "crash", "freeze", "kill-daemon", "hang-daemon", "full-disk", "clock",
-    "cut", "loss", "rate", "delay", "disk-gone", "target-gone", "bmc-gone",
-)  # fmt: skip
 OPTIONS = {  # field of Fault: option of `labctl fault inject`
     "nodes": "NODE",
     "between": "--between",
@@ -73,7 +68,6 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
         error.fix = error.fix or connection.command(f"inject {example}")
         raise
     _require_no_conflict(connection, kind, fault)
-    _require_daemon_support(connection.paths, kind)
     paths, timeout_factor = connection.paths, connection.engine.timeout_factor
     earlier_ids = {current.id for current in active(paths)}
     try:
@@ -245,24 +239,9 @@ def _require_no_conflict(connection: LabConnection, kind: FaultType, fault: Faul
             )
 
 
-def _require_daemon_support(paths: LabPaths, kind: FaultType) -> None:
-    """Raise ActionFailed if the lab's daemon does not know this kind of fault.
-
-    A running lab keeps the daemon of the labctl that started it, which may be older.
-    """
-    # The daemon lists its kinds in ready.json. Up to labctl 0.4 it did not, and knew KINDS_OF_0_4.
-    ready = files.read_object(paths.ready)
-    if ready and kind.name not in ready.get(KINDS_OF_DAEMON, KINDS_OF_0_4):
-        flag = lab_flag(paths.lab)
-        raise ActionFailed(
-            Text("An earlier labctl without the fault {kind} started this lab.", kind=kind.name),
-            fix=f"labctl down --keep{flag} && labctl up{flag}",
-            code="fault.daemon_outdated",
-        )
-
-
 def _request(paths: LabPaths, request: Mapping[str, Any], timeout_factor: float) -> tuple[ActiveFault, ...]:
     """Send a request and return the faults in the reply. Raises ActionFailed, HostLacks."""
+    daemon.replace_if_outdated(paths)
     reply = daemon_socket.ask(
         paths,
         paths.fault_socket,

@@ -397,19 +397,12 @@ def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
 
 
 def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:
-    """Restart the lab's daemon if it has crashed or its Python interpreter is gone.
-
-    If the daemon cannot be restarted, stop the lab, so that `up` boots it again.
-    """
-    crash = crashes.lasting(paths)  # the error of a lab service that is still broken, if any
-    namespaces = bubble.find(paths)  # None if the lab is stopped
-    if namespaces and crash and not daemon.can_restart(paths, namespaces):
-        progress.say(Text("labctl was moved while the lab was running; rebooting the lab"))
-        end_processes(paths)
-    elif namespaces and (crash or daemon.has_lost_python(namespaces)):
+    """Restart the lab's daemon if it has crashed, or is from another version of labctl."""
+    if crash := crashes.lasting(paths):  # the error of a lab service that is still broken
         daemon.restart(paths)
-    if crash:
         progress.notes.append(Text("{crash}. It was restarted.", crash=crash.message))
+    else:
+        daemon.replace_if_outdated(paths)
 
 
 def _examine_running_lab(context: apply.UpContext, progress: UpProgress) -> Examined:

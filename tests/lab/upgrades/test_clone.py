@@ -16,10 +16,10 @@ from labctl.labfile.load import load_lab
 from tests.rig.docs import page
 from tests.rig.driver import FAMILY, ROOT, Driver
 
-pytestmark = [pytest.mark.minutes(3), pytest.mark.usefixtures("image")]
+pytestmark = [pytest.mark.minutes(4), pytest.mark.usefixtures("image")]
 
 COPY = 'git ls-files -z --cached --others --exclude-standard | tar --null -T - -cf - | tar -C "$0" -xf -'
-LAB = "t-clone"
+LAB, NODES = "t-clone", ("node1", "node2")
 
 
 class Clone:
@@ -48,8 +48,31 @@ def daemon():
     return [pid for pid, argv in processes.owned() if "labctl.bubble.labd" in argv and settings in argv]
 
 
-def test_a_lab_outlives_a_clone_that_is_moved_and_changed_offline(clone):
+def starts_of_daemon():
+    return (lab_paths(LAB).logs / "labd.log").read_text().count("a later commit")
+
+
+def test_a_new_commit_replaces_the_daemon_once_and_keeps_the_nodes(clone):
+    def boots():
+        return [clone.sh(f"./lab exec {node} -- cat /proc/1/stat").stdout.split()[21] for node in NODES]
+
     clone.sh(f"./lab up --family {FAMILY} --nodes 2 --storage none --no-snapshot")
+    before = boots()
+    labd = clone.path / "labctl/bubble/labd.py"
+    labd.write_text(labd.read_text().replace("\nlog = ", "\nprint('a later commit', flush=True)\nlog = "))
+    clone.sh("./lab status", check=False)
+    assert starts_of_daemon() == 0  # a command that only reads leaves it alone
+    clone.sh("./lab power on node1 & ./lab power on node2 && wait $!")
+    assert starts_of_daemon() == 1
+    clone.sh("./lab up")
+    assert starts_of_daemon() == 1
+    labd.write_text(f"{labd.read_text()}# yet another commit\n")
+    clone.sh("./lab up")
+    assert (starts_of_daemon(), boots()) == (2, before)
+
+
+@pytest.mark.builds_on("test_a_new_commit_replaces_the_daemon_once_and_keeps_the_nodes")
+def test_a_lab_outlives_a_clone_that_is_moved_and_changed_offline(clone):
     clone.variables |= {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": ""}
     clone.path = clone.path.rename(clone.path.with_name("HA course"))
     (clone.path / "labctl/bubble/labd.py").write_text("raise SystemExit('another version')\n")

@@ -48,6 +48,11 @@ def web_server(lab, **variables):
         yield client
 
 
+def second_call(lab, **variables):
+    """The messages of a `labctl web` for a lab that has a server already."""
+    return run([*PYTHON, "-m", "labctl", "web", "--lab", lab, "--no-open"], timeout=300, env=variables).stderr
+
+
 def assert_page_works(client):
     assert client.request("GET", "/js/main.js").text == (STATIC / "js/main.js").read_text()
     with client.terminal("_labctl") as terminal:
@@ -67,8 +72,10 @@ def test_a_web_server_keeps_its_version_and_an_unused_copy_is_removed(clone, sta
         clone.make_incompatible()
         assert_page_works(old)
         clone.release("99.0")
+        assert "another version" in second_call("old", **path)
         with web_server("new", **path):
             [second] = copies(state) - {first}
+            assert "another version" not in second_call("new", **path)
             assert_page_works(old)
     with web_server("new", **path):
         assert copies(state) == {second}

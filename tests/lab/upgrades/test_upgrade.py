@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from ci.testing.checkouts import ROOT, Checkout
+from labctl.base import files
 from labctl.base.errors import FAILED
 from labctl.base.paths import image_store
 from labctl.base.wait import wait_until
@@ -23,6 +24,7 @@ from labctl.image.store import ImageStore
 from tests.rig import host_snapshot
 from tests.rig.classroom import PageClient, free_port
 from tests.rig.driver import FQDN, TIMEOUT, Driver, labctl
+from tests.rig.errors import error_codes
 from tests.rig.releases import RELEASES, Release
 from tests.rig.upgrade import CLASS, FAMILY, answer, installed, upgrade_in_place
 
@@ -100,6 +102,9 @@ def test_an_open_exam_of_a_release_is_graded_by_its_paper(release, tmp_path, mon
             old.labctl("exec", node, *lab, "--", "bash", "-ec", PCSD)
         old.labctl("exec", "node1", *lab, "--", "bash", "-ec", CLUSTER)
         upgrade_in_place(old)
+        if not release.copies_daemon_code:
+            labctl("down", "--keep", *lab)
+            labctl("up", *lab, "--until", "nodes")
         status = answer("exam", "status", *lab)
         assert (status["sitting"], status["tasks"]) == (opened["sitting"], opened["tasks"])
         submitted = labctl("exam", "submit", *lab, "--json", timeout=3 * TIMEOUT, check=False)
@@ -206,6 +211,25 @@ def the_course_record_is_kept(left):
     assert answer("exercise", "list", "--lab", left.lab.name)["active"] == EXERCISE
 
 
+def the_daemon_is_replaced_or_a_restart_is_asked_for(left):
+    def request():
+        return left.lab("power", "on", "node2", check=False)
+
+    started = [left.lab.started(node) for node in NODES]
+    if left.release.copies_daemon_code:
+        assert request().ok
+        assert [fault["id"] for fault in left.lab.json("status", check=False)["faults"]] == left.faults
+        assert [left.lab.started(node) for node in NODES] == started
+    else:
+        for refused in (request(), left.lab("up", check=False)):
+            assert (refused.rc, error_codes(refused.stderr)) == (FAILED, ["lab.restart_required"])
+        assert [left.lab.started(node) for node in NODES] == started
+        left.lab.power_off()
+        left.lab("up")
+    assert files.read_object(left.lab.paths.ready)["code"] == daemon.code_version()
+    assert marks(left.lab) == ("later", "later")
+
+
 def up_heals_the_fault_and_restarts_nothing(left):
     started = [left.lab.started(node) for node in NODES]
     result = left.lab.json("up")
@@ -222,12 +246,9 @@ def the_class_goes_on(left):
     assert answer("class", "links", "--class", CLASS) == left.links
     [student] = answer("class", "status", "--class", CLASS)["students"]
     assert (student["state"], student["exercise"], student["passed"]) == ("running", EXERCISE, True)
-    warning = labctl("class", "status", "--class", CLASS).stderr
+    assert f"class up --class {CLASS}" in labctl("class", "status", "--class", CLASS).stderr
     if left.release.copies_server_code:
-        assert not warning
         assert_pages_open(left)
-    else:  # the old gateway imports from the clone, whose modules have moved
-        assert f"class up --class {CLASS}" in warning
     old_gateway = gateway.find(Store(CLASS)).pid
     started = answer("class", "up", str(left.directory / "class.yaml"), "--class", CLASS)
     assert [(student["id"], student["step"]) for student in started["students"]] == [("01", "none")]
@@ -249,14 +270,14 @@ def assert_pages_open(left):
         events.until("state", lambda state: '"app"' in json.dumps(state))
 
 
-def the_old_daemon_fences(left):
+def the_cluster_fences(left):
     started = left.lab.started("node2")
     left.lab("exec", "node1", "--", "pcs", "stonith", "fence", f"node2{FQDN}")
     left.lab.await_restart("node2", started)
     left.lab.await_online(*NODES)
 
 
-def the_old_init_starts_the_new_daemon(left):
+def a_killed_daemon_is_started_again(left):
     settings = str(left.lab.paths.conf / "bubble.json")
     [pid] = [pid for pid, argv in processes.owned() if daemon.MODULE in argv and settings in argv]
     ready = left.lab.paths.ready.read_text()
@@ -302,10 +323,11 @@ STEPS = (
     why_finds_a_cause,
     saved_cibs_need_no_new_image,
     the_course_record_is_kept,
+    the_daemon_is_replaced_or_a_restart_is_asked_for,
     up_heals_the_fault_and_restarts_nothing,
     the_class_goes_on,
-    the_old_daemon_fences,
-    the_old_init_starts_the_new_daemon,
+    the_cluster_fences,
+    a_killed_daemon_is_started_again,
     the_lab_restarts,
     the_snapshot_is_restored,
     down_leaves_only_the_record,

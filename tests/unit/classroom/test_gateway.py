@@ -296,5 +296,5 @@ def test_a_lock_file_left_by_a_reboot_names_no_gateway(context, tmp_path):
     with Context(state_dir=tmp_path).active():
         store = Store(NAME)
         store.directory.mkdir(parents=True)
-        (store.directory / "gateway.lock").write_text(left)  # PID and start time fit an unrelated process
+        (store.directory / "gateway.lock").write_text(left)  # its PID is that of an unrelated process
         assert process.find(store) is None

@@ -1,7 +1,7 @@
 # CentOS Stream 9's side of images/common/install.
 archives=/var/cache/labctl # the host's, for the time of the build: what was fetched before a failure is there again
 epel=/etc/yum.repos.d/epel.repo
-repositories="baseos appstream crb highavailability"
+repositories="baseos appstream highavailability"
 # DLM and GFS2 need virtual machines, which need x86_64. On arm64 the repository may not exist.
 [ "$(uname -m)" != x86_64 ] || repositories="$repositories resilientstorage"
 
@@ -9,13 +9,22 @@ repositories="baseos appstream crb highavailability"
 # shellcheck disable=SC2016  # dnf's variable
 mirror_release='$stream'
 
-mirror_options() { # URL: print the options of dnf that take the distribution's repositories from this mirror
+# The distribution's own servers, for the times when its mirrors fail. Stream's often lag behind the checksums of its
+# metalinks, and after its end of life only the vault has the packages. Other distributions have no centos.repo.
+own_servers=
+[ ! -e /etc/yum.repos.d/centos.repo ] || own_servers="https://mirror.stream.centos.org https://vault.centos.org"
+
+mirror_options() { # URL...: print the options of dnf that take the distribution's repositories from these mirrors
     for pair in baseos:BaseOS appstream:AppStream crb:CRB highavailability:HighAvailability \
         resilientstorage:ResilientStorage extras:extras extras-common:; do
         id=${pair%:*} path=$mirror_release/${pair#*:}/\$basearch/os
         [ "$id" != extras-common ] || path=SIGs/$mirror_release/extras/\$basearch/extras-common
         grep -qsxF "[$id]" /etc/yum.repos.d/*.repo || continue
-        echo "--setopt=$id.metalink= --setopt=$id.mirrorlist= --setopt=$id.baseurl=$1/$path"
+        urls=
+        for mirror; do urls=${urls:+$urls,}$mirror/$path; done
+        echo "--setopt=$id.metalink= --setopt=$id.mirrorlist= --setopt=$id.baseurl=$urls"
+        # It is outside the release's directory, and has only the optional epel-release.
+        [ "$id" != extras-common ] || echo "--setopt=$id.skip_if_unavailable=1"
     done
 }
 
@@ -31,12 +40,30 @@ save_mirror() { # URL
 # (labctl/image/host_access.py). config-manager would save them in the image.
 dnf() {
     lent=/run/labctl-host
-    if [ "$1" != config-manager ]; then
-        [ ! -e "$lent/ca.pem" ] || set -- "--setopt=sslcacert=$lent/ca.pem" "$@"
-        # shellcheck disable=SC2046
-        [ ! -e "$lent/mirror" ] || set -- $(mirror_options "$(cat "$lent/mirror")") "$@"
+    if [ "$1" = config-manager ]; then
+        command dnf "$@"
+        return
     fi
-    command dnf "$@"
+    [ ! -e "$lent/ca.pem" ] || set -- "--setopt=sslcacert=$lent/ca.pem" "$@"
+    if [ -e "$lent/mirror" ]; then
+        # shellcheck disable=SC2046  # a list of words
+        command dnf $(mirror_options "$(cat "$lent/mirror")") "$@"
+    else
+        dnf_or_own_servers "$@"
+    fi
+}
+
+# Run dnf. If a download fails, run it once more with the distribution's own servers.
+dnf_or_own_servers() {
+    errors=$(mktemp) status=0
+    command dnf "$@" 2> "$errors" || status=$?
+    cat "$errors" >&2
+    failed_download=$(grep -E 'Failed to download metadata|Error downloading packages' "$errors") || :
+    rm "$errors"
+    [ "$status" != 0 ] && [ -n "$failed_download" ] && [ -n "$own_servers" ] || return "$status"
+    echo "labctl: trying again with $own_servers" # labctl/image/build_log.py reads this line
+    # shellcheck disable=SC2046,SC2086  # lists of words
+    command dnf $(mirror_options $own_servers) "$@"
 }
 
 begin() {
@@ -55,13 +82,9 @@ install_packages() {
         set -- "--setopt=cachedir=$archives" "$@"
     fi
     set -- install -y --setopt=install_weak_deps=False "$@"
-    [ -e "$epel" ] || {
-        dnf "$@"
-        return
-    }
     # dnf fails if an enabled repository is unreachable (dnf.conf(5), skip_if_unavailable), and only a user's own
-    # packages may need EPEL.
-    dnf --disablerepo='epel*' "$@" || dnf "$@"
+    # packages may need EPEL or CRB.
+    dnf --disablerepo='epel*' "$@" || dnf --setopt=crb.enabled=1 "$@"
 }
 
 tidy() {

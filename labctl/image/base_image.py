@@ -6,23 +6,21 @@ once instead of twice.
 
 from __future__ import annotations
 
-import contextlib
-import platform
 import sys
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base import run
-from labctl.base.errors import CommandFailed, HostLacks, LabError, TimedOut
+from labctl.base.errors import CommandFailed, HostLacks, TimedOut
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.host import packages
 from labctl.host.capacity import available_memory
 from labctl.host.limits import container_limits, ulimit_options
-from labctl.host.mirror import mirror_sources
 from labctl.image import host_access, registry_answer, watchdog
 from labctl.image.auto_order import WITHDRAWN
 from labctl.image.build_log import BuildLog
+from labctl.image.debian_sources import base_sources
 from labctl.image.inputs import family_files, input_files, packages_hash, stage
 from labctl.image.layer import write_image
 from labctl.image.store import ImageStore
@@ -186,43 +184,6 @@ def pull_reason(output: str) -> str:
     return line.rpartition(": ")[2].strip() or Text("podman gave no reason")
 
 
-def host_mirrors(suite: str) -> list[str]:
-    """Return the host's apt sources for the main component of this Debian suite, as sources.list(5) lines.
-
-    A host that uses a mirror thus also builds from it. The list is empty if the host does not run this
-    release of Debian; mmdebstrap then uses its default mirror.
-    """
-    with contextlib.suppress(OSError):
-        if platform.freedesktop_os_release().get("VERSION_CODENAME") != suite:
-            return []
-    try:
-        listed = run.run(
-            [
-                "apt-get",
-                "indextargets",
-                "--format",
-                "$(ORIGIN) $(COMPONENT) $(RELEASE) $(REPO_URI)",
-                "Created-By: Packages",
-            ],
-            timeout=30,
-        )
-    except LabError:
-        return []
-    lines: list[str] = []
-    for words in map(str.split, listed.stdout.splitlines()):
-        if len(words) != 4:
-            continue
-        origin, component, release, uri = words
-        line = f"deb {uri} {release} main"
-        is_debian_main = origin == "Debian" and component == "main"
-        if is_debian_main and release.startswith(suite) and line not in lines:
-            lines.append(line)
-    # Sources such as SUITE-updates are useless without the suite itself, which is missing if apt has never
-    # fetched its lists.
-    releases = [line.split()[2] for line in lines]  # each line is "deb URI RELEASE main"
-    return lines if suite in releases else []
-
-
 def from_packages(
     store: ImageStore, family: Family, suite: str, on_line: ProgressCallback, *, bare: bool = False
 ) -> BaseImage:
@@ -263,7 +224,7 @@ def _run_mmdebstrap(
     context.mkdir()
     tree.mkdir()
     stage(input_files(sources(), family), context)
-    mirrors = mirror_sources(suite) or host_mirrors(suite)
+    mirrors = base_sources(suite, on_line)
     certificates = ["--include=ca-certificates"] if any("https:" in line for line in mirrors) else []
     # The hook installs the node's packages, which a bare image omits.
     hook = [] if bare else [f"--customize-hook={context}/images/common/bootstrap"]

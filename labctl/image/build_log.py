@@ -25,6 +25,7 @@ _UNFETCHED = (
     re.compile(r"Error: Failed to download metadata for repo '([^']+)'"),
 )
 _OPTIONAL = "labctl: optional package "
+_RETRY = "labctl: trying again "
 _TAIL_LINES = 20  # the number of output lines in an error's details
 
 
@@ -62,7 +63,8 @@ class BuildLog:
             group, members = found.groups()
             for package in members.split():
                 self._groups[package] = group
-        if text.startswith(_OPTIONAL):  # the errors so far concerned a package that the build can omit
+        # The errors so far concerned a package that the build can omit, or a mirror that it replaces.
+        if text.startswith((_OPTIONAL, _RETRY)):
             self.packages = []
             self.unfetched = ""
         if reported_full_disk(text):

@@ -20,9 +20,9 @@ from labctl.base.paths import state_root
 from labctl.base.run import run
 from labctl.host.limits import container_limits, ulimit_options
 from labctl.host.namespaces import unshare
-from labctl.image.base_image import host_mirrors
 from labctl.image.build import node_tag
 from labctl.image.bundle import bundle_tag
+from labctl.image.debian_sources import base_sources
 from labctl.image.inputs import family_files, stage
 from labctl.labfile.family import load_family, sources
 from tests.rig.certificate import loopback_certificate
@@ -56,6 +56,7 @@ CONTENTS = {
     "highavailability": ("booth", "corosync", "fence-agents", "pacemaker", "pcs", "resource-agents", "sbd"),
     "resilientstorage": ("dlm", "gfs2-utils"),
     "extras": ("epel-release",),
+    "crb": ("users-own-devel",),
 }
 PROGRAM = "#!/bin/sh\n"
 UNITS = "/usr/lib/systemd/system"
@@ -63,7 +64,7 @@ SERVICE = "[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target
 FILES = {
     "chrony": {"/etc/chrony.conf": "", f"{UNITS}/chronyd.service": SERVICE},
     "corosync": {f"{UNITS}/corosync.service": SERVICE},
-    "dracut": {"/usr/bin/dracut": PROGRAM + 'echo > "${@: -2:1}"\n'},
+    "dracut": {"/usr/bin/dracut": PROGRAM + 'echo "DRACUT_NO_XATTR=$DRACUT_NO_XATTR" > "${@: -2:1}"\n'},
     # As in a network that cannot reach EPEL.
     "epel-release": {"/etc/yum.repos.d/epel.repo": "[epel]\nname=EPEL\nbaseurl=file:///unreachable\n"},
     "fence-agents-ipmilan": {"/usr/sbin/fence_ipmilan": PROGRAM},
@@ -86,6 +87,7 @@ FILES = {
     "sudo": {"/etc/sudoers.d/placeholder": ""},
     "targetcli": {"/usr/bin/targetcli": PROGRAM, "/usr/lib/python3/dist-packages/rtslib_fb/__init__.py": ""},
     "users-own": {},  # in none of labctl's lists
+    "users-own-devel": {},
     "dnf-plugins-core": {},
 }
 OF_PLAIN_NODES = (
@@ -141,7 +143,7 @@ def _user_land():
             shutil.rmtree(path, ignore_errors=True)
         root.parent.mkdir(parents=True, exist_ok=True)
         options = ["--variant=essential", f"--include={TOOLS}", "--dpkgopt=force-unsafe-io"]
-        mmdebstrap = ["mmdebstrap", *options, "bookworm", unfinished, *host_mirrors("bookworm")]
+        mmdebstrap = ["mmdebstrap", *options, "bookworm", unfinished, *base_sources("bookworm", print)]
         run([*unshare("--mount"), *mmdebstrap], timeout=SECONDS)
         run(["chroot", unfinished, "sh", "-ec", AS_ENTERPRISE_LINUX], timeout=60)
         (unfinished / "work").mkdir()

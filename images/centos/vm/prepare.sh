@@ -18,7 +18,9 @@ before_packages() {
 }
 
 make_initramfs() {
-    dracut --force --no-hostonly --no-early-microcode --lz4 --filesystems "ext4 xfs" \
+    # On a host with SELinux, a build's files have one fixed label. dracut fails to copy it, and then omits the
+    # dependencies of modules (cp() and install_module() in its dracut-install.c).
+    DRACUT_NO_XATTR=1 dracut --force --no-hostonly --no-early-microcode --lz4 --filesystems "ext4 xfs" \
         --add-drivers 'virtio_pci virtio_blk virtio_scsi sd_mod ext4 xfs' \
         --omit 'crypt dm lvm mdraid multipath nvdimm network plymouth' "$2" "$1"
 }

@@ -11,8 +11,9 @@ from urllib.parse import urlsplit
 import pytest
 
 from labctl.host.proxy import host_proxy
-from labctl.image.base_image import from_packages, host_mirrors
+from labctl.image.base_image import from_packages
 from labctl.image.build_log import BuildFailed
+from labctl.image.debian_sources import host_mirrors
 from labctl.labfile.family import load_family
 from tests.rig.tiny_images import empty_state
 
@@ -81,7 +82,7 @@ def store():
 
 @pytest.fixture
 def proxy(store, tmp_path, monkeypatch):
-    if host_proxy() or any("https:" in line for line in host_mirrors(SUITE)):
+    if host_proxy() or any("https:" in url for url in host_mirrors(SUITE).values()):
         pytest.skip("the test's proxy needs a mirror that speaks http and is reached without another proxy")
     with Proxy(store.archives()) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()

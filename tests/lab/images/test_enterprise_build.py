@@ -17,7 +17,7 @@ from labctl.host.limits import container_limits, ulimit_options
 from labctl.host.mirror import EL_VARIABLE
 from labctl.image import auto_order
 from labctl.image.base_image import BaseImage, require_repositories
-from labctl.image.build import build
+from labctl.image.build import build, node_tag
 from labctl.image.build_log import BuildFailed
 from labctl.image.bundle import bundle_tag
 from labctl.image.custom import CustomImageSpec, custom_image
@@ -25,8 +25,8 @@ from labctl.image.plain import plain_image
 from labctl.image.vm import provide_layer, vm_tag
 from labctl.lab.host_network import HostNetwork
 from labctl.lab.up.options import LabOptions
-from labctl.labfile.family import load_family, sources
-from tests.rig.enterprise_linux import FAMILIES, KERNEL, StandIn, listed_packages, repository_paths
+from labctl.labfile.family import PATH_VARIABLE, load_family, sources
+from tests.rig.enterprise_linux import ARCH, FAMILIES, KERNEL, StandIn, listed_packages, repository_paths
 from tests.rig.errors import raises_code
 from tests.rig.tiny_images import empty_state
 
@@ -98,6 +98,7 @@ def test_a_kernel_is_added_although_epel_is_unreachable(stand_in, family):
     provide_layer(built(stand_in, family), stand_in.store, print)
     boot = stand_in.run(vm_tag(family), "ls /boot").split()
     assert boot == [f"initrd.img-{KERNEL}", f"vmlinuz-{KERNEL}"]
+    assert stand_in.run(vm_tag(family), "cat /boot/initrd*") == "DRACUT_NO_XATTR=1\n"
 
 
 def test_a_plain_image_keeps_its_guards_when_dnf_installs_packages_later(stand_in):
@@ -112,6 +113,14 @@ def test_a_plain_image_keeps_its_guards_when_dnf_installs_packages_later(stand_i
     package, sshd, guard = stand_in.run(image.id, script).split()
     assert (image.family, package, sshd) == ("centos", "users-own", "enabled")
     assert "agent-guard" in guard
+
+
+def test_a_package_of_crb_is_added_although_a_node_lacks_that_repository(stand_in):
+    script = """! dnf repolist | grep -w crb || exit 1
+        rm /etc/yum.repos.d/epel.repo
+        /usr/lib/labctl/add-packages users-own-devel >&2
+        rpm -q --qf '%{NAME}' users-own-devel"""
+    assert stand_in.run(built(stand_in, "centos").id, script) == "users-own-devel"
 
 
 def test_a_lab_files_package_is_added(stand_in):
@@ -163,6 +172,30 @@ def test_a_repository_that_is_gone_is_found_before_the_build(stand_in):
         require_repositories(stand_in.store, centos, BaseImage(centos.base, "local"), print)
 
 
+@pytest.fixture
+def with_own_servers(stand_in, tmp_path, monkeypatch):
+    """CentOS Stream, whose first own server has nothing, and whose vault lacks the SIGs."""
+    servers = f"{stand_in.mirror.url}/emptied {stand_in.mirror.url}/centos"
+    (tmp_path / "stream").mkdir()
+    (tmp_path / "stream/family.yaml").write_text("name: stream\nextends: centos\n")
+    (tmp_path / "stream/family.sh").write_text(f"own_servers='{servers}'\n")
+    monkeypatch.setenv(PATH_VARIABLE, str(tmp_path))
+    monkeypatch.setenv("SSL_CERT_FILE", str(stand_in.certificate))
+    stand_in.mirror.missing.append("/SIGs/")
+    stand_in.start_over("centos")
+    stand_in.store.podman("untag", node_tag("stream"), timeout=600, check=False)
+    return "stream"
+
+
+@pytest.mark.parametrize("missing", [f"AppStream/{ARCH}/os/repodata", "/xz-1", "/centos/"])
+def test_the_distributions_own_servers_replace_mirrors_that_fail(stand_in, with_own_servers, missing):
+    stand_in.official.missing.append(missing)
+    image = build(with_own_servers, store=stand_in.store, on_line=print)
+    assert listed_packages("centos", "packages") - {"epel-release"} <= set(image.packages)
+    assert any(path.endswith(".rpm") for path in stand_in.mirror.requests)
+    assert stand_in.run(image.id, f"grep -rls {stand_in.mirror.url} /etc/dnf /etc/yum.repos.d || :") == ""
+
+
 @pytest.mark.parametrize("family", ["centos", "alma9"])
 def test_a_build_uses_the_mirror_and_the_hosts_authority_and_keeps_neither(stand_in, family, monkeypatch):
     stand_in.start_over(family)
@@ -197,7 +230,7 @@ def test_a_node_gets_the_mirror_although_epel_is_unreachable(stand_in, family, t
     network.update(node, SimpleNamespace(node=lambda _: SimpleNamespace(put=put, run=record)))
 
     stand_in.official.requests.clear()
-    script.append("dnf install -y --setopt=sslverify=0 users-own")
+    script.append("dnf install -y --setopt=sslverify=0 --enablerepo=crb users-own")
     stand_in.run(image.id, "\n".join(script))
     assert stand_in.official.requests == []
     asked = {path.removesuffix("/repodata/repomd.xml") for path in stand_in.mirror.requests}

@@ -11,7 +11,7 @@ import pytest
 from labctl.base.errors import FAILED, HOST_LACKS, HostLacks
 from labctl.host import packages
 from labctl.host.cgroups import is_pure_v2
-from labctl.image.base_image import host_mirrors, pull_reason
+from labctl.image.base_image import pull_reason
 from labctl.image.build import image_from_inspect, node_tag
 from labctl.image.build_log import BuildLog
 from labctl.image.inputs import input_files, inputs_hash, read_files, stage
@@ -101,6 +101,13 @@ def test_a_failed_build_names_the_file_that_no_mirror_delivered(line: str, file:
     error = watch.error("debian", Path(), "")
     assert file in error.message
     assert "labctl build --family debian" in error.fix
+
+
+def test_a_mirror_that_was_replaced_is_not_blamed():
+    watch = BuildLog(lambda _: None)
+    watch.line("Error: Failed to download metadata for repo 'baseos': Cannot download repomd.xml")
+    watch.line("labctl: trying again with https://own.test")
+    assert not watch.has_cause
 
 
 def test_a_missing_optional_package_is_not_blamed() -> None:
@@ -196,10 +203,6 @@ def test_pull_reason_is_the_last_cause() -> None:
     assert pull_reason(output) == "no such host"
     assert pull_reason("Error: reading manifest 9: name unknown: No repo") == "name unknown: No repo"
     assert pull_reason("") == "podman gave no reason"
-
-
-def test_mirrors_are_the_hosts_only_for_the_same_release() -> None:
-    assert host_mirrors("no-such-suite") == []
 
 
 def test_labels_become_an_image_and_damage_becomes_none() -> None:

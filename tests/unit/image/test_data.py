@@ -195,6 +195,35 @@ def test_only_its_own_packages_need_epel(merged: Path, epel: str, package: str, 
     assert run(["sh", "-c", script, "sh", epel, package], cwd=merged, timeout=60, check=False).ok == installed
 
 
+METADATA = "Error: Failed to download metadata for repo 'appstream'"
+
+
+@pytest.mark.parametrize(
+    ("repo_file", "error", "users_mirror", "is_repeated"),
+    [
+        ("centos.repo", METADATA, False, True),
+        ("centos.repo", "Error: Error downloading packages:", False, True),
+        ("centos.repo", "Error: Unable to find a match: htop", False, False),
+        ("centos.repo", METADATA, True, False),
+        ("rocky.repo", METADATA, False, False),
+    ],
+)
+def test_only_a_failed_download_from_streams_mirrors_is_repeated(
+    tmp_path, repo_file, error, users_mirror, is_repeated
+):
+    script = (IMAGES / "centos/family.sh").read_text()
+    script = script.replace("/etc/yum.repos.d", str(tmp_path)).replace("/run/labctl-host", str(tmp_path))
+    (tmp_path / repo_file).write_text("[appstream]\n")
+    if users_mirror:
+        (tmp_path / "mirror").write_text("http://mine.test\n")
+    dnf = tmp_path / "dnf"
+    dnf.write_text('#!/bin/sh\ncase $* in *vault.centos.org*) exit ;; esac\necho "$ERROR" >&2\nexit 1\n')
+    dnf.chmod(0o755)
+    variables = {"PATH": f"{tmp_path}:{os.defpath}", "ERROR": error}
+    result = run(["sh", "-euc", f"{script}dnf install pcs"], env=variables, timeout=60, check=False)
+    assert (result.ok, result.stderr) == (is_repeated, f"{error}\n")
+
+
 def test_the_stand_in_for_enterprise_linux_has_the_names_of_centos(monkeypatch):
     monkeypatch.setenv(PATH_VARIABLE, str(sources() / "tests/families"))
     stand_in, centos = load_family("el-like"), load_family("centos")

@@ -152,17 +152,20 @@ def probe_request(
     }
 
 
-def why_no_outside(routes: Path = Path("/proc/net/route")) -> str:
-    """Why the host itself cannot reach external networks; "" if it can."""
+def why_no_outside(routes: Path = Path("/proc/net/route"), resolv_conf: str = "/etc/resolv.conf") -> str:
+    """Why the host cannot give the nodes access to external networks; "" if it can. Nodes use only IPv4."""
     try:
         rows = [line.split() for line in routes.read_text().splitlines()[1:]]
     except OSError:
         rows = []
     # The second column is the destination, which is 0.0.0.0 for the default route.
     if not any(row[1] == "00000000" for row in rows if len(row) > 1):
-        return Text("this host has no default route")
-    if not nameserver_answers(HOST_DNS_TIMEOUT):
-        return Text("this host cannot reach a DNS server")
+        return Text("this host has no default route for IPv4")
+    answers = nameserver_answers(HOST_DNS_TIMEOUT, resolv_conf)
+    if answers is None:
+        return Text("nodes need an IPv4 name server, and this host's {path} has none", path=resolv_conf)
+    if not answers:
+        return Text("no IPv4 name server of this host answers")
     return ""
 
 

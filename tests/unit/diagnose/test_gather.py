@@ -45,8 +45,19 @@ def test_the_script_is_python_3_9_of_the_standard_library_and_small() -> None:
 def test_a_host_without_a_default_route_has_no_outside(tmp_path: Path) -> None:
     routes = tmp_path / "route"
     routes.write_text("Iface\tDestination\tGateway\neth0\t0002A8C0\t00000000\n")
-    assert why_no_outside(routes) == "this host has no default route"
-    assert why_no_outside(tmp_path / "none") == "this host has no default route"
+    assert why_no_outside(routes) == "this host has no default route for IPv4"
+    assert why_no_outside(tmp_path / "none") == "this host has no default route for IPv4"
+
+
+@pytest.mark.parametrize(
+    ("servers", "reason"),
+    [(["::1"], "nodes need an IPv4 name server"), (["::1", "127.0.0.254"], "no IPv4 name server of this")],
+)
+def test_a_host_that_resolves_names_over_ipv6_is_not_called_offline(tmp_path, servers, reason):
+    routes, resolv_conf = tmp_path / "route", tmp_path / "resolv.conf"
+    routes.write_text("Iface\tDestination\tGateway\neth0\t00000000\t0100A8C0\n")
+    resolv_conf.write_text("".join(f"nameserver {server}\n" for server in servers))
+    assert why_no_outside(routes, str(resolv_conf)).startswith(reason)
 
 
 def test_each_bmc_is_asked_once_and_not_by_its_own_node(lab: LabSpec) -> None:

@@ -22,6 +22,7 @@ from labctl.host import processes
 log = logging.getLogger("labctl.bubble")
 
 APPARMOR = Path("/sys/kernel/security/apparmor")
+ENABLED = Path("/sys/module/apparmor/parameters/enabled")
 # Profiles of AppArmor 5 (profiles/apparmor.d) that break the nodes: lsblk may not read a node's /sys/block,
 # and curl may write only below home and temporary directories.
 HARMFUL = frozenset({"lsblk (enforce)", "curl (enforce)"})
@@ -49,7 +50,7 @@ def create_namespace(paths: LabPaths) -> str:
         return ""
     namespace = _namespace(paths)
     try:
-        namespace.mkdir(exist_ok=True)
+        _with_securityfs(lambda: namespace.mkdir(exist_ok=True))
         # Test that a program can be started in it.
         start_in(namespace.name, lambda: run(["true"], timeout=10))
     except (OSError, LabError) as error:
@@ -96,16 +97,41 @@ def confines_nodes(paths: LabPaths) -> bool:
 def remove_namespace(paths: LabPaths) -> None:
     """Remove the policy namespace after the lab's processes have exited."""
     with contextlib.suppress(OSError):  # most labs have none
-        _namespace(paths).rmdir()
+        _with_securityfs(_namespace(paths).rmdir)
 
 
 def _namespace(paths: LabPaths) -> Path:
     return APPARMOR / "policy/namespaces" / "-".join(paths.cgroup.parts)
 
 
+def _with_securityfs(action: Callable[[], T]) -> T:
+    """Call `action` where AppArmor's files are visible, and return its result. Raises OSError.
+
+    Docker mounts no securityfs, although the host's profiles apply in its containers. A temporary thread then
+    mounts it in a namespace of its own, so this works both in the bubble and after the bubble has ended.
+    """
+    if APPARMOR.exists() or files.read(ENABLED) != "Y":
+        return action()
+    from labctl.base import syscalls  # ctypes is slow to import
+
+    def mount_and_act() -> T:
+        syscalls.unshare(syscalls.CLONE_NEWNS)
+        syscalls.mount("/sys", flags=syscalls.MS_REC | syscalls.MS_PRIVATE)
+        syscalls.mount(str(APPARMOR.parent), file_system="securityfs")
+        return action()
+
+    with ThreadPool(1) as pool:
+        return pool.submit(mount_and_act).result()
+
+
 def _has_harmful_profiles() -> bool:
     """Whether the host has profiles that would break programs in the nodes, or block signals to them."""
-    profiles = files.read(APPARMOR / "profiles").splitlines()  # each is "NAME (MODE)"; a name may be a path
+    try:
+        listing = _with_securityfs(lambda: files.read(APPARMOR / "profiles"))
+    except OSError as error:
+        log.warning("cannot list the host's AppArmor profiles: %s", error)
+        return False
+    profiles = listing.splitlines()  # each is "NAME (MODE)"; a name may be a path
     if not HARMFUL.isdisjoint(profiles):  # these deny file access that programs in the nodes need
         return True
     mode_by_program = {}

@@ -7,9 +7,12 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base import syscalls
 from labctl.base.paths import LabPaths
+from labctl.base.run import run
 from labctl.bubble import apparmor
 from labctl.host import processes
+from tests.rig.markers import needs_root
 
 
 @pytest.fixture
@@ -70,3 +73,33 @@ def test_the_label_of_the_podman_service_tells_whether_host_profiles_apply(paths
 def test_a_labelled_runtime_could_not_signal_confined_programs(paths, profiles, needed):
     (apparmor.APPARMOR / "profiles").write_text(profiles)
     assert bool(apparmor.create_namespace(paths)) is needed
+
+
+@needs_root
+@pytest.mark.skipif("securityfs" not in Path("/proc/filesystems").read_text(), reason="needs securityfs")
+def test_profiles_are_found_in_a_container_that_has_not_mounted_securityfs(paths, tmp_path, monkeypatch):
+    """The kernel's securityfs is mounted, and then covered by one that has AppArmor's files."""
+    securityfs, real_mount, mounted = tmp_path / "kernel", syscalls.mount, []
+    (securityfs / "apparmor/policy/namespaces").mkdir(parents=True)
+    (securityfs / "apparmor/profiles").write_text("crun (unconfined)\nchronyd (enforce)\n")
+    (tmp_path / "enabled").write_text("Y\n")
+
+    def mount(target, **options):
+        real_mount(target, **options)
+        if options.get("file_system"):
+            mounted.append(run(["stat", "--file-system", "--format=%T", target], timeout=60).stdout)
+            run(["mount", "--bind", securityfs, target], timeout=60)
+
+    monkeypatch.setattr(syscalls, "mount", mount)
+    monkeypatch.setattr(apparmor, "ENABLED", tmp_path / "enabled")
+    monkeypatch.setattr(apparmor, "APPARMOR", Path("/sys/kernel/security/apparmor"))
+    if apparmor.APPARMOR.exists():
+        pytest.skip("this host has mounted securityfs")
+    mounts = Path("/proc/self/mountinfo").read_text()
+
+    name = apparmor.create_namespace(paths)
+    assert [path.name for path in securityfs.glob("apparmor/policy/namespaces/*")] == [name]
+    apparmor.remove_namespace(paths)
+    assert not list(securityfs.glob("apparmor/policy/namespaces/*"))
+    assert set(mounted) == {"securityfs\n"}
+    assert Path("/proc/self/mountinfo").read_text().count("security") == mounts.count("security")

@@ -22,6 +22,22 @@ env:
 # A job is required only if its combination has passed somewhere (docs/reference/support.md). The others have
 # continue-on-error, and report their result.
 jobs:
+  # The family that `auto` tries first, which changes at its end of life.
+  auto:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    outputs:
+      family: ${{ steps.first.outputs.family }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: ./lab --version
+      - id: first
+        run: |
+          family=$(.venv/bin/python -c 'from labctl.labfile.family import auto_families; print(auto_families()[0])')
+          echo "family=$family" >> "$GITHUB_OUTPUT"
+
   lint:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
@@ -82,16 +98,21 @@ jobs:
   hosts:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 45
-    continue-on-error: ${{ matrix.runner != 'ubuntu-24.04' }}
+    continue-on-error: ${{ matrix.family != 'debian' }}
     strategy:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-26.04, ubuntu-24.04-arm]
+        family: [auto]
+        include:
+          - {runner: ubuntu-24.04, family: debian}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: ci/hosts --expect-driver userspace here
+      - env:
+          FAMILY: ${{ matrix.family }}
+        run: ci/hosts --expect-driver userspace here -- --family "$FAMILY"
 
   # The families that have never been built. In the job "hosts", `auto` may fall back to Debian.
   # release.yml requires the default one.
@@ -158,10 +179,11 @@ jobs:
             sh -c "$PREPARE && ci/hosts --expect-family debian --expect-driver userspace here -- --family debian"
 
   quick:
+    needs: auto
     strategy:
       fail-fast: false
       matrix:
-        family: [debian, debian13, centos]
+        family: [debian, debian13, "${{ needs.auto.outputs.family }}"]
     uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository] actionlint does not know the form $/
     with:
       name: quick
@@ -171,26 +193,28 @@ jobs:
 
   # In a private repository, the next two jobs would use more than a free plan's monthly minutes each week.
   areas:
+    needs: auto
     if: >-
       github.event_name == 'workflow_dispatch' ||
       (github.event_name == 'schedule' && (!github.event.repository.private || vars.WEEKLY_RUNS == 'true'))
     strategy:
       fail-fast: false
       matrix:
-        family: [debian, debian13, centos]
+        family: [debian, debian13, "${{ needs.auto.outputs.family }}"]
     uses: ./.github/workflows/areas.yml # zizmor: ignore[self-repository]
     with:
       family: ${{ matrix.family }}
       required: ${{ matrix.family == 'debian' }}
 
   weekly:
+    needs: auto
     if: >-
       github.event_name == 'workflow_dispatch' ||
       (github.event_name == 'schedule' && (!github.event.repository.private || vars.WEEKLY_RUNS == 'true'))
     strategy:
       fail-fast: false
       matrix:
-        family: [debian, debian13, centos]
+        family: [debian, debian13, "${{ needs.auto.outputs.family }}"]
         directory: [machines, hosts]
     uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository]
     with:
@@ -215,13 +239,14 @@ jobs:
       - run: cat coverage.md >> "$GITHUB_STEP_SUMMARY"
 
   lio:
+    needs: auto
     runs-on: ubuntu-24.04
     continue-on-error: ${{ matrix.family != 'debian' }}
     timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
-        family: [debian, centos]
+        family: [debian, "${{ needs.auto.outputs.family }}"]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -245,13 +270,14 @@ jobs:
         run: ci/hosts --expect-family "$FAMILY" --expect-driver lio here -- --family "$FAMILY" --storage lio
 
   vm: # the runner has KVM; four machines of each family
+    needs: auto
     runs-on: ubuntu-24.04
     continue-on-error: true # KVM on hardware
     timeout-minutes: 75
     strategy:
       fail-fast: false
       matrix:
-        family: [debian, debian13, centos]
+        family: [debian, debian13, "${{ needs.auto.outputs.family }}"]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:

@@ -58,17 +58,28 @@ jobs:
           ./lab exam test --family "$FAMILY" --seed 1 --json > exam.json || status=$?
           python3 ci/distribution/course_summary.py "$FAMILY" exercises.json exam.json >> "$GITHUB_STEP_SUMMARY"
           exit "$status"
+      # Without a kernel that boots, the node image is published alone.
+      - name: the image for virtual machines
+        id: vm
+        if: runner.arch == 'X64'
+        continue-on-error: true # KVM on hardware
+        run: |
+          ./lab build --family "$FAMILY" --mode vm
+          ./lab doctor --accept --family "$FAMILY" --mode vm
       - name: publish
         id: publish
         env:
           TOKEN: ${{ github.token }}
           REGISTRY_AUTH_FILE: ${{ runner.temp }}/auth.json
-          MODE: ${{ runner.arch == 'X64' && 'vm' || 'container' }} # virtual machines are x86_64 only
+          MODE: ${{ steps.vm.outcome == 'success' && 'vm' || 'container' }}
         run: |
           trap 'rm -f "$REGISTRY_AUTH_FILE"' EXIT
           podman login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
           repository=ghcr.io/${GITHUB_REPOSITORY,,}/node
-          ./lab image push "$repository" --family "$FAMILY" --mode "$MODE" --json > pushed.json
+          push() { ./lab image push "$repository" --family "$FAMILY" --mode "$1" --json > pushed.json; }
+          # The node image is pushed before its kernel, and needs its attestation even if that has failed.
+          status=0
+          push "$MODE" || { status=$?; push container; }
           echo "repository=$repository" >> "$GITHUB_OUTPUT"
           for key in reference vm_reference; do
             name=$(jq --raw-output ".$key // empty" pushed.json)
@@ -77,20 +88,21 @@ jobs:
             echo "$key=$digest" >> "$GITHUB_OUTPUT"
             echo "- $name@$digest" >> "$GITHUB_STEP_SUMMARY"
           done
+          exit "$status"
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
-        if: env.CAN_ATTEST == 'true'
+        if: ${{ !cancelled() && env.CAN_ATTEST == 'true' && steps.publish.outputs.reference }}
         with:
           subject-name: ${{ steps.publish.outputs.repository }}
           subject-digest: ${{ steps.publish.outputs.reference }}
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
-        if: env.CAN_ATTEST == 'true' && steps.publish.outputs.vm_reference
+        if: ${{ !cancelled() && env.CAN_ATTEST == 'true' && steps.publish.outputs.vm_reference }}
         with:
           subject-name: ${{ steps.publish.outputs.repository }}
           subject-digest: ${{ steps.publish.outputs.vm_reference }}
-      - if: failure()
+      - if: failure() || steps.vm.outcome == 'failure'
         run: ./lab doctor --report report.json
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
-        if: failure()
+        if: failure() || steps.vm.outcome == 'failure'
         with:
           name: report-${{ matrix.family }}-${{ matrix.runner }}
           path: report.json

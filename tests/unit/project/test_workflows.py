@@ -1,7 +1,10 @@
 """What the workflows promise: a release needs the default family, and a changed image is published."""
 
 import json
+import os
+import shutil
 import sys
+from datetime import UTC, datetime
 from fnmatch import fnmatch
 
 import pytest
@@ -40,6 +43,30 @@ def test_that_job_builds_and_accepts_what_auto_tries_first(failing, tmp_path):
     assert result.ok == (not failing)
     assert result.stdout
     assert all(f"--family {auto_families()[0]}" in line for line in result.stdout.splitlines())
+
+
+@pytest.mark.parametrize(("day", "family"), [("2027-05-31", "centos"), ("2027-06-01", "alma9")])
+def test_the_tests_follow_the_family_that_auto_selects(day, family, tmp_path):
+    jobs = workflow("ci.yml")["jobs"]
+    now = datetime.fromisoformat(day).replace(hour=12, tzinfo=UTC).timestamp()
+    (tmp_path / "clock.py").write_text(f"import time\ntime.time = lambda: {now}\n")
+    (tmp_path / ".venv/bin").mkdir(parents=True)
+    python = tmp_path / ".venv/bin/python"
+    python.write_text(f'#!/bin/sh\nexec "{sys.executable}" -c "import clock; $2"\n')
+    python.chmod(0o755)
+    script = jobs["auto"]["steps"][-1]["run"]
+    run(["bash", "-ec", script], cwd=tmp_path, env={"GITHUB_OUTPUT": "output"}, timeout=120)
+    assert (tmp_path / "output").read_text() == f"family={family}\n"
+    for name in ("quick", "areas", "weekly", "lio", "vm"):
+        assert jobs[name]["needs"] == "auto"
+        assert "${{ needs.auto.outputs.family }}" in jobs[name]["strategy"]["matrix"]["family"]
+
+
+def test_the_required_host_has_nodes_that_have_been_tested():
+    hosts = workflow("ci.yml")["jobs"]["hosts"]
+    [required] = hosts["strategy"]["matrix"]["include"]
+    assert hosts["continue-on-error"] == f"${{{{ matrix.family != '{required['family']}' }}}}"
+    assert load_family(required["family"]).proven
 
 
 def is_watched(path, patterns):
@@ -83,3 +110,27 @@ def test_an_image_is_published_only_after_its_course_has_passed(failing, tmp_pat
     ]
     assert [len(row) for row in rows] == [4, 4]
     assert [row[1] for row in rows].count("failed") == bool(failing)
+
+
+def test_a_kernel_is_published_only_after_it_has_booted():
+    steps = workflow("images.yml")["jobs"]["image"]["steps"]
+    boot, publish = (step for step in steps if step.get("id") in ("vm", "publish"))
+    assert "--accept" in boot["run"]
+    assert "steps.vm.outcome == 'success'" in publish["env"]["MODE"]
+
+
+@pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")
+def test_a_published_node_image_is_attested_although_its_kernel_has_failed(tmp_path):
+    steps = workflow("images.yml")["jobs"]["image"]["steps"]
+    [publish] = [step for step in steps if step.get("id") == "publish"]
+    lab = """case $* in *"--mode vm"*) exit 69 ;; esac; echo '{"reference": "node:tag"}'"""
+    for name, script in (("lab", lab), ("podman", ":"), ("skopeo", "echo sha256:1")):
+        (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / name).chmod(0o755)
+    variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "MODE": "vm", "REGISTRY_AUTH_FILE": "auth"}
+    variables |= {"GITHUB_OUTPUT": "output", "GITHUB_STEP_SUMMARY": "summary"}
+    result = run(["bash", "-ec", publish["run"]], cwd=tmp_path, env=variables, timeout=120, check=False)
+    assert result.rc == 69
+    assert "reference=sha256:1" in (tmp_path / "output").read_text().splitlines()
+    attestations = [step["if"] for step in steps if step.get("uses", "").startswith("actions/attest@")]
+    assert ["!cancelled()" in condition for condition in attestations] == [True, True]

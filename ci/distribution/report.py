@@ -13,6 +13,7 @@ import os
 import secrets
 import shutil
 import subprocess
+import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -24,6 +25,9 @@ SHOWN_LINES = 200
 SECTION_CHARACTERS = 20_000
 SUMMARY_BYTES = 1024 * 1024  # GitHub drops a larger summary
 COMMANDS = ("status", "why", "validate")
+# The other keys of `doctor --report` hold logs and results of all jobs' labs, builds and acceptance tests.
+HOST_KEYS = ("format", "version", "commit", "host", "variables")
+LAB_FINDINGS = ("lab-", "lio")  # the prefixes of the findings that may name any lab
 
 
 @dataclass(frozen=True)
@@ -80,6 +84,27 @@ def report_lab(lab: str, directory: Path) -> list[str]:
     return sections
 
 
+def report_host(file: Path, only_lab: str | None) -> str:
+    """Write the file of `doctor --report`, and return its findings as text. only_lab: omit all other labs."""
+    if not only_lab:
+        return labctl("doctor", f"--report={file}").text
+    with tempfile.TemporaryDirectory() as private:  # outside the artifact, which is uploaded in any case
+        unfiltered = Path(private, file.name)
+        result = labctl("doctor", f"--report={unfiltered}")
+        if not unfiltered.exists():
+            return result.text
+        report = json.loads(unfiltered.read_bytes())
+    findings = [
+        finding
+        for finding in report["findings"]
+        if not finding["id"].startswith(LAB_FINDINGS) or finding["message"].startswith(f"{only_lab}: ")
+    ]
+    labs = {name: lab for name, lab in report["labs"].items() if name == only_lab}
+    kept = {key: report[key] for key in HOST_KEYS} | {"findings": findings, "labs": labs}
+    store(file, json.dumps(kept, indent=1, ensure_ascii=False))
+    return "\n".join("{status:8} {id:16} {message}".format_map(finding) for finding in findings)
+
+
 def store(path: Path, text: str) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(f"{text}\n", encoding="utf-8", errors="replace")
@@ -122,12 +147,12 @@ def main() -> None:
     for lab in labs:
         sections += report_lab(lab, directory / "labs" / lab)
 
-    host = labctl("doctor", f"--report={directory / 'doctor.json'}")
-    store(directory / "doctor.txt", host.text)
-    print_group("labctl doctor", host.text)
+    host = report_host(directory / "doctor.json", wanted)
+    store(directory / "doctor.txt", host)
+    print_group("labctl doctor", host)
     if not labs:
         print("::warning::labctl found no lab to report on. Either up failed, or the lab was removed.")
-        sections.append(summary_section("No lab was found: labctl doctor", host.text))
+        sections.append(summary_section("No lab was found: labctl doctor", host))
     write_summary(artifact, sections)
 
 

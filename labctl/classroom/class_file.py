@@ -18,6 +18,7 @@ class ClassFile(Model):
 
     roster: Path
     name: str | None = Field(default=None, pattern=f"^{NAME}$", examples=["ha-2027"])
+    trusted: bool | None = None
     language: Code | None = None
     courses: tuple[Path, ...] | None = None
     lab: LabSettings | None = None
@@ -35,6 +36,7 @@ class ClassDescription:
     name: str | None
     entries: list[roster.RosterEntry]
     settings: dict[str, object]
+    trusted: bool | None = None
 
     def merged_into(self, record: ClassRecord) -> ClassRecord:
         """Return the record with these settings. Keys that the file omits keep their stored values."""
@@ -63,7 +65,7 @@ def read(path: Path) -> ClassDescription:
         "incus": file.incus,
     }
     given: dict[str, object] = {key: value for key, value in settings.items() if value is not None}
-    return ClassDescription(file.name, roster.read(directory / file.roster), given)
+    return ClassDescription(file.name, roster.read(directory / file.roster), given, file.trusted)
 
 
 def _with_absolute_paths(section: BaseModel, directory: Path) -> BaseModel:

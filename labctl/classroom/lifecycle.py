@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from labctl.api.common.handle import operation
 from labctl.base.context import Context
-from labctl.base.errors import Busy, TimedOut, UsageError
+from labctl.base.errors import ActionFailed, Busy, TimedOut, UsageError
 from labctl.base.paths import DEFAULT_CLASS, class_flag
 from labctl.base.text import Text
 from labctl.classroom import class_file, exercises, process
@@ -16,6 +17,7 @@ from labctl.classroom.labs import backend_of
 from labctl.classroom.place import PlacedLab, outcome
 from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, new_token
 from labctl.classroom.results import ClassStarted, Outcomes, StudentLink, StudentLinks, StudentOutcome
+from labctl.classroom.trust import require_trust
 from labctl.host import packages
 
 
@@ -27,6 +29,8 @@ def up(
     name: str | None = None,
     gateway: Mapping[str, object] | None = None,
     remotes: Sequence[str] = (),
+    trusted: bool | None = None,
+    replace_lost: bool = False,
     overcommit: bool = False,
     dry_run: bool = False,
 ) -> ClassStarted:
@@ -35,12 +39,16 @@ def up(
     file: a roster or a class file; by default the class continues with its students and settings.
     gateway: values that replace those of the class's GatewaySettings.
     remotes: the Incus remotes on which the labs are to run.
+    trusted: as for require_trust(); by default the value in the class file.
+    replace_lost: also replace the labs of a lost host, which discards the work since their copies.
     overcommit: start the labs even if memory or disk space seems too short for them.
     """
     description = class_file.read(file) if file else None
     store = Store(name or (description and description.name) or DEFAULT_CLASS)
     if description is None:
         _require_students(store.load(command="up"))
+    elif trusted is None:
+        trusted = description.trusted
 
     def with_changes(record: ClassRecord) -> ClassRecord:
         """Apply the roster, the class file and the options to a record."""
@@ -59,6 +67,11 @@ def up(
                 context.warn(_not_on_roster(before, student))
         record = with_changes(before)
         _require_valid_change(before, record)
+        require_trust(before, record, trusted=trusted)
+        if replace_lost and not record.incus:
+            raise UsageError(
+                Text("--replace-lost applies only to a class on Incus."), code="class.invalid_option"
+            )
         exercise_fits = exercises.fits(record)  # each exercise, with what the labs lack to run it
         if not dry_run:
             package_group = "incus" if record.incus else "up"
@@ -66,15 +79,19 @@ def up(
 
         backend = backend_of(store, record)  # Incus or this host
         pending = backend.pending(record)  # the labs to start, by their students' ids
+        outcomes_by_id: dict[str, StudentOutcome] = {}
+        for student in record.enrolled:
+            if student.id in pending and pending[student.id].state == "lost" and not replace_lost:
+                error = _host_lost(record, pending.pop(student.id))
+                outcomes_by_id[student.id] = outcome(record, student, "none", error)
         backend.check(record, pending, overcommit=overcommit)
         warn_of_new_links(context, before, record)
-        outcomes_by_id: dict[str, StudentOutcome] = {}
         if not dry_run:
             # The labs' names include the class's random key. A new class has no stored key yet, so keep the
             # one that was used above; store.change() would generate a different one.
             record = store.change(lambda now: with_changes(now).model_copy(update={"key": before.key}))
             process.start(store, record, context.say)
-            outcomes_by_id = {started.id: started for started in backend.start(pending)}
+            outcomes_by_id |= {started.id: started for started in backend.start(pending)}
     students = [
         _with_step(
             outcomes_by_id.get(student.id) or outcome(record, student, "none"), pending.get(student.id)
@@ -99,6 +116,21 @@ def _require_students(record: ClassRecord) -> None:
             fix=f"labctl class up roster.csv{class_flag(record.name)}",
             code="class.roster_required",
         )
+
+
+def _host_lost(record: ClassRecord, lab: PlacedLab) -> ActionFailed:
+    """The error for a lab that `up` leaves alone, because its host may only be rebooting."""
+    if lab.copied:
+        minutes = max(0, time.time() - lab.copied) / 60
+        message = Text("the host is lost, and the lab's copy is {minutes:.0f} min old", minutes=minutes)
+    else:
+        message = Text("the host is lost, and the lab has no copy")
+    fix = Text(
+        "wait for the host, and run `{up}` again. If it does not return, `{up} --replace-lost` discards the"
+        " work that no copy has",
+        up=f"labctl class up{class_flag(record.name)}",
+    )
+    return ActionFailed(message, fix=fix, code="class.host_lost")
 
 
 def warn_of_new_links(context: Context, before: ClassRecord, record: ClassRecord) -> None:

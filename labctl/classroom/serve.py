@@ -14,6 +14,7 @@ from labctl.classroom.gateway import create_gateway
 from labctl.classroom.lifecycle import links_of, warn_of_new_links
 from labctl.classroom.record import Store
 from labctl.classroom.results import StudentLinks
+from labctl.classroom.trust import require_trust
 from labctl.web.server import libraries, uvicorn_config
 
 
@@ -23,6 +24,7 @@ def serve(
     changes: Mapping[str, object],
     on_ready: Callable[[StudentLinks], object],
     *,
+    trusted: bool | None = None,
     dry_run: bool = False,
 ) -> None:
     """Run the class's gateway until SIGINT or SIGTERM. After the shutdown, uvicorn raises that signal again.
@@ -30,6 +32,7 @@ def serve(
     name: the name of the class.
     changes: values for the class's GatewaySettings, which are stored once the socket listens.
     on_ready: called with the class's links once the socket listens, or at once in a dry run.
+    trusted: as for require_trust().
     """
     require_root()
     with context.active():
@@ -38,6 +41,7 @@ def serve(
         settings = stored.gateway.model_copy(update=changes)
         record = stored.model_copy(update={"gateway": settings})
         process.require_valid(settings)
+        require_trust(stored, record, trusted=trusted)
         warn_of_new_links(context, stored, record)
         if dry_run:
             on_ready(links_of(record, record.enrolled))

@@ -49,6 +49,12 @@ Port = Annotated[
 Host = Annotated[str | None, typer.Option(metavar="NAME", help="Host name to use in the links.")]
 Certificate = Annotated[Path | None, typer.Option(metavar="FILE", help="TLS certificate chain, as PEM.")]
 Key = Annotated[Path | None, typer.Option(metavar="FILE", help="The certificate's private key, as PEM.")]
+Trusted = Annotated[
+    bool | None,
+    typer.Option(
+        "--trusted", help="Serve other computers without Incus. Students can become root on this host."
+    ),
+]
 WATCH_SECONDS = 2.0
 RESULTS = "labctl.classroom.results"
 
@@ -91,6 +97,7 @@ def up(
     host: Host = None,
     certificate: Certificate = None,
     key: Key = None,
+    trusted: Trusted = None,
     incus: Annotated[
         list[str] | None,
         typer.Option(
@@ -98,6 +105,13 @@ def up(
             help="Run each lab in an instance of this Incus remote. Repeat it for other cluster members.",
         ),
     ] = None,
+    replace_lost: Annotated[
+        bool,
+        typer.Option(
+            "--replace-lost",
+            help="Start the labs of a lost Incus host from their copies. Newer work is discarded.",
+        ),
+    ] = False,
     overcommit: Annotated[
         bool,
         typer.Option("--overcommit", help="Start the labs even if memory or disk space seems too small."),
@@ -107,9 +121,8 @@ def up(
 ) -> int:
     """Start a lab for every student, start the gateway, and print the links.
 
-    Run it again to add students, or to continue after an interruption, a reboot or the loss of a host.
-    Running labs are not changed. Without Incus, a student can become root on this host, so use that only
-    for students whom you trust.
+    Run it again to add students, or to continue after an interruption or a reboot. Running labs are not
+    changed.
     """
     from labctl.classroom import lifecycle
 
@@ -121,6 +134,8 @@ def up(
             name=name,
             gateway=gateway,
             remotes=incus or (),
+            trusted=trusted,
+            replace_lost=replace_lost,
             overcommit=overcommit,
             dry_run=dry_run,
         )
@@ -337,6 +352,7 @@ def serve(
     host: Host = None,
     certificate: Certificate = None,
     key: Key = None,
+    trusted: Trusted = None,
     stop: Annotated[bool, typer.Option("--stop", help="Stop the running gateway instead.")] = False,
     dry_run: DryRun = False,
     as_json: JsonOption = False,
@@ -352,7 +368,7 @@ def serve(
     context = replace(cli_context(), install_packages=False)  # students must not change the host
     changes = _given(listen=listen, port=port, host=host, certificate=certificate, key=key)
     if stop:
-        if changes:
+        if changes or trusted:
             raise UsageError(Text("--stop takes no other settings."), fix="labctl class serve --stop")
         if not dry_run:
             lifecycle.stop_gateway(context, name)
@@ -372,7 +388,7 @@ def serve(
     gc.set_threshold(2000)  # main() has tuned the collector for short commands
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell ignores it for background jobs
     with suppress(KeyboardInterrupt):
-        run_gateway(context, name, changes, ready, dry_run=dry_run)
+        run_gateway(context, name, changes, ready, trusted=trusted, dry_run=dry_run)
 
 
 def down(

@@ -66,7 +66,7 @@ def outcomes(result: Outcomes, *, as_json: bool) -> int:
         rows = [[student.id, _who(student), student.lab, STEPS[student.step]] for student in result.students]
         console.table([Text("id"), Text("student"), Text("lab"), Text("planned action")], rows)
         recoveries(result)
-        return OK
+        return failures(result)
     done = len(result.students) - len(result.failed)
     console.line(Text("Done for {done} of {total} students.", done=done, total=len(result.students)))
     _last_gradings(result)
@@ -191,7 +191,11 @@ def status_warnings(result: ClassStatus) -> Iterator[str]:
     if result.free and "disk" in result.free.low:
         yield Text("This host has only {size:.1f} GiB of free disk space.", size=result.free.disk / GIB)
     if any(student.state == "lost" for student in result.students):
-        yield Text("Run `labctl class up` again to start the labs of the lost host elsewhere.")
+        yield Text(
+            "A host is lost. When it is back, run `{up}`. If it does not return, `{up} --replace-lost` starts"
+            " its labs from their copies, and discards newer work.",
+            up=f"labctl class up{class_flag(result.name)}",
+        )
     if result.students and not result.gateway:
         command = f"labctl class up{class_flag(result.name)}"
         yield Text("The gateway is not running, so no link works: {command}", command=command)

@@ -198,7 +198,10 @@ def test_a_student_continues_when_their_host_is_lost(class_, browser):
         teacher.open(links["teacher"])
         row = teacher.see(student=name, lab="lost")
         expect(teacher.find(row, passed=True)).to_be_visible()
-        recovered = class_.up()
+        waiting = class_.up(check=False)
+        assert steps(waiting) == [("none", "class.host_lost" if number in lost else None) for number in IDS]
+        assert class_.instances(f"{name}-").keys() == {instance, copy}
+        recovered = class_.json("up", "--replace-lost")
         assert recovered["links"] == links
         assert steps(recovered) == [("recover" if number in lost else "none", None) for number in IDS]
         copied = {student["id"]: student["copied"] for student in recovered["students"] if student["copied"]}

@@ -1,6 +1,7 @@
 """What `class up` makes of the stored class, its file and its options. No lab or gateway is started."""
 
 import json
+import time
 from collections import namedtuple
 
 import psutil
@@ -8,14 +9,16 @@ import pytest
 
 from labctl.base import events
 from labctl.base.context import Context
-from labctl.base.errors import OK, USAGE
+from labctl.base.errors import FAILED, OK, USAGE
 from labctl.classroom import capacity, grades, lifecycle, process
+from labctl.classroom.incus.place import OnIncus
 from labctl.classroom.local import ThisHost
-from labctl.classroom.record import Store
+from labctl.classroom.place import PlacedLab
+from labctl.classroom.record import GatewaySettings, Store
 from labctl.cli.main import run
 from labctl.host import packages
 from tests.rig.classroom import certificate_for, steps
-from tests.rig.errors import refuses
+from tests.rig.errors import raises_code, refuses
 
 
 @pytest.fixture
@@ -92,3 +95,58 @@ def test_the_status_has_what_the_host_has_left(up, monkeypatch):
     free = grades.status(Context(), "class").free
     assert (free.memory, free.low) == (1000, ["memory"])
     assert free.disk > 0
+
+
+@pytest.fixture
+def public(tmp_path):
+    certificate, key = certificate_for("lab.example.test", tmp_path)
+    return {"listen": "192.0.2.1", "certificate": certificate, "key": key}
+
+
+@pytest.mark.parametrize(
+    "names", [{}, {"listen": "::", "host": "localhost"}, {"listen": None, "host": "proxy.example.test"}]
+)
+def test_other_computers_are_served_only_if_the_students_are_trusted(up, public, names):
+    with raises_code("class.trust_required"):
+        up(public | names)
+    assert Store("class").find() is None
+    assert up(public | names, trusted=True) == up()
+    with raises_code("class.trust_required"):
+        up(trusted=False)
+
+
+@pytest.mark.parametrize("command", ["up", "serve"])
+def test_a_local_class_needs_the_option_to_serve_other_computers(up, public, capsys, command):
+    up()
+    line = ["class", command, "--dry-run", *(f"--{name}={value}" for name, value in public.items())]
+    refuses(capsys, line, USAGE, "class.trust_required")
+    assert run([*line, "--trusted"]) == OK
+
+
+def test_a_stored_class_that_serves_other_computers_continues(up, public):
+    up()
+    Store("class").change(lambda now: now.model_copy(update={"gateway": GatewaySettings(**public)}))
+    assert run(["class", "up", "--overcommit"]) == run(["class", "serve", "--dry-run"]) == OK
+
+
+@pytest.mark.parametrize("options", ["--replace-lost", "--trusted --incus school"])
+def test_an_option_for_the_other_kind_of_class_is_refused(up, capsys, options):
+    up()
+    refuses(capsys, ["class", "up", *options.split()], USAGE, "class.invalid_option")
+
+
+@pytest.mark.parametrize("copied", [None, time.time()], ids=["without a copy", "with a copy"])
+def test_a_lost_lab_is_replaced_only_on_request(up, public, monkeypatch, capsys, copied):
+    started = []
+    labs = {"01": PlacedLab("lost", "m1", copied), "02": PlacedLab("stopped", "m2")}
+    monkeypatch.setattr(OnIncus, "pending", lambda *_: dict(labs))
+    monkeypatch.setattr(OnIncus, "check", lambda *_, **__: None)
+    monkeypatch.setattr(OnIncus, "start", lambda _, pending: started.append(list(pending)) or [])
+    up(public, incus={"remote": "school"})
+    assert run(["class", "up", "--dry-run"]) == FAILED
+    assert "--replace-lost" in capsys.readouterr().err
+    assert run(["class", "up", "--json"]) == FAILED
+    assert steps(json.loads(capsys.readouterr().out)) == [("none", "class.host_lost"), ("start", None)]
+    assert run(["class", "up", "--json", "--replace-lost"]) == OK
+    assert steps(json.loads(capsys.readouterr().out)) == [("recover", None), ("start", None)]
+    assert started == [["02"], ["02"], ["01", "02"]]

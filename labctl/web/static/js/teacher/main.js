@@ -5,6 +5,7 @@ import { request, takeToken } from "../state/server.js";
 import { onUpdate, state, update } from "../state/store.js";
 import { Badge, Button, Empty, Notice } from "../ui/controls.js";
 import { html, render } from "../ui/html.js";
+import { Prose } from "../ui/prose.js";
 import { ExerciseDialog, FaultDialog, HealDialog, downloadGrades } from "./dialogs.js";
 import { LinksDialog } from "./links.js";
 import { Failure, StudentTable, isStuck } from "./table.js";
@@ -176,8 +177,11 @@ function Content() {
     html`
       <${Notice} tone="bad" icon="split" role="alert">
         <p>
-          ${t("A host is lost. To start its labs on the other hosts, run this command again:")}${" "}
-          <code>labctl class up</code>
+          <${Prose}
+            text=${t(
+              "A host is lost. When it is back, run `labctl class up`. If it does not return, add `--replace-lost`, which starts its labs from their copies and discards newer work.",
+            )}
+          />
         </p>
       <//>
     `}

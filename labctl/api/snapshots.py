@@ -148,12 +148,7 @@ def restore(lab: LabHandle, name: str, *, save: bool = True, lock_timeout: float
         from labctl.api.course import saving  # loads the course
 
         with saving.locked(lab, f"labctl snapshot restore {name} --lab {lab.name}", lock_timeout):
-            # None saves the work if there is space, and False discards it. True, which fails without space,
-            # is not needed, because the restore itself is then refused.
-            save_mode = None if save else False
-            restored, saved = saving.restore_in_course(
-                lab, name, progress, save=save_mode, discard_first=not save
-            )
+            restored, saved = saving.restore_in_course(lab, name, progress, save=save, discard_first=not save)
     else:
         restored = restore_lab(paths, name, progress, discard_first=not save, lock_timeout=lock_timeout)
     return SnapshotRestored(

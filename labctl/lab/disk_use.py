@@ -13,7 +13,7 @@ from labctl.base.text import Joined, Text, printable
 from labctl.bubble import start as bubble
 from labctl.image.store import storage_records
 from labctl.lab import space_reserve
-from labctl.lab.snapshots import copying, snapshot
+from labctl.lab.snapshots import copying, saved_work, snapshot
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.nodes.engine import node_disk
 
@@ -49,11 +49,14 @@ def what_to_delete(paths: LabPaths) -> str:
 
 def _snapshots(paths: LabPaths) -> Iterator[Consumer]:
     """Yield the lab's snapshots, except the initial ones, which an exercise would have to build again."""
+    labels = saved_work.labels(paths)
     for name in set(snapshot.names(paths)).difference(INITIAL_SNAPSHOTS.values()):
         command = f"labctl snapshot delete {name}{lab_flag(paths.lab)}"
-        yield Consumer(
-            copying.usage(paths.snapshots, [name]).disk, Text("a snapshot: {command}", command=command)
-        )
+        advice = Text("a snapshot: {command}", command=command)
+        if label := labels.get(name):
+            subject = label.exercise or Text("an exam")
+            advice = Text("unfinished work on {subject}: {command}", subject=subject, command=command)
+        yield Consumer(copying.usage(paths.snapshots, [name]).disk, advice)
 
 
 def _node_files(paths: LabPaths) -> Iterator[Consumer]:

@@ -9,9 +9,7 @@ from urllib.parse import urlsplit
 from pydantic import Field, TypeAdapter, model_validator
 
 from labctl.api.common.result import Result
-from labctl.api.course import saving
-from labctl.api.course.following import start_anywhere, work_at_risk_of_start
-from labctl.api.course.results import SavedWork
+from labctl.api.course.following import start_anywhere
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
@@ -57,10 +55,6 @@ class PageAction(Incoming):
     def run(self, lab: Lab, course: Course, /) -> Result:
         """Carry out the action. course: that of the server's own lab, in the context of `lab`."""
         raise NotImplementedError
-
-    def work_at_risk(self, _lab: Lab, _course: Course, /) -> SavedWork | None:
-        """Return the saved work that run() would delete to make room for the current work."""
-        return None
 
 
 def _options(**values: object) -> list[str]:
@@ -177,9 +171,6 @@ class RestoreSnapshot(PageAction):
     def run(self, lab: Lab, _: Course) -> Result:
         return lab.restore_snapshot(self.name, save=self.save)
 
-    def work_at_risk(self, lab: Lab, _: Course) -> SavedWork | None:
-        return saving.work_at_risk(lab, self.name) if self.save else None
-
 
 class DeleteSnapshot(PageAction):
     action: Literal["snapshot.delete"]
@@ -242,7 +233,7 @@ def _require_in_lab(url: str, lab: Lab) -> None:
 
 
 class ExerciseAction(PageAction):
-    """The start of an exercise. save: fail if the current work cannot be saved, so that the page can ask."""
+    """The start of an exercise. save: False discards the current work."""
 
     name: Word | None = None
     reset: bool = False
@@ -252,11 +243,6 @@ class ExerciseAction(PageAction):
     def words(self) -> list[str]:
         options = _options(reset=self.reset, continue_=self.resume, no_save=not self.save)
         return ["exercise", *filter(None, [self.name]), *options]
-
-    def work_at_risk(self, _: Lab, course: Course) -> SavedWork | None:
-        if not self.save:
-            return None
-        return work_at_risk_of_start(course, self.name, reset=self.reset, resume=self.resume)
 
 
 class StartRequest(ExerciseAction):
@@ -327,9 +313,6 @@ class FinishExercise(PageAction):
     def run(self, _: Lab, course: Course) -> Result:
         return course.finish(save=self.save)
 
-    def work_at_risk(self, lab: Lab, course: Course) -> SavedWork | None:
-        return saving.work_at_risk(Lab(course.active_lab(), lab.context)) if self.save else None
-
 
 class StartExam(PageAction):
     """The start of the built-in exam. The page must not read the host's files, so it cannot name another."""
@@ -347,9 +330,6 @@ class StartExam(PageAction):
     def run(self, lab: Lab, course: Course) -> Result:
         exam = lab.exam(course.directories)
         return exam.start(seed=self.seed, minutes=self.minutes, reset=self.reset, save=self.save)
-
-    def work_at_risk(self, lab: Lab, _: Course) -> SavedWork | None:
-        return saving.work_at_risk(lab) if self.save else None
 
 
 class SubmitExam(PageAction):

@@ -113,12 +113,6 @@ async def preview(request: Request) -> Response:
     )
 
 
-async def work_at_risk(request: Request) -> Response:
-    site = site_of(request)
-    lab, action = (await site.session(request)).lab, await _action(request)
-    return _respond(request, await call(action.work_at_risk, lab, site.settings.course(lab.context)))
-
-
 async def start_operation(request: Request) -> Response:
     session, action = await site_of(request).session(request), await _action(request)
     return _respond(request, session.operations.start(action, site_of(request).language(request)), 202)
@@ -139,7 +133,6 @@ ROUTES = [
     Route("/guide/{page}", read_guide),
     *map(_query_route, QUERIES),
     Route("/labs/{lab}/preview", preview, methods=["POST"]),
-    Route("/labs/{lab}/work-at-risk", work_at_risk, methods=["POST"]),
     Route("/labs/{lab}/operations", start_operation, methods=["POST"]),
     Route("/labs/{lab}/operations/{id}", read_or_cancel_operation, methods=["GET", "DELETE"]),
     Route("/labs/{lab}/terminals/{id}", end_terminal, methods=["DELETE"]),

@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-SAVED, KEPT_SAVES, PROTECTED_SAVES = "unfinished-", 5, 3
+SAVED = "unfinished-"
 
 
 class Attempt(NamedTuple):
@@ -157,15 +157,11 @@ def with_work_saved(state):
     return state.with_snapshot(f"{SAVED}{number}", graded(state).content)
 
 
-def pruned(before, state, restored=None):
-    """The stages of a command that has led from `before` to `state`, and then deletes the surplus saves."""
+def pruned(state, restored=None):
+    """The stages of a command that has led to `state`, and then deletes the saves of passed exercises."""
     yield state
-    while len(state.saves) > KEPT_SAVES and with_work_saved(before) != before:
-        names, exercises = zip(*state.saves, strict=True)
-        repeated = [name for index, name in enumerate(names) if exercises[index] in exercises[index + 1 :]]
-        older = [name for name in repeated if name not in names[-PROTECTED_SAVES:]]
-        obsolete = [name for name in names if name in state.outdated] or {restored} & set(names)
-        [state] = delete_snapshot(state, next(iter(obsolete or older or names)))
+    for name in [name for name, _ in state.saves if name in state.outdated and name != restored]:
+        [state] = delete_snapshot(state, name)
         yield state
 
 
@@ -175,8 +171,8 @@ def restore_snapshot(state, name):
     restored = replace(with_work_saved(state), content=content, running=False)
     if name.startswith(SAVED):
         restored = replace(restored, attempt=content.attempt, finished=False)
-    yield from pruned(state, restored, name)
-    yield from pruned(state, boot(restored), name)
+    yield restored
+    yield from pruned(boot(restored), name)
 
 
 def reset(state, content, attempt):
@@ -187,7 +183,7 @@ def reset(state, content, attempt):
         yield replace(state, content=replace(content, attempt=None), running=True)
         yield replace(state, content=content, running=True)
     done = replace(with_work_saved(state), content=content, attempt=attempt, finished=False, running=True)
-    yield from pruned(state, replace(done, as_started=content))
+    yield from pruned(replace(done, as_started=content))
 
 
 def start_exercise(state, attempt):

@@ -10,9 +10,8 @@ from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 
 DISK_FULL = "host.disk_full"
-# Discarding the lab's current state is a way out of these. The page has the same list, in confirm.js.
-NO_SPACE_FOR_COPY = frozenset({"snapshot.no_space", "snapshot.disk_full", "exercise.cannot_save"})
-NO_SPACE = NO_SPACE_FOR_COPY | {DISK_FULL}
+# Discarding the lab's current state is a way out of these.
+NO_SPACE = frozenset({"snapshot.no_space", "snapshot.disk_full", "exercise.cannot_save", DISK_FULL})
 # Their details are the output of podman or another helper, which says little about a full disk.
 HELPER_ERROR_CODES = ("podman.", "image.store_unreadable", "lab.start_failed", "lab.service_crashed")
 PROBE_BYTES = 64 * 1024

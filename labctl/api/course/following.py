@@ -12,7 +12,7 @@ from labctl.api.common.exam_rules import refuse_during_exam
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import Result
 from labctl.api.course import other_labs, selection, start_report, starting
-from labctl.api.course.results import LabOffer, SavedWork, Started
+from labctl.api.course.results import LabOffer, Started
 from labctl.api.course.session import Course
 from labctl.base import files
 from labctl.base.times import epoch
@@ -117,19 +117,6 @@ def lab_change(
 
 
 @operation
-def work_at_risk_of_start(
-    course: Course, name: str | None, *, reset: bool, resume: bool, other_lab: str | None = None
-) -> SavedWork | None:
-    """Return the saved work that Course.start() with these arguments would delete, if any.
-
-    A lab keeps only a few snapshots of saved work, so saving the current work may delete an older one.
-    """
-    refuse_during_exam(course.lab)
-    choice = starting.choose(course.lab, course.directories, name, reset=reset)
-    return starting.work_at_risk(choice, other_lab, reset=reset, resume=resume)
-
-
-@operation
 def start_anywhere(
     course: Course,
     name: str | None,
@@ -137,7 +124,7 @@ def start_anywhere(
     reset: bool,
     power_off: bool = False,
     resume: bool = False,
-    save: bool | None = None,
+    save: bool = True,
 ) -> Started:
     """Start an exercise, and accept without asking the lab that must be created or started for it, if any.
 

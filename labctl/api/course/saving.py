@@ -1,8 +1,4 @@
-"""Saves unfinished work while a command replaces it, and returns to it (docs/adr/0089-saved-work.md).
-
-The parameter `save` of these commands is None to save the work if there is space, True to refuse the command
-if there is none, and False to discard the work.
-"""
+"""Saves unfinished work while a command replaces it, and returns to it (docs/adr/0089-saved-work.md)."""
 
 from __future__ import annotations
 
@@ -13,11 +9,10 @@ from collections.abc import Iterator
 from labctl.api.common import resuming
 from labctl.api.common.exam_rules import in_exam
 from labctl.api.common.full_disk import NO_SPACE
-from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.handle import LabHandle
 from labctl.api.course import other_labs
-from labctl.api.course.results import SavedWork
 from labctl.api.course.selection import load_record
-from labctl.api.course.unfinished import surplus_saves
+from labctl.api.course.unfinished import obsolete_saves
 from labctl.api.course.untouched import is_untouched
 from labctl.api.up import continue_course
 from labctl.base.deadline import Deadline
@@ -32,7 +27,7 @@ from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import saved_work, snapshot, undo
 from labctl.lab.snapshots.copying import format_size
 from labctl.lab.snapshots.restore import Restored, restore
-from labctl.lab.snapshots.saved_work import SurplusSave, WorkLabel
+from labctl.lab.snapshots.saved_work import WorkLabel
 from labctl.lab.up.bring_up import bring_up_locked
 from labctl.lab.up.request import UpRequest
 
@@ -47,25 +42,6 @@ def locked(lab: LabHandle, command: str, lock_timeout: float) -> Iterator[None]:
     with lock.held(lab.name, command, lock_timeout=lock_timeout, on_wait=lab.context.say, reentrant=True):
         undo.recover(lab.require_exists(), lab.context.note)
         yield
-
-
-@operation
-def work_at_risk(lab: LabHandle, restored: str = "") -> SavedWork | None:
-    """Return the saved work that would be lost if a command saved the lab's current work. Changes nothing.
-
-    A lab keeps only a few snapshots of saved work, so front ends use this to ask the student first.
-    restored: the snapshot that the command restores, if any.
-    """
-    if not lab.exists or len(saved_work.labels(lab.paths)) < saved_work.KEPT:
-        return None
-    new_label = _label_of_current_work(lab)
-    if new_label is None:  # the lab holds no work to save
-        return None
-    for save in surplus_saves(lab, restored=restored, upcoming=new_label):
-        if save.is_only_copy:  # its student has neither newer work on that exercise, nor a pass since
-            label = save.label
-            return SavedWork(lab=lab.name, exercise=label.exercise, snapshot=save.name, created=label.created)
-    return None
 
 
 def _label_of_current_work(lab: LabHandle) -> WorkLabel | None:
@@ -89,22 +65,16 @@ class Replacement:
     label: describes the work to save; None if there is none.  saved: its snapshot's name, after commit().
     """
 
-    def __init__(self, lab: LabHandle, save: bool | None, restored: str = "") -> None:
-        """Note what the lab holds now, and whether that is work to save.
-
-        save: None saves the work if there is space, True fails if there is none, and False discards the work.
-        restored: the snapshot that will replace the lab's content, if the student has chosen one.
-        """
+    def __init__(self, lab: LabHandle, save: bool, restored: str = "") -> None:
+        """Note what the lab holds now, and whether that is work to save. save: False discards the work."""
         self._lab = lab
         self._was_running = lab.running
         self._active_exercise = load_record(lab).active
         self._restored = restored
-        self.label = None if save is False else _label_of_current_work(lab)  # None if nothing is to be saved
-        self.saved: str | None = None  # the name of the snapshot with the work, after commit()
-        if save and self.label is None:
-            # There is no work to save. The content is kept only for a rollback, so a full disk is no error.
-            save = None
-        self._transaction = undo.ContentTransaction(lab.paths, save)
+        discards = save is False  # the API also accepts None for the default
+        self.label = None if discards else _label_of_current_work(lab)
+        self.saved: str | None = None
+        self._transaction = undo.ContentTransaction(lab.paths, discards=discards, has_work=bool(self.label))
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:
@@ -118,7 +88,8 @@ class Replacement:
                 self._roll_back(error)
                 raise
             finally:
-                self._report_and_prune_saves()
+                self._report_save()
+        self._delete_obsolete_saves()
 
     def _begin(self) -> None:
         """Open the transaction that keeps the lab's files, if an exercise or exam is open."""
@@ -208,11 +179,9 @@ class Replacement:
             return False
         return True
 
-    def _report_and_prune_saves(self) -> None:
-        """Tell the student what has become of their work, and delete older saved work beyond the limit."""
+    def _report_save(self) -> None:
+        """Tell the student how to return to their work, if it was saved."""
         lab = self._lab
-        if self.label and self._transaction.is_discarded:
-            lab.context.warn(Text("The disk is full, so the unfinished work was discarded."))
         if self.saved is None:
             return
         lab.context.note(
@@ -222,29 +191,29 @@ class Replacement:
                 command=f"labctl snapshot restore {self.saved}{lab.flag}",
             )
         )
-        for save in surplus_saves(lab, restored=self._restored):
-            snapshot.remove(lab.paths, save.name)
-            report = lab.context.warn if save.is_only_copy else lab.context.note
-            report(_deletion_notice(save))
 
-
-def _deletion_notice(save: SurplusSave) -> Text:
-    return Text(
-        "Deleted the older saved work on {subject} ({name}): a lab keeps only {count} such snapshots.",
-        subject=save.label.exercise or Text("an exam"),
-        name=save.name,
-        count=saved_work.KEPT,
-    )
+    def _delete_obsolete_saves(self) -> None:
+        """Delete the saved work on exercises that were passed since, except the one just restored."""
+        for name, label in obsolete_saves(self._lab).items():
+            if name != self._restored:
+                snapshot.remove(self._lab.paths, name)
+                self._lab.context.note(
+                    Text(
+                        "Deleted snapshot {name}, because {id} has been passed since.",
+                        name=name,
+                        id=label.exercise,
+                    )
+                )
 
 
 def restore_in_course(
-    lab: LabHandle, name: str, stages: UpProgress, *, save: bool | None, discard_first: bool
+    lab: LabHandle, name: str, stages: UpProgress, *, save: bool, discard_first: bool
 ) -> tuple[Restored, str | None]:
     """Restore the snapshot `name`, and reopen its exercise if the snapshot is saved work.
 
     The caller holds the lab's lock. Returns the restore's result, and the name of the snapshot in which the
     replaced work was saved, if any.
-    save: None saves that work if there is space, True fails if there is none, and False discards it.
+    save: False discards that work instead.
     discard_first: delete the lab's current files first if there is no space for both them and the snapshot's.
     """
     paths = lab.paths

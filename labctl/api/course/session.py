@@ -102,7 +102,7 @@ class Course:
         other_lab: str | None = None,
         power_off: bool = False,
         resume: bool = False,
-        save: bool | None = None,
+        save: bool = True,
         lock_timeout: float = 0,
     ) -> results.Started:
         """Bring the lab to the start of an exercise, or resume it if it is active.
@@ -114,8 +114,8 @@ class Course:
         there. A day moves there when this lab can run nothing more of it.
         power_off: if memory is too short for the exercise's lab, power off the student's other labs.
         resume: continue from saved_work() if there is any.
-        save: by default, the unfinished work that this replaces is saved if there is space. With True, a lack
-        of space raises HostLacks (exercise.cannot_save). With False, the work is discarded.
+        save: False discards the unfinished work that this replaces. Otherwise it is saved, and a lack of
+        space raises HostLacks (exercise.cannot_save).
         """
         if reset and resume:
             raise UsageError(
@@ -367,11 +367,10 @@ class Course:
         )
 
     @operation
-    def finish(self, *, save: bool | None = None, lock_timeout: float = 0) -> results.Finished:
+    def finish(self, *, save: bool = True, lock_timeout: float = 0) -> results.Finished:
         """End the active exercise and undo its changes to the lab. Progress is kept.
 
-        save: by default, unfinished work is saved if there is space. With True, a lack of space raises
-        HostLacks. With False, the work is discarded.
+        save: as for start().
         """
         from labctl.api.course import saving  # slow to import
 

@@ -278,28 +278,6 @@ def saved_work(choice: Choice, other_lab: str | None) -> results.SavedWork | Non
     return to_continue(choice.lab, choice.exercise, choice.student) if choice.exercise else None
 
 
-def work_at_risk(
-    choice: Choice, other_lab: str | None, *, reset: bool, resume: bool
-) -> results.SavedWork | None:
-    """Return the saved work that start() would delete, because a lab keeps only a few such snapshots.
-
-    other_lab: the name of the second lab, if the user has given one.
-    reset: the exercise is restarted even if it is active.
-    resume: the exercise continues from saved work, which is then not at risk.
-    """
-    from labctl.api.course import saving  # slow to import
-
-    lab = choice.lab
-    exercise = choice.exercise
-    if second_lab_exercise := choice.second_lab_exercise:
-        lab = LabHandle(choice.plan(second_lab_exercise, other_lab).name, choice.home.context)
-        exercise = second_lab_exercise
-    if exercise is None or _is_already_open(lab, exercise, reset=reset):
-        return None
-    continued = saved_work(choice, other_lab) if resume else None
-    return saving.work_at_risk(lab, continued.snapshot if continued else "")
-
-
 @dataclass(frozen=True, kw_only=True)
 class StartOptions:
     """The arguments of Course.start(), which describes them."""
@@ -308,7 +286,7 @@ class StartOptions:
     other_lab: str | None
     power_off: bool
     resume: bool
-    save: bool | None
+    save: bool
     lock_timeout: float
 
 
@@ -427,12 +405,9 @@ def _in_saved_case(lab: LabHandle, exercise: Exercise, work: results.SavedWork) 
 
 
 def _continue_saved_work(
-    choice: Choice, lab: LabHandle, exercise: Exercise, snapshot: str, save: bool | None
+    choice: Choice, lab: LabHandle, exercise: Exercise, snapshot: str, save: bool
 ) -> dict[str, object]:
-    """Restore the snapshot with the student's saved work, and return fields for the result Started.
-
-    save: None saves the replaced work if there is space, True fails if there is none, and False discards it.
-    """
+    """Restore the snapshot with the student's saved work, and return fields for the result Started."""
     from labctl.api.course import saving
     from labctl.lab.progress import UpProgress
 

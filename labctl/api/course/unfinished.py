@@ -14,8 +14,8 @@ from labctl.course import needs
 from labctl.course.files.exercise import Exercise
 from labctl.course.records import student as students
 from labctl.course.saved_attempt import is_unfinished
-from labctl.lab.snapshots import saved_work, snapshot
-from labctl.lab.snapshots.saved_work import SurplusSave, WorkLabel
+from labctl.lab.snapshots import saved_work
+from labctl.lab.snapshots.saved_work import WorkLabel
 from labctl.labfile.model import LabSpec
 
 log = logging.getLogger(__name__)
@@ -82,19 +82,9 @@ def saved_exercises(home: LabHandle, exercises: Iterable[Exercise], description:
     return saved
 
 
-def surplus_saves(lab: LabHandle, *, restored: str, upcoming: WorkLabel | None = None) -> list[SurplusSave]:
-    """Return the snapshots of saved work that must be deleted to stay within the lab's limit.
-
-    The first to go are those of exercises that were passed since, and the one named `restored`.
-    restored: the snapshot to which the lab returns, or "". The lab itself then holds that work.
-    upcoming: describes work that is about to be saved, and so counts against the limit as well.
-    """
-    saved = saved_work.labels(lab.paths)
-    obsolete = [name for name, label in saved.items() if _is_passed_since(label)]
-    if upcoming:
-        upcoming_name = snapshot.next_numbered(lab.paths, saved_work.PREFIX)  # the name that it will get
-        saved[upcoming_name] = upcoming
-    return saved_work.surplus(saved, [*obsolete, restored])
+def obsolete_saves(lab: LabHandle) -> dict[str, WorkLabel]:
+    """Return the saved work on exercises that its student has passed since."""
+    return {name: label for name, label in saved_work.labels(lab.paths).items() if _is_passed_since(label)}
 
 
 def _belongs_to(label: WorkLabel, student: str) -> bool:

@@ -74,7 +74,7 @@ class LabExam:
         seed: int | None = None,
         minutes: int | None = None,
         reset: bool = False,
-        save: bool | None = None,
+        save: bool = True,
         lock_timeout: float = 0,
     ) -> ExamStatus:
         """Start an exam: reset the lab, and start the clock. A student's unfinished exam continues instead.
@@ -83,8 +83,7 @@ class LabExam:
         seed: selects the paper; random by default.
         minutes: replaces the exam's duration.
         reset: prepare the open exam's nodes again. Its paper and its clock stay.
-        save: by default, the unfinished work that this replaces is saved if there is space. With True, a lack
-        of space raises HostLacks. With False, the work is discarded.
+        save: as for Course.start().
         """
         require_valid(seed, minutes)
         with self._exclusive(lock_timeout):
@@ -110,7 +109,7 @@ class LabExam:
         seed: int,
         minutes: int | None,
         again: bool,
-        save: bool | None = None,
+        save: bool = True,
         lock_timeout: float = 0,
     ) -> None:
         """Start an exam that a teacher has assigned. It replaces any exam that the student has started.
@@ -182,7 +181,7 @@ class LabExam:
         file: Path | str | None,
         seed: int | None,
         minutes: int | None,
-        save: bool | None,
+        save: bool,
         lock_timeout: float,
     ) -> None:
         """Continue an interrupted sitting if it matches the file, seed and minutes; or else begin a new one.
@@ -218,7 +217,7 @@ class LabExam:
         minutes: int | None,
         *,
         assigned: bool,
-        save: bool | None,
+        save: bool,
         lock_timeout: float,
     ) -> None:
         """Draw a paper, prepare the lab for it, and start a new sitting. assigned: a teacher starts it."""
@@ -238,7 +237,7 @@ class LabExam:
         )
         open_exam.save(self.lab.paths, OpenExam(student=student, sitting=sitting, paper=paper))
 
-    def _continue(self, exam: Exam, sitting: Sitting, save: bool | None, lock_timeout: float) -> None:
+    def _continue(self, exam: Exam, sitting: Sitting, save: bool, lock_timeout: float) -> None:
         """Prepare the lab for the paper of an interrupted sitting, whose clock has kept running."""
         student = selection.student_of(self.lab)
         paper = self._paper(exam, sitting.seed)
@@ -263,11 +262,8 @@ class LabExam:
             )
         return paper
 
-    def _prepare(self, paper: Exam, student: str, save: bool | None, lock_timeout: float) -> None:
-        """Replace the lab's content by the paper's start state, and make the student the lab's owner.
-
-        save: None saves the current work if there is space, True fails if there is none, False discards it.
-        """
+    def _prepare(self, paper: Exam, student: str, save: bool, lock_timeout: float) -> None:
+        """Replace the lab's content by the paper's start state, and make the student the lab's owner."""
         from labctl.api.course import saving  # slow to import
 
         lab = self.lab

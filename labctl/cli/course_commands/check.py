@@ -14,7 +14,13 @@ from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli.output import console, course_output
 from labctl.cli.output.course_output import RESULTS
-from labctl.cli.parsing.course_options import CourseOption, LangOption, mention_other_lab, open_course
+from labctl.cli.parsing.course_options import (
+    CourseOption,
+    LangOption,
+    mention_other_lab,
+    open_course,
+    refuse_with,
+)
 from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import JsonOption, JunitOption, LabOption, showing_progress
 
@@ -51,6 +57,8 @@ def check(
             fix=f"labctl check {shlex.join(words)}{lab_flag(lab)}",
             code="check.conflicting_options",
         )
+    if every:
+        refuse_with("--all", {"--quick": quick})
     output_file.require_paths(junit, inputs=course or ())
     session = open_course(lab, course, lang)
     if not every and not as_json:

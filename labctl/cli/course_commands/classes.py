@@ -24,7 +24,7 @@ from labctl.cli.course_commands.exam import ExamFile, MinutesOption
 from labctl.cli.lab_commands import fault
 from labctl.cli.output import class_output, console
 from labctl.cli.output.work_questions import NoSaveOption, YesOption, may_remove
-from labctl.cli.parsing.course_options import LangOption
+from labctl.cli.parsing.course_options import LangOption, refuse_with
 from labctl.cli.parsing.help import add, add_group
 from labctl.cli.parsing.options import JsonOption, cli_context, showing_progress
 
@@ -157,6 +157,8 @@ def status(
     """Show each student's lab, exercise, failing check and use of help."""
     from labctl.classroom import grades
 
+    if watch:
+        refuse_with("--watch", {"--json": as_json})
     result = grades.status(cli_context(), name)
     if as_json:
         console.document(result.document())

@@ -3,22 +3,18 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
-from labctl.base.errors import FAILED
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli.output import console, course_output, guide_page
 from labctl.cli.output.course_output import RESULTS
-from labctl.cli.output.work_questions import NoSaveOption, may_replace_work_in, replacing_work
+from labctl.cli.output.work_questions import NoSaveOption
 from labctl.cli.parsing.course_options import CourseOption, LangOption, mention_other_lab, open_course
 from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import JsonOption, LabOption, WaitOption, cli_context, showing_progress
-
-if TYPE_CHECKING:
-    from labctl.api.course.results import Finished
 
 
 def register(app: typer.Typer) -> None:
@@ -130,15 +126,8 @@ def finish(
     no_save: NoSaveOption = False,
 ) -> None:
     """End the active exercise and reset the lab. Your progress is kept, and unfinished work is saved."""
-
-    def finish_exercise(save: bool | None) -> Finished:
-        with showing_progress("labctl finish", quiet=as_json) as context:
-            return open_course(lab, course, lang, context).finish(save=save, lock_timeout=wait)
-
-    can_ask = console.can_ask() and not as_json
-    if can_ask and not no_save and not may_replace_work_in(open_course(lab, course, lang).active_lab()):
-        raise typer.Exit(FAILED)
-    result = replacing_work(finish_exercise, no_save=no_save, can_ask=can_ask)
+    with showing_progress("labctl finish", quiet=as_json) as context:
+        result = open_course(lab, course, lang, context).finish(save=not no_save, lock_timeout=wait)
     if as_json:
         course_output.document(result)
         return

@@ -12,13 +12,7 @@ from labctl.base.errors import FAILED, OK
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
 from labctl.cli.output import console, course_output, exam_output
-from labctl.cli.output.work_questions import (
-    NoSaveOption,
-    YesOption,
-    may_restart_exam,
-    may_start_exam,
-    replacing_work,
-)
+from labctl.cli.output.work_questions import NoSaveOption, YesOption, may_restart_exam
 from labctl.cli.parsing.course_options import CourseOption, LangOption, open_course
 from labctl.cli.parsing.help import add, add_group
 from labctl.cli.parsing.options import (
@@ -80,16 +74,11 @@ def start(
     """Reset the lab to bare nodes, start the clock, and show the tasks. An open exam continues."""
     if reset and not (yes or as_json) and not may_restart_exam(lab):
         return FAILED
-    can_ask = console.can_ask() and not (yes or as_json)
-    if can_ask and not no_save and not may_start_exam(lab, reset=reset):
-        return FAILED
-
-    def start_exam(save: bool | None) -> ExamStatus:
-        with showing_progress("labctl exam start", quiet=as_json) as context:
-            exam = _open(lab, lang, context, course)
-            return exam.start(file, seed=seed, minutes=minutes, reset=reset, save=save, lock_timeout=wait)
-
-    result = replacing_work(start_exam, no_save=no_save, can_ask=can_ask)
+    with showing_progress("labctl exam start", quiet=as_json) as context:
+        exam = _open(lab, lang, context, course)
+        result = exam.start(
+            file, seed=seed, minutes=minutes, reset=reset, save=not no_save, lock_timeout=wait
+        )
     _show(result, as_json=as_json)
     return OK
 

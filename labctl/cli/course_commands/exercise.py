@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl.api.common.handle import valid_lab_name
-from labctl.base.errors import BAD_FILE, FAILED, OK, BadFile, LabError
+from labctl.base.errors import BAD_FILE, OK, BadFile, LabError
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Joined, Text
 from labctl.cli.course_commands import exercise_show, exercise_test, lesson, second_lab
 from labctl.cli.output import console, course_output
 from labctl.cli.output.course_output import RESULTS
 from labctl.cli.output.start_output import StartOutput
-from labctl.cli.output.work_questions import NoSaveOption, may_displace, replacing_work, wants_to_continue
+from labctl.cli.output.work_questions import NoSaveOption, wants_to_continue
 from labctl.cli.parsing.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import (
@@ -30,7 +30,6 @@ from labctl.cli.parsing.options import (
 
 if TYPE_CHECKING:
     from labctl.api.course.results import ExerciseInfo, ExerciseList, Started
-    from labctl.api.course.session import Course
 
 MARKS = {"done": "✔", "open": "▶", "todo": " "}
 HAS_SAVED_WORK = Text("  (saved work)")
@@ -74,7 +73,7 @@ class ExerciseGroup(DefaultingGroup):
     options_of = "start"
 
     def route(self, words: list[str], flags: set[str]) -> list[str]:
-        if words in ([], ["list"]):
+        if not words:
             return ["start"] if "--reset" in flags else ["list"]
         return words if words[0] in self.commands else ["start", *words]
 
@@ -220,23 +219,20 @@ def start(
     elif offer and offer.forecast and not as_json:
         console.note(offer.forecast)
     second = offer.lab if offer else None
-    if can_ask and not agreed:
-        resume = _ask_about_saved_work(session, name, second, reset=reset, resume=resume, save=not no_save)
-
-    def start_exercise(save: bool | None) -> Started:
+    if can_ask and not (agreed or reset or resume):
+        work = session.with_context(on_event=None).saved_work(name, other_lab=second)
+        resume = work is not None and wants_to_continue(work)
+    try:
         with nullcontext(console.show_event) if as_json else output.following() as on_event:
-            return session.with_context(on_event=on_event).start(
+            result = session.with_context(on_event=on_event).start(
                 name,
                 reset=reset,
                 other_lab=second,
                 power_off=power_off,
                 resume=resume,
-                save=save,
+                save=not no_save,
                 lock_timeout=wait,
             )
-
-    try:
-        result = replacing_work(start_exercise, no_save=no_save, can_ask=can_ask and not agreed)
     except LabError as error:
         raise second_lab.reported(error, offer) from None
     if as_json:
@@ -245,23 +241,6 @@ def start(
         course_output.day_complete(name or "", lab, result.skipped)
     else:
         output.conclude(result.exercise, _remarks(result, result.exercise.id, name or "", lab))
-
-
-def _ask_about_saved_work(
-    session: Course, name: str | None, other_lab: str | None, *, reset: bool, resume: bool, save: bool
-) -> bool:
-    """Offer to continue saved work, and ask before the start deletes any. Returns whether to continue."""
-    from labctl.api.course.following import work_at_risk_of_start
-
-    quiet = session.with_context(on_event=None)
-    if not (reset or resume):
-        work = quiet.saved_work(name, other_lab=other_lab)
-        resume = work is not None and wants_to_continue(work)
-    if save:
-        at_risk = work_at_risk_of_start(quiet, name, reset=reset, resume=resume, other_lab=other_lab)
-        if not may_displace(at_risk):
-            raise typer.Exit(FAILED)
-    return resume
 
 
 def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Text]:

@@ -7,10 +7,11 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Joined, Text
 from labctl.cli.output import console, course_output
-from labctl.cli.parsing.course_options import CourseOption, LangOption
+from labctl.cli.parsing.course_options import CourseOption, LangOption, refuse_with
 from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import JsonOption, LabOption, open_lab
 
@@ -55,12 +56,20 @@ def show(
     """
     from labctl.api.course.reading import read
 
+    if not name and (example or ((hints or solution) and not as_json)):
+        raise UsageError(
+            Text("--example, --hints and --solution need the name of an exercise or a day."),
+            fix="labctl exercise show",
+            code="exercise.invalid_option",
+        )
+    if example and not as_json:
+        refuse_with("--example", {"--hints": hints, "--solution": solution})
     result = read(
         open_lab(lab),
         name,
         family=family,
         answers=hints or solution,
-        examples=example and bool(name),
+        examples=example,
         courses=course or (),
     )
     if as_json:

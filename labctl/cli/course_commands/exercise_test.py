@@ -11,7 +11,7 @@ import typer
 from labctl.base.errors import FAILED, OK
 from labctl.base.text import Joined, Text
 from labctl.cli.output import console, course_output
-from labctl.cli.parsing.course_options import CourseOption, LangOption
+from labctl.cli.parsing.course_options import CourseOption, LangOption, refuse_with
 from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import FamilyOption, JsonOption, JunitOption, StorageOption, showing_progress
 
@@ -71,6 +71,8 @@ def run(
     from labctl.api.course.testing import run_tests
     from labctl.api.course.testing_results import ExerciseTested
 
+    if record:
+        refuse_with("--record", {"--near-misses": near_misses, "--thorough": thorough})
     with showing_progress("labctl exercise test", quiet=as_json) as context:
 
         def show(event: Event) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime as dt
+import shlex
 import time
 from collections.abc import Mapping
 from pathlib import Path
@@ -10,6 +11,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Joined, Text
 from labctl.cli.output import console, exam_output
@@ -59,6 +61,12 @@ def show(
     course: CourseOption = None,
 ) -> None:
     """Show your progress in every exercise."""
+    if student and not as_json:
+        raise UsageError(
+            Text("--student only sets the name in an export; it selects no student."),
+            fix=f"labctl progress report --student {shlex.quote(student)}",
+            code="progress.invalid_option",
+        )
     result = open_course(lab, course, lang).progress(student)
     if as_json:
         console.document(result.document())

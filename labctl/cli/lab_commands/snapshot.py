@@ -8,16 +8,14 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl.base.context import Context
-from labctl.base.errors import FAILED
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli.output import console
-from labctl.cli.output.work_questions import may_replace_work_in, replacing_work
 from labctl.cli.parsing.help import add, add_group
 from labctl.cli.parsing.options import JsonOption, LabOption, WaitOption, open_lab, showing_progress
 
 if TYPE_CHECKING:
-    from labctl.api.snapshots import SnapshotInfo, SnapshotRestored
+    from labctl.api.snapshots import SnapshotInfo
 
 NEW_NAME = typer.Argument(metavar="NAME", help="Name of the new snapshot (default: the date and time).")
 NOTE = typer.Option("--note", "-m", metavar="TEXT", help="Description shown by `snapshot list`.")
@@ -95,15 +93,8 @@ def restore(
 
     The current state is discarded, unless an exercise or exam is unfinished; that is saved as a snapshot.
     """
-
-    def restore_lab(save: bool | None) -> SnapshotRestored:
-        with _progress("restore", lab, quiet=as_json) as context:
-            return open_lab(lab, context).restore_snapshot(name, save=save is not False, lock_timeout=wait)
-
-    can_ask = console.can_ask() and not as_json
-    if can_ask and not no_save and not may_replace_work_in(lab, restored=name):
-        raise typer.Exit(FAILED)
-    result = replacing_work(restore_lab, no_save=no_save, can_ask=can_ask)
+    with _progress("restore", lab, quiet=as_json) as context:
+        result = open_lab(lab, context).restore_snapshot(name, save=not no_save, lock_timeout=wait)
     values = {"lab": lab, "name": name, "seconds": result.seconds}
     if as_json:
         console.document(result.document())

@@ -7,13 +7,11 @@ Silence declines.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Annotated, TypeVar
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from labctl.base.errors import LabError
-from labctl.base.paths import lab_flag
 from labctl.base.text import Text
 from labctl.base.times import epoch
 from labctl.cli.output import console
@@ -21,7 +19,6 @@ from labctl.cli.output import console
 if TYPE_CHECKING:
     from labctl.api.course.results import SavedWork
 
-T = TypeVar("T")
 ANSWER_SECONDS = 60.0
 
 YesOption = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask for confirmation.")]
@@ -39,15 +36,6 @@ def may_restart_exam(lab: str) -> bool:
     require_root()
     question = Text("An exam is open in lab {lab}. Start its tasks again?", lab=lab)
     return not in_exam(LabHandle(lab)) or console.confirm(question, default=False)
-
-
-def may_start_exam(lab: str, *, reset: bool) -> bool:
-    """As may_replace_work_in(). Without `reset`, an open exam only continues, and replaces nothing."""
-    from labctl.api.common.exam_rules import in_exam
-    from labctl.api.common.handle import LabHandle, require_root
-
-    require_root()
-    return (in_exam(LabHandle(lab)) and not reset) or may_replace_work_in(lab)
 
 
 def unfinished_in(labs: Iterable[str]) -> list[str]:
@@ -70,11 +58,6 @@ def may_remove(unfinished: Sequence[str], keep_command: str) -> bool:
     question = Text(
         "`{keep}` would keep this work, and --yes skips this question. Delete it?", keep=keep_command
     )
-    return _may_delete(question)
-
-
-def _may_delete(question: str) -> bool:
-    """Ask the question. Enter declines, and so does a minute of silence."""
     is_agreed = console.confirm_within(question, ANSWER_SECONDS, default=False)
     if not is_agreed:
         console.note(Text("Nothing was changed."))
@@ -86,58 +69,6 @@ def wants_to_continue(work: SavedWork) -> bool:
         "Your unfinished work on {id} was saved at {time}. Without an answer in a minute, the exercise starts"
         " from the beginning. Continue that work?",
         id=work.exercise,
-        time=_time_of(work),
+        time=time.strftime("%Y-%m-%d %H:%M", time.localtime(epoch(work.created))),
     )
     return bool(console.confirm_within(question, ANSWER_SECONDS, default=True))
-
-
-def may_displace(work: SavedWork | None) -> bool:
-    """Ask whether this older work, if there is any, may be deleted to make room for the current work."""
-    if work is None:
-        return True
-    console.warning(
-        Text(
-            "Lab {lab} cannot keep more unfinished work. To save the current work, your work on {subject}"
-            " from {time} must be deleted. Instead, you can add --no-save, or delete another `unfinished-`"
-            " snapshot that `{list}` shows.",
-            lab=work.lab,
-            subject=work.exercise or Text("an exam"),
-            time=_time_of(work),
-            list=f"labctl snapshot list{lab_flag(work.lab)}",
-        )
-    )
-    return _may_delete(Text("Delete it?"))
-
-
-def may_replace_work_in(lab: str, *, restored: str = "") -> bool:
-    """As may_displace(), for a command that replaces the content of this lab."""
-    from labctl.api.common.handle import LabHandle, require_root
-
-    require_root()
-    handle = LabHandle(lab)
-    if not handle.paths.course.exists():  # a lab without a course need not load it
-        return True
-    from labctl.api.course.saving import work_at_risk
-
-    return may_displace(work_at_risk(handle, restored))
-
-
-def _time_of(work: SavedWork) -> str:
-    return time.strftime("%Y-%m-%d %H:%M", time.localtime(epoch(work.created)))
-
-
-def replacing_work(command: Callable[[bool | None], T], *, no_save: bool, can_ask: bool) -> T:
-    """Run a command with its argument `save`. If there is no space to save, ask whether to do without."""
-    if no_save or not can_ask:
-        return command(False if no_save else None)
-    try:
-        return command(True)
-    except LabError as error:
-        from labctl.api.common.full_disk import NO_SPACE_FOR_COPY
-
-        if error.code not in NO_SPACE_FOR_COPY:
-            raise
-        console.warning(error.message)
-        if not console.confirm(Text("Discard the lab's current state to make room?"), default=False):
-            raise
-    return command(False)

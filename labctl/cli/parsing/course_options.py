@@ -10,6 +10,7 @@ from typer.core import TyperOption
 
 from labctl.api.common.handle import require_root
 from labctl.base.context import Context
+from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.cli.output import console
 from labctl.cli.parsing.help import Group
@@ -55,6 +56,13 @@ def open_course(
     return course
 
 
+def refuse_with(option: str, others: dict[str, object]) -> None:
+    """Raise UsageError if any of the other options is set, because it has no effect beside `option`."""
+    if other := next(filter(others.get, others), None):
+        message = Text("{option} cannot be combined with {other}.", option=option, other=other)
+        raise UsageError(message, code="course.conflicting_options")
+
+
 def mention_other_lab(course: Course) -> None:
     if (lab := course.active_lab()) != course.lab.name:
         console.note(Text("The active exercise is in lab {lab}.", lab=lab))
@@ -64,7 +72,7 @@ class DefaultingGroup(Group):
     """A group whose subcommand can be omitted, and whose options may stand before or after the subcommand.
 
     The group has the options of the subcommand `options_of`, for its help and for shell completion, but
-    passes them on. One that the chosen subcommand does not have is ignored, as in the released versions.
+    passes them on to the chosen subcommand, which refuses those that it does not have.
     """
 
     options_of: str
@@ -87,8 +95,7 @@ class DefaultingGroup(Group):
         if ctx.resilient_parsing or (not words and not flags.isdisjoint(ctx.help_option_names)):
             return super().parse_args(ctx, args)
         name, *arguments = self.route(words, flags)
-        ignored = _flags(self) - _flags(self.commands[name]) if name in self.commands else set()
-        passed = [word for flag, given in options if flag not in ignored for word in given]
+        passed = [word for _, given in options for word in given]
         if any(word.startswith("-") for word in arguments):
             return super().parse_args(ctx, [name, *passed, "--", *arguments])
         # Options come last, so that one that lacks its value cannot consume an argument.
@@ -113,7 +120,3 @@ class DefaultingGroup(Group):
                 flag = word.partition("=")[0] if word.startswith("--") else word[:2]
                 options.append((flag, [word] if value is None else [word, value]))
         return words, options
-
-
-def _flags(command: Any) -> set[str]:
-    return {flag for parameter in command.params for flag in parameter.opts if flag.startswith("-")}

@@ -6,9 +6,8 @@ Such a snapshot is the directory of a transaction (undo.py) under a new name, so
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Literal, NamedTuple
+from typing import Literal
 
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
@@ -20,8 +19,6 @@ from labctl.labfile.sections import Frozen
 
 PREFIX = "unfinished-"
 LABEL = "work.json"
-KEPT = 5
-PROTECTED = 3  # this many of the newest are not deleted in favour of newer work on the same exercise
 
 
 class WorkLabel(Frozen):
@@ -51,7 +48,7 @@ def labels(paths: LabPaths) -> dict[str, WorkLabel]:
     """Return the labels of the snapshots that hold a student's unfinished work, by name, oldest first.
 
     A user's snapshot with such a name is not among them, nor is one whose label cannot be used. Those are
-    therefore never deleted as surplus.
+    therefore never deleted automatically.
     """
     found = {}
     for name in snapshot.numbered(paths, PREFIX):
@@ -85,38 +82,3 @@ def commit(paths: LabPaths, label: WorkLabel) -> str:
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
     paths.undo.rename(snapshot.folder(paths, name))
     return name
-
-
-class SurplusSave(NamedTuple):
-    """A snapshot of unfinished work that exceeds the limit.
-
-    is_only_copy: its student has neither passed the exercise since, nor any newer work on it.
-    """
-
-    name: str
-    label: WorkLabel
-    is_only_copy: bool
-
-
-def surplus(saved: Mapping[str, WorkLabel], obsolete: Sequence[str]) -> list[SurplusSave]:
-    """Choose the snapshots to delete so that KEPT remain, the least valuable first.
-
-    saved: as from labels().  obsolete: the names of those that the student no longer needs.
-    """
-    remaining, chosen = dict(saved), []
-    while len(remaining) > KEPT:
-        expendable = [name for name in obsolete if name in remaining] or _superseded(remaining)
-        name = (expendable or list(remaining))[0]
-        chosen.append(SurplusSave(name, remaining.pop(name), is_only_copy=not expendable))
-    return chosen
-
-
-def _superseded(saved: Mapping[str, WorkLabel]) -> list[str]:
-    """Return the snapshots whose student has a newer one of the same exercise, oldest first.
-
-    They are deleted early, so that repeated resets of one exercise do not displace the work on others. The
-    newest PROTECTED are not among them, because a student may want to undo a recent reset.
-    """
-    names = list(saved)
-    subjects = [(label.student, label.exercise) for label in saved.values()]
-    return [name for index, name in enumerate(names[:-PROTECTED]) if subjects[index] in subjects[index + 1 :]]

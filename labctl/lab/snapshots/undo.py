@@ -26,22 +26,21 @@ CANNOT_SAVE = "exercise.cannot_save"
 _RETURNING = "returning"  # the name of TREE while roll_back() moves its entries back into the lab
 
 
-@dataclass
+@dataclass(frozen=True)
 class ContentTransaction:
     """The replacement of a lab's content that is in progress.
 
-    save: True refuses a replacement that cannot be undone, False keeps nothing, and None keeps the old
-    content if there is space.
-    is_discarded: the content was replaced without being kept.
+    discards: the old content is not kept, so the replacement cannot be undone.
+    has_work: the old content is unfinished work. Without space to keep it, the replacement is refused.
     """
 
     paths: LabPaths
-    save: bool | None
-    is_discarded: bool = False
+    discards: bool
+    has_work: bool
 
     def give_up(self, reason: str) -> None:
         """Delete the undo data for lack of space. Raises HostLacks instead if the work must be saved."""
-        if self.save:
+        if self.has_work:
             raise HostLacks(
                 Text("There is not enough disk space to save the work in lab {lab}.", lab=self.paths.lab),
                 details=reason,
@@ -103,10 +102,9 @@ def claim_content(paths: LabPaths) -> bool:
     transaction = _transaction_without_old_files(paths)
     if transaction is None:
         return False
-    is_saving_on = transaction.save is not False  # None means: save if there is space
-    if is_saving_on and is_open(paths):
+    if not transaction.discards and is_open(paths):
         return True
-    _discard_undo_data(transaction)
+    discard(paths)
     return False
 
 
@@ -117,12 +115,6 @@ def release_content(paths: LabPaths, error: HostLacks) -> None:
     """
     if transaction := _transaction_without_old_files(paths):
         transaction.give_up(error.details)
-        _discard_undo_data(transaction)
-
-
-def _discard_undo_data(transaction: ContentTransaction) -> None:
-    transaction.is_discarded = True
-    discard(transaction.paths)
 
 
 def _transaction_without_old_files(paths: LabPaths) -> ContentTransaction | None:

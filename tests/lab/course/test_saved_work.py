@@ -6,7 +6,7 @@ import signal
 import pytest
 
 from labctl.api.exam.session import read_exam
-from labctl.base.errors import BUSY, FAILED, HOST_LACKS, INTERRUPTED, HostLacks
+from labctl.base.errors import BUSY, FAILED, HOST_LACKS, INTERRUPTED, USAGE, HostLacks
 from labctl.base.run import run
 from labctl.classroom import tasks
 from labctl.classroom.local import student_lab
@@ -19,9 +19,10 @@ from tests.rig.small_course import EXERCISE, IS_BLOCKED, UNBLOCK, write_course
 from tests.rig.terminal import CTRL_C, on_terminal
 from tests.rig.web import serving
 
-pytestmark = pytest.mark.minutes(6)
+pytestmark = pytest.mark.minutes(9)
 NAME = "t-saved"
 OTHER, SLOW, BROKEN = "extra/other", "extra/slow", "extra/broken"
+MORE = [f"extra/more{number}" for number in range(7)]
 WORK = "echo $0 | tee /root/work /tmp/work; systemd-run --unit=mine sleep infinity"
 LOOK = "cat /root/work /tmp/work; systemctl is-active mine"
 
@@ -33,7 +34,8 @@ def lab(image, tmp_path_factory):
     lab.log = course = tmp_path_factory.mktemp(NAME)
     write_course(course, unless=IS_BLOCKED, volatile=True, breaks="open")
     on_disk = {"has_fault": "test -e /root/fault", "repair": "rm /root/fault"}
-    write_course(course, exercise=OTHER, fault="touch /root/fault", **on_disk)
+    for name in (OTHER, *MORE):
+        write_course(course, exercise=name, fault="touch /root/fault", **on_disk)
     write_course(course, exercise=SLOW, fault="touch /root/fault; sleep 100", **on_disk)
     write_course(course, exercise=BROKEN, fault="false", **on_disk)
     lab.paths.root.mkdir(mode=0o700, parents=True)
@@ -164,6 +166,23 @@ def test_down_names_the_exercise_and_asks(lab, work):
     assert work()
 
 
+def test_seven_unfinished_exercises_can_all_be_continued(lab):
+    for name in MORE:
+        labctl(lab, "exercise", name)
+        lab.on("node1", "sh", "-c", "echo $0 >/root/work", name)
+    refused(labctl(lab, "exercise", "list", "--reset", "--no-save", check=False), USAGE, error="usage")
+    labctl(lab, "finish")
+    saves = {}
+    for name in MORE:
+        saves[name] = document(lab, "exercise", name, "--continue", "--no-save")["continued"]
+        assert lab.on("node1", "cat", "/root/work").stdout.split() == [name]
+
+    lab.on("node1", "rm", "/root/fault")
+    labctl(lab, "check")
+    labctl(lab, "finish")
+    assert [name for name in MORE if saves[name] in lab.snapshots()] == MORE[:-1]
+
+
 def test_a_full_disk_has_a_way_out(lab, work, tmp_path):
     def fill():
         lab.disconnect()
@@ -179,10 +198,11 @@ def test_a_full_disk_has_a_way_out(lab, work, tmp_path):
     for words in (["exec", "node1", "--", "true"], ["snapshot", "restore", "mine"]):
         refused(labctl(lab, *words, check=False), HOST_LACKS, "/root/filler", "snapshot delete mine")
     exam = write_exam(tmp_path, small_exam(nodes=["node1", "node2"]))
-    for words in (["exercise", OTHER, "--reset"], ["exam", "start", exam]):
-        with terminal(lab, *words) as asking:
-            asking.answer("n\n")
-            assert asking.end() == HOST_LACKS
+    snapshots = sorted(lab.paths.snapshots.iterdir())
+    for words in (["exercise", OTHER, "--reset"], ["finish"], ["exam", "start", exam]):
+        answer = labctl(lab, *words, check=False)
+        refused(answer, HOST_LACKS, "/root/filler", "snapshot delete mine", error="exercise.cannot_save")
+    assert sorted(lab.paths.snapshots.iterdir()) == snapshots
     of_class = tasks.ClassLabSpec(settings=LabSettings(), courses=(lab.log,), language="en")
     for task in (tasks.Reset(), tasks.StartExamTask(exam=read_exam(exam), seed=1)):
         with raises_code("exercise.cannot_save", HostLacks):
@@ -196,5 +216,5 @@ def test_a_full_disk_has_a_way_out(lab, work, tmp_path):
     fill()
     labctl(lab, "snapshot", "delete", "mine")
     fill()
-    assert "saved" not in document(lab, "exercise", OTHER)
+    assert "saved" not in document(lab, "exercise", OTHER, "--no-save")
     assert lab.on("node1", "ls", "/root").stdout.split() == ["fault"]

@@ -9,10 +9,9 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
-from labctl.api.course import grading, results, saving
+from labctl.api.course import grading, results
 from labctl.api.course.session import Course
-from labctl.base.errors import ActionFailed
-from labctl.course.records import record
+from labctl.base.errors import ActionFailed, HostLacks
 from tests.rig.course import COURSE
 from tests.rig.page import HANGUL, new_tab
 from tests.rig.staged_lab import BOOTING, END, failover_records, staged_lab
@@ -152,14 +151,20 @@ def test_a_failed_check_shows_the_first_failing_task_and_finished_ones_are_folde
     tab.assert_accessible()
 
 
-def test_the_page_asks_before_saved_work_is_deleted(staged, tab, monkeypatch):
-    work = results.SavedWork(lab="x", exercise="day1/names", snapshot="unfinished-1", created=record.now())
-    monkeypatch.setattr(saving, "work_at_risk", lambda *_: work)
+def test_a_full_disk_is_refused_with_what_can_be_deleted(staged, tab, monkeypatch):
+    start = Course.start
+
+    def start_without_space(course, name, **options):
+        if options["save"]:
+            raise HostLacks("full", details="labctl snapshot delete mine", code="exercise.cannot_save")
+        return start(course, name, **options)
+
+    monkeypatch.setattr(Course, "start", start_without_space)
     tab.choose_exercise(SSH)
     tab.agree("exercise", SSH)
-    expect(tab.page.locator("dialog")).to_contain_text(work.exercise)
+    expect(tab.see(deletable=True)).to_contain_text("snapshot delete mine")
     assert tab.find(briefing=True).count() == 0
-    tab.agree("exercise", SSH)
+    tab.agree("exercise", SSH, "--no-save")
     tab.see(briefing=SSH)
 
 

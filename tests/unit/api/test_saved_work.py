@@ -13,15 +13,14 @@ from labctl import Context, Lab
 from labctl.api.common import exercise_env
 from labctl.api.common.handle import LabHandle
 from labctl.api.course import saving, selection, starting
-from labctl.api.course.following import work_at_risk_of_start
 from labctl.api.course.unfinished import unfinished_work
 from labctl.base import events
-from labctl.base.errors import FAILED, OK, ActionFailed, Busy, HostLacks
+from labctl.base.errors import FAILED, OK, USAGE, ActionFailed, Busy, HostLacks
 from labctl.cli.main import run
 from labctl.cli.output import console, work_questions
 from labctl.course import attempt, attempt_notes
 from labctl.course.records import progress
-from labctl.lab import lock, resolved
+from labctl.lab import disk_use, lock, resolved
 from labctl.lab.snapshots import capture, copying, restore, saved_work, snapshot, starts, undo
 from labctl.lab.up.options import LabOptions, settled
 from labctl.labfile.load import load_lab
@@ -130,49 +129,58 @@ def test_finished_work_is_neither_saved_nor_offered(course, paths):
     assert not paths.undo.exists()
 
 
-def test_resets_of_one_exercise_displace_no_other_work(course, paths):
-    mine = course.lab.create_snapshot(f"{saved_work.PREFIX}1").snapshot.name
-    first = course.start(SECOND).saved
-    resets = [course.start(SECOND, reset=True).saved for _ in range(saved_work.KEPT + 1)]
-    assert list(saved_work.labels(paths)) == [first, *resets[1 - saved_work.KEPT :]]
-    for name in MORE:
-        course.start(name)
-    assert [label.exercise for label in saved_work.labels(paths).values()] == [SECOND, *MORE[:-1]]
-    assert mine in snapshot.names(paths)
-
-
-@pytest.fixture
-def at_the_limit(course):
-    """FIRST is the oldest of five saved exercises, and a sixth one is open."""
-    for name in (SECOND, *MORE[:-1]):
-        course.start(name)
-
-
 def saved_exercises(course):
     return [exercise.id for exercise in course.exercises().exercises if exercise.saved]
 
 
-@pytest.mark.usefixtures("at_the_limit")
-def test_a_script_is_told_whose_work_was_deleted(course, seen):
-    assert saved_exercises(course) == [FIRST, SECOND, *MORE[:3]]
-    assert saving.work_at_risk(course.lab).exercise == FIRST
-    course.start(MORE[-1])
-    assert saved_exercises(course) == [SECOND, *MORE[:4]]
-    [warning] = [event.message for event in seen if isinstance(event, events.Warned)]
-    assert FIRST in warning
+def test_any_number_of_unfinished_exercises_can_be_continued(course, paths):
+    others = [SECOND, *MORE]
+    for name in others:
+        course.start(name)
+        write(paths, f"work on {name}")
+    resets = [course.start(MORE[-1], reset=True).saved for _ in range(6)]
+    course.finish()
+    assert saved_exercises(course) == [FIRST, *others]
+    for name in others[:-1]:
+        course.start(name, resume=True)
+        assert state(course) == (name, f"work on {name}")
+    course.lab.restore_snapshot(resets[0])
+    assert state(course) == (MORE[-1], f"work on {MORE[-1]}")
+    course.start(FIRST, resume=True)
+    assert state(course) == (FIRST, "work")
 
 
-@pytest.mark.usefixtures("at_the_limit")
-@pytest.mark.parametrize("reason", ["passed", "continued"])
-def test_work_that_is_no_longer_needed_is_deleted_first(course, paths, seen, reason):
-    if reason == "passed":
-        record_pass(paths, MORE[1])
-    target = MORE[-1] if reason == "passed" else MORE[1]
-    assert work_at_risk_of_start(course, target, reset=False, resume=True) is None
-    course.start(target, resume=True)
-    kept = [label.exercise for label in saved_work.labels(paths).values()]
-    assert kept == [FIRST, SECOND, MORE[0], *MORE[2:4]]
-    assert not any(isinstance(event, events.Warned) for event in seen)
+def test_only_the_saves_of_a_passed_exercise_are_deleted(course, paths):
+    mine = course.lab.create_snapshot(f"{saved_work.PREFIX}1").snapshot.name
+    passed = [course.start(FIRST, reset=True).saved, course.start(SECOND).saved]
+    unpassed = course.start(MORE[0]).saved
+    record_pass(paths, FIRST)
+    course.lab.restore_snapshot(passed[0], save=False)
+    assert list(saved_work.labels(paths)) == [passed[0], unpassed]
+    course.finish(save=False)
+    assert list(saved_work.labels(paths)) == [unpassed]
+    assert mine in snapshot.names(paths)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "exercise", "exercise list --reset", f"exercise show {FIRST} --reset", f"exercise show {FIRST}",
+        f"exercise {SECOND}", "exercise predict", "exercise lint", "check --all", "debrief", "guide",
+        "progress", "progress export", "progress report", "exam status", "class timetable", "snapshot list",
+    ],
+)  # fmt: skip
+def test_a_command_that_reads_changes_nothing(course, paths, tmp_path, line):
+    def contents():
+        directories = (paths.root, tmp_path / "students")
+        files = [file for directory in directories for file in directory.rglob("*") if file.is_file()]
+        return {file: file.read_bytes() for file in files if file.suffix != ".lock"}
+
+    course.start(SECOND)
+    record_pass(paths, FIRST)  # its save is obsolete
+    before = contents()
+    assert run(line.split()) in (OK, USAGE)
+    assert contents() == before
 
 
 def test_the_snapshots_of_saved_work_stay_until_its_exercise_starts_again(course, tmp_path, paths):
@@ -243,16 +251,22 @@ def full_disk(course, paths, monkeypatch):
 
 
 @pytest.mark.usefixtures("full_disk")
-def test_without_space_a_script_goes_on_with_a_warning_unless_it_requires_the_save(course, seen):
-    with raises_code(undo.CANNOT_SAVE, HostLacks):
-        course.start(SECOND, save=True)
+def test_without_space_the_api_refuses_unless_it_may_discard_the_work(course):
+    for arguments in ({}, {"save": None}, {"save": True}):
+        with raises_code(undo.CANNOT_SAVE, HostLacks):
+            course.start(SECOND, **arguments)
     with raises_code("snapshot.no_space", HostLacks):
         course.lab.restore_snapshot("fresh-nodes")
     assert state(course) == (FIRST, "work")
-    assert not any(isinstance(event, events.Warned) for event in seen)
-    assert course.start(SECOND).saved is None
+    assert course.start(SECOND, save=False).saved is None
     assert state(course) == (SECOND, SECOND)
-    assert any(isinstance(event, events.Warned) for event in seen)
+
+
+@pytest.mark.usefixtures("full_disk")
+def test_a_passed_exercise_needs_no_space(course, paths):
+    record_pass(paths, FIRST)
+    course.start(SECOND)
+    assert state(course) == (SECOND, SECOND)
 
 
 @contextlib.contextmanager
@@ -270,37 +284,22 @@ def typing(monkeypatch, keys):
     os.close(ours)
 
 
-@pytest.mark.usefixtures("full_disk")
-@pytest.mark.parametrize("line", [f"exercise {SECOND}", "finish", "snapshot restore fresh-nodes"])
-def test_without_space_a_terminal_asks(course, monkeypatch, line):
-    with typing(monkeypatch, "\n"):
-        assert run(line.split()) == HostLacks.exit_code
-    assert state(course) == (FIRST, "work")
-    with typing(monkeypatch, "y\n"):
-        assert run(line.split()) == OK
-    assert state(course)[1] != "work"
-
-
-@pytest.mark.usefixtures("at_the_limit")
-@pytest.mark.parametrize("line", [f"exercise {MORE[-1]}", "finish", "snapshot restore fresh-nodes"])
-def test_a_terminal_asks_before_saved_work_is_deleted(course, monkeypatch, capsys, line):
-    before = state(course)
-    for no_consent in ("\n", ""):
-        with typing(monkeypatch, no_consent):
-            assert run(line.split()) == FAILED
-    assert FIRST in capsys.readouterr().err
-    assert (state(course), FIRST in saved_exercises(course)) == (before, True)
-    with typing(monkeypatch, "y\n"):
-        assert run(line.split()) == OK
-    assert FIRST not in saved_exercises(course)
-
-
-@pytest.mark.usefixtures("at_the_limit")
-def test_nothing_is_at_risk_if_nothing_is_saved(course, monkeypatch):
-    assert work_at_risk_of_start(course, MORE[-2], reset=False, resume=False) is None  # it is active
-    with typing(monkeypatch, "\n"):
-        assert run(["exercise", MORE[-1], "--no-save"]) == OK
-    assert FIRST in saved_exercises(course)
+@pytest.mark.parametrize(
+    "line", [f"exercise {MORE[0]}", f"exercise {FIRST} --continue", "finish", "snapshot restore fresh-nodes"]
+)
+def test_without_space_a_command_refuses_and_names_what_can_be_deleted(
+    course, monkeypatch, request, capsys, line
+):
+    monkeypatch.setattr(disk_use, "SMALLEST", 0)
+    paths = course.lab.paths
+    saved = course.start(SECOND).saved
+    request.getfixturevalue("full_disk")
+    assert run(line.split()) == HostLacks.exit_code
+    [advice] = [text for text in capsys.readouterr().err.splitlines() if f"snapshot delete {saved}" in text]
+    assert FIRST in advice
+    assert (state(course), list(saved_work.labels(paths))) == ((SECOND, SECOND), [saved])
+    assert run([*line.split(), "--no-save"]) == OK
+    assert state(course)[1] != SECOND
 
 
 @pytest.mark.parametrize(("keys", "content"), [("\n", "work"), ("n\n", FIRST), ("", FIRST)])

@@ -103,11 +103,7 @@ def test_the_imports_of_version():
     [
         ("labctl val", "validate", {"cli.lab_commands.validate", "cli.lab_commands.fault"}),
         ("labctl up --nodes 3 --mode v", "vm", {"cli.lab_commands.up", "base.vm_memory"}),
-        (
-            "labctl snapshot res",
-            "restore",
-            {"cli.lab_commands.snapshot", "cli.output.work_questions", "base.times"},
-        ),
+        ("labctl snapshot res", "restore", {"cli.lab_commands.snapshot"}),
     ],
 )
 def test_the_imports_of_a_completion(line, offer, expected):

@@ -1,8 +1,8 @@
 // Asking before an action, and showing the command that does the same.
-import { language, t } from "../state/language.js";
+import { t } from "../state/language.js";
 import { run } from "../state/operations.js";
 import { useQuery } from "../state/query.js";
-import { ofLab, request } from "../state/server.js";
+import { ofLab } from "../state/server.js";
 import { state, update } from "../state/store.js";
 import { closeDialog, showDialog } from "../state/views.js";
 import { Command } from "../ui/command.js";
@@ -28,31 +28,6 @@ export function CommandPreview({ action }) {
 
 const NO_SPACE = ["exercise.cannot_save", "snapshot.no_space", "snapshot.disk_full"];
 
-export const savedTime = ({ created }) =>
-  new Date(created).toLocaleString(language(), { dateStyle: "medium", timeStyle: "short" });
-
-/** Runs an action that saves the current work, but asks first if older work must make room for it. */
-async function runUnlessWorkIsLost(action, onStart) {
-  let work;
-  try {
-    work = await request("POST", ofLab("work-at-risk"), { body: action });
-  } catch ({ problem }) {
-    update({ toast: { problem } });
-    return null;
-  }
-  if (!work) return runSaving(action, onStart);
-  const chosen = await choose(action, {
-    title: t("Delete older saved work?"),
-    text: t(
-      "The lab cannot keep more unfinished work. To save the current work, your work on {subject} from {time} must be deleted.",
-      { subject: work.exercise || t("the exam"), time: savedTime(work) },
-    ),
-    verb: t("Delete the older work"),
-    instead: { verb: t("Discard the current work"), action: { ...action, save: false } },
-  });
-  return chosen && runSaving(chosen, onStart);
-}
-
 async function runSaving(action, onStart) {
   const result = await run(action, onStart);
   if (result) {
@@ -67,12 +42,16 @@ async function runSaving(action, onStart) {
     }
     return result;
   }
-  if (!NO_SPACE.includes(state.toast?.problem?.code)) return null;
+  const problem = state.toast?.problem;
+  if (!NO_SPACE.includes(problem?.code)) return null;
   return confirm(
     { ...action, save: false },
     {
       title: t("The disk is full"),
-      text: t("There is no space to keep the lab's current state. If you continue, it is lost."),
+      text: t("Nothing was changed. Free some space and try again, or discard the lab's current state."),
+      details: html`
+        <pre data-deletable>${problem.details}</pre>
+      `,
       verb: t("Discard and continue"),
       onStart,
     },
@@ -87,7 +66,7 @@ async function runSaving(action, onStart) {
  */
 export async function confirm(action, { saves, onStart, ...question }) {
   const chosen = await choose(action, question);
-  return chosen && (saves ? runUnlessWorkIsLost : run)(chosen, onStart);
+  return chosen && (saves ? runSaving : run)(chosen, onStart);
 }
 
 /** Shows the dialog of confirm(). Resolves to the action of the button that the user selects, or to null. */

@@ -1,7 +1,7 @@
 // Starting an exercise, here or in the lab that it needs.
-import { confirm, savedTime } from "../actions/confirm.js";
+import { confirm } from "../actions/confirm.js";
 import { openLab } from "../state/connection.js";
-import { t } from "../state/language.js";
+import { language, t } from "../state/language.js";
 import { ofLab, request } from "../state/server.js";
 import { state, update } from "../state/store.js";
 import { showView } from "../state/views.js";
@@ -79,7 +79,10 @@ const startQuestion = (title) => ({
 
 /** action: starts from the beginning. */
 function savedWorkQuestion(saved, title, action) {
-  const time = savedTime(saved);
+  const time = new Date(saved.created).toLocaleString(language(), {
+    dateStyle: "medium",
+    timeStyle: "short",
+  });
   return {
     title: t("Continue “{title}”?", { title }),
     text: t("Your unfinished work on this exercise was saved on {time}.", { time }),

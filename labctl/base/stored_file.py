@@ -52,7 +52,7 @@ class StoredFile(Generic[Content]):
     """One kind of file. The module that owns the kind declares it once, and reads and writes through it.
 
     parse: converts a JSON object of any format up to `newest`, e.g. a pydantic model's model_validate.
-    newest: the highest format that this version knows.
+    newest: the format that this version writes. Raise it with every change of the file's model.
     mode: the file's permissions.
     is_cache: labctl can compute the content again, so a file that it cannot use counts as missing.
     code: the error code for a newer or damaged file, if it is not that of BadFile.
@@ -67,10 +67,10 @@ class StoredFile(Generic[Content]):
         is_cache: bool = False,
         code: str = "",
     ) -> None:
-        self._parse = parse
-        self._newest = newest
+        self.parse = parse
+        self.newest = newest
         self._mode = mode
-        self._is_cache = is_cache
+        self.is_cache = is_cache
         self._code = code
 
     def read(self, path: Path) -> Content | None:
@@ -82,7 +82,7 @@ class StoredFile(Generic[Content]):
         try:
             return self._content(path)
         except (NewerFile, DamagedFile, PermissionError, HostLacks):
-            if self._is_cache:
+            if self.is_cache:
                 return None
             raise
 
@@ -93,15 +93,19 @@ class StoredFile(Generic[Content]):
         except DamagedFile:
             return None
 
-    def write(self, path: Path, document: Mapping[str, object]) -> None:
-        """Write the file atomically. Raises NewerFile instead of replacing one; OSError, LabError."""
+    def write(self, path: Path, document: Mapping[str, object], *, file_format: int = 0) -> None:
+        """Write the file atomically. Raises NewerFile instead of replacing one; OSError, LabError.
+
+        file_format: for content that is not migrated yet; by default the newest.
+        """
         with files.replacing(path, mode=self._mode) as file:  # its lock keeps other writers out
             self._refuse_newer(path)
-            file.write(self.encode(document))
+            file.write(self.encode(document, file_format=file_format))
 
-    def encode(self, document: Mapping[str, object]) -> bytes:
-        """Return the bytes of a file. It has the newest format, unless the document names another one."""
-        text = json.dumps({"format": self._newest, **document}, indent=1, ensure_ascii=False) + "\n"
+    def encode(self, document: Mapping[str, object], *, file_format: int = 0) -> bytes:
+        """Return the bytes that write() stores."""
+        header = {"format": file_format or self.newest}  # it comes first, and replaces that of the document
+        text = json.dumps({**header, **document, **header}, indent=1, ensure_ascii=False) + "\n"
         # An undecodable file name contains lone surrogates, and Python's escape for them is also JSON's.
         return text.encode(errors="backslashreplace")
 
@@ -111,14 +115,14 @@ class StoredFile(Generic[Content]):
         path.unlink(missing_ok=True)
 
     def _refuse_newer(self, path: Path) -> None:
-        if not self._is_cache:
+        if not self.is_cache:
             with contextlib.suppress(DamagedFile):
                 self._document(path)
 
     def _content(self, path: Path) -> Content | None:
         document = self._document(path)
         try:
-            return None if document is None else self._parse(document)
+            return None if document is None else self.parse(document)
         except _WRONG_CONTENT as error:
             raise DamagedFile(path, error, self._code) from None
 
@@ -136,6 +140,6 @@ class StoredFile(Generic[Content]):
         number = document.get("format", 1) if isinstance(document, dict) else None
         if not isinstance(number, int) or number < 1:
             raise DamagedFile(path, ValueError("not a JSON object with a format number"), self._code)
-        if number > self._newest:
+        if number > self.newest:
             raise NewerFile(path, document, self._code)
         return dict(document)

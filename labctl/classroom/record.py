@@ -330,7 +330,7 @@ class Store:
         If the class does not exist yet, `how` gets a new record.
         """
         with self.locked("record", WRITE_SECONDS):
-            record = how(self.find() or ClassRecord(name=self.name)).model_copy(update={"format": FORMAT})
+            record = how(self.find() or ClassRecord(name=self.name))
             FILE.write(self.file, record.model_dump(mode="json"))
             return record
 

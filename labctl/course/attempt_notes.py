@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from pydantic import Field
-
 from labctl.base.paths import LabPaths
 from labctl.base.stored_file import StoredFile
 from labctl.course.files.experiment import LessonObservation
@@ -17,7 +15,7 @@ from labctl.course.records import student as students
 from labctl.course.records.record import Count
 from labctl.labfile.sections import Frozen
 
-FORMAT: Final = 2  # notes without `began` keep format 1, which older versions read
+FORMAT: Final = 2  # adds `began`
 
 
 class Guarantee(NamedTuple):
@@ -40,8 +38,8 @@ class AttemptNotes(Frozen):
     prediction: the learner's choice in a lesson, once its experiment has begun.
     """
 
-    format: int = 1
-    began: str = Field(default="", exclude_if=lambda began: not began)
+    format: int = FORMAT
+    began: str = ""
     hints: tuple[Count, ...] = ()
     guarantees: tuple[Guarantee, ...] = ()
     prediction: Count | None = None

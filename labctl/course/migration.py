@@ -103,7 +103,7 @@ def _adopt(lab: str, old: CourseProgress, student: str) -> None:
     students.change(student, lambda record: record.merged(converted, old.cases))
     copies_dir = students_root() / "migrated"
     copies_dir.mkdir(exist_ok=True)
-    progress.FILE.write(copies_dir / f"{lab}.json", old.model_dump(mode="json"))
+    progress.FILE.write(copies_dir / f"{lab}.json", old.model_dump(mode="json"), file_format=old.format)
     current().note(
         Text("The progress in lab {lab} was added to the record of {student}.", lab=lab, student=student)
     )

@@ -59,7 +59,6 @@ def reopen(paths: LabPaths, attempt: SavedAttempt) -> None:
     is_same_exercise_active = progress.of_lab(paths).active == exercise_id
     later_hints = attempt_notes.load(paths).hints if is_same_exercise_active else ()
     changed_notes = {
-        "format": attempt_notes.FORMAT,  # the oldest format has no `began`
         # The record gets a new start time, so the notes keep the attempt's original one.
         "began": notes.began or saved.attempt.started,
         "hints": tuple(dict.fromkeys([*notes.hints, *later_hints])),

@@ -13,8 +13,7 @@ from labctl.base.paths import LabPaths
 from labctl.base.stored_file import DamagedFile, NewerFile, StoredFile
 from labctl.base.text import Text
 
-# Each format after 2 has added keys, whose fields name it (labctl.labfile.key_rules.stored_since).
-NEWEST_FORMAT = 6
+NEWEST_FORMAT = 6  # format 1 has only the options of `up`; each one after 2 has added keys
 FILE = StoredFile(dict, newest=NEWEST_FORMAT, mode=0o600)  # it contains passwords
 
 

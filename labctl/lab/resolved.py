@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from operator import not_
 from pathlib import Path
 from typing import Any
 
@@ -16,18 +15,13 @@ import labctl
 from labctl.base.errors import Busy
 from labctl.base.paths import LabPaths
 from labctl.lab import lock, migrate_v1, record
-from labctl.lab.up.changes import RULES, LabChanges, merged
+from labctl.lab.up.changes import LabChanges, merged
 from labctl.lab.up.options import LabOptions
 from labctl.lab.up.plan import Until
 from labctl.labfile.family import AUTO
-from labctl.labfile.key_rules import FIRST_FORMAT, oldest_format
 from labctl.labfile.model import LabSpec
 from labctl.labfile.sections import Frozen
 from labctl.nodes.engine.domain import Hardware
-
-# record.py cannot import the models, so it repeats the number.
-if max(rules.format for rules in RULES.values()) > record.NEWEST_FORMAT:
-    raise TypeError("a key of the lab file has a format above labctl.lab.record.NEWEST_FORMAT")
 
 
 class ResolvedLab(Frozen):
@@ -37,20 +31,20 @@ class ResolvedLab(Frozen):
     lab: the same lab with all values chosen: family, storage driver, and the VMs' sizes and timeouts.
     until: how far `up` went.  image: the id of the node image.  machines: the hardware of the VMs.
     images: the ids of the nodes' other images, by labctl.lab.up.node_images.key_of().
-    container_pace: LABCTL_TIMEOUT_FACTOR when the lab was created. It is stored only if it is not 1.
+    container_pace: LABCTL_TIMEOUT_FACTOR when the lab was created.
     changes: the changes that `up` has found in the file. They are not stored.
     """
 
-    format: int = Field(default=FIRST_FORMAT, ge=FIRST_FORMAT, le=record.NEWEST_FORMAT)
+    format: int = record.NEWEST_FORMAT
     version: str = labctl.__version__
     options: LabOptions
     described: LabSpec
     lab: LabSpec
     until: Until = Until.ALL
     image: str = ""
-    images: Mapping[str, str] = Field(default_factory=dict, exclude_if=not_)
+    images: Mapping[str, str] = Field(default_factory=dict)
     machines: Hardware | None = None
-    container_pace: float = Field(default=1.0, ge=1.0, exclude_if=lambda factor: factor == 1)
+    container_pace: float = Field(default=1.0, ge=1.0)
     changes: LabChanges | None = Field(default=None, exclude=True, repr=False)
 
     def without(self, before: ResolvedLab, keys: set[str]) -> ResolvedLab:
@@ -94,7 +88,7 @@ def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
     if raw is None:
         return None
     try:
-        if raw["format"] >= FIRST_FORMAT:  # only format 1 needs a conversion
+        if raw["format"] > 1:  # only format 1 needs a conversion
             return ResolvedLab.model_validate(raw)
         converted = ResolvedLab.model_validate(migrate_v1.converted(raw, path.parent, paths.lab))
     except (ValueError, TypeError, KeyError) as error:
@@ -114,10 +108,8 @@ def known(paths: LabPaths) -> ResolvedLab:
 
 
 def save(paths: LabPaths, resolved: ResolvedLab) -> None:
-    """Write lab.json in the oldest format that can hold the lab, so that older versions can open it."""
-    file_format = max(oldest_format(resolved.lab), oldest_format(resolved.described))
-    stored = resolved.model_copy(update={"format": file_format})
-    record.FILE.write(paths.record, stored.model_dump(mode="json"))
+    """Write lab.json."""
+    record.FILE.write(paths.record, resolved.model_dump(mode="json"))
     (paths.root / migrate_v1.MACHINES).unlink(missing_ok=True)
 
 

@@ -1,25 +1,21 @@
 """The rules that a key of the lab file carries on its field in the lab's model.
 
-    groups: Annotated[tuple[str, ...], RECORD_ONLY, InFile("x-lab.groups")] = stored_since(4, default=())
+    groups: Annotated[tuple[str, ...], RECORD_ONLY, InFile("x-lab.groups")] = ()
 
 The annotation says what a change of the key does to an existing lab; labctl.lab.up.changes applies that. It
-also covers the keys below the field, unless they have their own. stored_since() names the format of lab.json
-that introduced the key.
+also covers the keys below the field, unless they have their own.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 from enum import StrEnum
-from typing import Any, Final, NamedTuple, TypeVar, get_args, get_origin
+from typing import Final, NamedTuple, TypeVar, get_args, get_origin
 
-from pydantic import BaseModel, Field
+from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 Marker = TypeVar("Marker")
-
-FIRST_FORMAT: Final = 2  # of lab.json; format 1 had no description of the lab
 
 
 class Component(StrEnum):
@@ -71,51 +67,12 @@ class InFile(NamedTuple):
     name: str
 
 
-@dataclass(frozen=True)
-class _OmitsDefault:
-    """The `exclude_if` of a key that a later format has added."""
-
-    format: int
-    default: object
-
-    def __call__(self, value: object) -> bool:
-        return value == self.default
-
-
-def stored_since(file_format: int, *, default: Any) -> Any:
-    """Declare a field that this format of lab.json has added.
-
-    It is stored only if it differs from its default, so older versions still open labs that do not use it.
-    """
-    return Field(default=default, exclude_if=_OmitsDefault(file_format, default))
-
-
-def format_of(field: FieldInfo) -> int:
-    """Return the format of lab.json that introduced a field."""
-    return field.exclude_if.format if isinstance(field.exclude_if, _OmitsDefault) else FIRST_FORMAT
-
-
-def oldest_format(value: object) -> int:
-    """Return the oldest format of lab.json that can hold a lab, or a part of one."""
-    formats = [FIRST_FORMAT]
-    if isinstance(value, tuple):
-        formats += map(oldest_format, value)
-    elif isinstance(value, BaseModel):
-        for name, field in type(value).model_fields.items():
-            content = getattr(value, name)
-            is_omitted = field.exclude or (field.exclude_if and field.exclude_if(content))
-            if not is_omitted:
-                formats += [format_of(field), oldest_format(content)]
-    return max(formats)
-
-
 class KeyRules(NamedTuple):
     """The rules of one key, including those that it inherits from the keys above it."""
 
     on_change: OnChange | None = None
     is_addressing: bool = False
     in_file: str = ""
-    format: int = FIRST_FORMAT
 
 
 def declared_rules(model: type[BaseModel]) -> dict[tuple[str, ...], KeyRules]:
@@ -137,7 +94,6 @@ def _rules_below(
             on_change=_marker(field, OnChange) or inherited.on_change,
             is_addressing=ADDRESSING in field.metadata or inherited.is_addressing,
             in_file=in_file.name if in_file else inherited.in_file,
-            format=max(format_of(field), inherited.format),
         )
         yield (*path, name), rules
         if nested := _nested_model(field):

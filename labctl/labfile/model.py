@@ -27,7 +27,6 @@ from labctl.labfile.key_rules import (
     Component,
     InFile,
     reconfigures,
-    stored_since,
 )
 from labctl.labfile.profile import RUNTIMES, Runtime, Service, services_after
 from labctl.labfile.sections import OF_BMC, Frozen, LabSections, Mode, Role, Time
@@ -44,7 +43,7 @@ class Network(Frozen):
     subnet: Subnet
     gateway: Address | None
     internal: bool
-    mtu: int | None = stored_since(4, default=None)
+    mtu: int | None = None
 
     @property
     def bridge(self) -> IPv4Address:
@@ -132,14 +131,12 @@ class NodeSpec(Frozen):
     node_name: Annotated[str, NEW_LAB, InFile("x-lab.node_name")] = ""
     node_id: Annotated[int | None, NEW_LAB, InFile("x-lab.node_id")] = None
     votes: Annotated[int, NEW_LAB, InFile("x-lab.votes")] = 1
-    groups: Annotated[tuple[str, ...], RECORD_ONLY, InFile("x-lab.groups")] = stored_since(4, default=())
-    family: Annotated[str, RECREATES_NODE, InFile("x-lab.family")] = stored_since(6, default="")
-    base_image: Annotated[str, RECREATES_NODE, InFile("x-lab.base_image")] = stored_since(6, default="")
-    suite: Annotated[str, NEW_LAB] = stored_since(6, default="")
-    disk_mib: Annotated[int | None, RECREATES_NODE, InFile("x-lab.disk")] = stored_since(5, default=None)
-    memory_limit_mib: Annotated[int | None, reconfigures(Component.DAEMON), InFile("x-lab.memory")] = (
-        stored_since(5, default=None)
-    )
+    groups: Annotated[tuple[str, ...], RECORD_ONLY, InFile("x-lab.groups")] = ()
+    family: Annotated[str, RECREATES_NODE, InFile("x-lab.family")] = ""
+    base_image: Annotated[str, RECREATES_NODE, InFile("x-lab.base_image")] = ""
+    suite: Annotated[str, NEW_LAB] = ""
+    disk_mib: Annotated[int | None, RECREATES_NODE, InFile("x-lab.disk")] = None
+    memory_limit_mib: Annotated[int | None, reconfigures(Component.DAEMON), InFile("x-lab.memory")] = None
 
     @property
     def runtime(self) -> Runtime:
@@ -191,7 +188,8 @@ class NodeSpec(Frozen):
 
         The image family "auto" is hashed literally, so resolve it before comparing hashes. Names in
         /etc/hosts, passwords, forwarded ports, BMC ports and initiator names are left out, because they can
-        be changed on an existing container or VM.
+        be changed on an existing container or VM. A plain node's base_image counts through extras.image.
+        A new key must count only if it is set, or all existing nodes would be recreated.
         """
         networks = [lab.network(nic.network) for nic in self.interfaces]
         facts: dict[str, object] = {
@@ -200,10 +198,9 @@ class NodeSpec(Frozen):
             "mode": self.mode,
             "family": self.family or lab.family,
             "interfaces": [nic.model_dump(mode="json") for nic in self.interfaces],
-            "networks": [network.model_dump(mode="json") for network in networks],
+            "networks": [network.model_dump(mode="json", exclude_defaults=True) for network in networks],
             "vm": [self.memory_mib, self.cpus] if self.runtime.engine == "libvirt" else None,
         }
-        # These two count only if they are set, so that nodes created by earlier releases keep their hash.
         if self.extras != Extras():
             facts["extras"] = self.extras.model_dump(mode="json")
         if self.disk_mib is not None:

@@ -20,7 +20,6 @@ from labctl.labfile.key_rules import (
     RECORD_ONLY,
     Component,
     reconfigures,
-    stored_since,
 )
 from labctl.labfile.values import (
     UNSET_ADDRESS,
@@ -138,7 +137,7 @@ class ClusterSpec(Section):
     cib: a file with the cluster's configuration, which replaces the one that labctl generates.
     """
 
-    enabled: Annotated[Flag, RECORD_ONLY] = stored_since(3, default=True)
+    enabled: Annotated[Flag, RECORD_ONLY] = True
     name: Annotated[MainClusterName, NEW_LAB] = placeholder("")
     links: Annotated[tuple[str, ...], Field(min_length=1, max_length=8), IN_COROSYNC_CONF, ADDRESSING] = (
         placeholder(())

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping
-from operator import not_
 from typing import Annotated, Final, Self, TypeVar
 
 from pydantic import BeforeValidator, Field, model_validator
@@ -81,7 +80,7 @@ class ActualValue(Frozen):
     run: str = ""
     xpath: Annotated[str, ON_ONE_LINE] = ""
     attribute: NonEmpty = "id"
-    effective: bool = Field(default=False, exclude_if=not_)
+    effective: bool = False
 
     @model_validator(mode="after")
     def _has_a_source(self) -> Self:
@@ -118,8 +117,8 @@ class ExamTask(Frozen):
         Mapping[CheckId, Annotated[int, Field(strict=True, ge=1, le=1000)]], Field(min_length=1)
     ]
     at_boot: tuple[CheckId, ...] = ()
-    counts_for: Mapping[CheckId, CheckId] = Field(default_factory=dict, exclude_if=not_)
-    repairs: tuple[ExamRepair, ...] = Field(default=(), exclude_if=not_)
+    counts_for: Mapping[CheckId, CheckId] = Field(default_factory=dict)
+    repairs: tuple[ExamRepair, ...] = ()
 
     @property
     def total(self) -> int:
@@ -142,7 +141,7 @@ class Exam(Frozen):
     servers: tuple[str, ...] = ()
     start: Start = "nodes"
     values: Annotated[Mapping[ValueName, ExamValue], Field(max_length=100)] = Field(default_factory=dict)
-    actual: Mapping[ActualName, ActualValue] = Field(default_factory=dict, max_length=100, exclude_if=not_)
+    actual: Mapping[ActualName, ActualValue] = Field(default_factory=dict, max_length=100)
     objectives: Annotated[Mapping[CheckId, Bilingual], Field(min_length=1)]
     prepare: tuple[PrepareStep, ...] = ()
     recover: tuple[ExerciseStep, ...] = ()

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from pydantic import Field
-
 from labctl.base.paths import LabPaths
 from labctl.base.stored_file import StoredFile
 from labctl.base.times import epoch, timestamp
@@ -29,13 +27,13 @@ class OpenExam(Frozen):
     handed_in: when it was first submitted.
     """
 
-    format: int = 1
+    format: int = FORMAT
     student: str
     sitting: Sitting
     paper: Exam
     lost_at_boot: tuple[CheckLoss, ...] = ()
-    continued: Time | None = Field(default=None, exclude_if=lambda time: time is None)
-    handed_in: Time | None = Field(default=None, exclude_if=lambda time: time is None)
+    continued: Time | None = None
+    handed_in: Time | None = None
 
     def submitted_at(self, seconds: float) -> OpenExam:
         """Return the exam as submitted at this time (since the epoch).
@@ -43,21 +41,6 @@ class OpenExam(Frozen):
         An earlier submission keeps its time.
         """
         return self.model_copy(update={"handed_in": self.handed_in or timestamp(seconds)})
-
-    @property
-    def oldest_format(self) -> int:
-        """The number of the oldest file format that has all keys which this exam uses.
-
-        Each condition tests for the keys that one format has introduced, beginning with the newest format.
-        """
-        checks = [check for task in self.paper.tasks for check in task.checks]
-        # Only some types of checks have the keys `effective` and `service`, hence getattr().
-        for part in (*checks, *self.paper.actual.values()):
-            if getattr(part, "effective", False) or getattr(part, "service", None):
-                return 4
-        if self.paper.actual or any(task.counts_for or task.repairs for task in self.paper.tasks):
-            return 3
-        return 2 if self.continued or self.handed_in else 1
 
     @property
     def snapshot(self) -> str:
@@ -88,7 +71,7 @@ def save(paths: LabPaths, exam: OpenExam) -> None:
     """Store the sitting in the student's record, and then the whole exam in the lab."""
     students.change(exam.student, lambda record: record.with_exams([exam.sitting]))
     with students.locked(paths.exam):
-        FILE.write(paths.exam, {**exam.model_dump(mode="json"), "format": exam.oldest_format})
+        FILE.write(paths.exam, exam.model_dump(mode="json"))
 
 
 def close(paths: LabPaths, student: str, result: Sitting, review: ExamReview) -> None:

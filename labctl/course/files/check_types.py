@@ -7,7 +7,6 @@ repeats other checks; all other types change nothing.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from operator import not_
 from typing import TYPE_CHECKING, Annotated, Final, Literal, Union, get_args
 
 from pydantic import Field, model_validator
@@ -184,7 +183,7 @@ class CibCheck(BaseCheck):
     evaluator = "query_checks.cib"
 
     type: Literal["cib"]
-    effective: bool = Field(default=False, exclude_if=not_)
+    effective: bool = False
     xpath: Annotated[NonEmptyValue, ON_ONE_LINE]
     count: Annotated[int, Field(strict=True, ge=0)] | None = None
     found: Bilingual | None = None
@@ -462,8 +461,8 @@ class Proof(BaseCheck):
     reboot: bool = False
     run: ShellCommand | None = None
     moves: NonEmptyValue | None = None
-    service: ExerciseService | None = Field(default=None, exclude_if=not_)
-    failover: Literal["fencing", "standby"] | None = Field(default=None, exclude_if=not_)
+    service: ExerciseService | None = None
+    failover: Literal["fencing", "standby"] | None = None
     together: bool = False
     undo: ShellCommand | None = None
     found: Bilingual | None = None

@@ -16,7 +16,6 @@ from labctl.course.records.record import ExerciseRecord, now
 from labctl.diagnose.checks.result import CheckResult, failed, passed, skipped
 
 FORMAT: Final = 1
-# Exported under a key of their own, because older versions refuse unknown keys in an exercise's record.
 ACTIVITY: Final = {"failing", "solves", "updated", "all_hints", "ready"}
 
 
@@ -50,10 +49,7 @@ def exam_entries(exams: Iterable[Sitting]) -> dict[str, Any]:
 
 
 def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:
-    """Return the keys `exercises` and `activity` of an export, which divide each record's fields.
-
-    The fields in ACTIVITY are apart, because older versions reject unknown fields under `exercises`.
-    """
+    """Return the keys `exercises` and `activity` of an export, which divide each record's fields."""
     return {
         "exercises": {
             name: {"state": state_of(record), **record.model_dump(mode="json", exclude=ACTIVITY)}

@@ -204,7 +204,7 @@ def save(paths: LabPaths, state: CourseProgress) -> None:
     The student's record is left out, unless the state has an older format, which keeps it in this file.
     """
     excluded = OF_STUDENT if state.format == FORMAT else None
-    FILE.write(paths.course, state.model_dump(mode="json", exclude=excluded))
+    FILE.write(paths.course, state.model_dump(mode="json", exclude=excluded), file_format=state.format)
 
 
 def with_attempt(view: CourseProgress) -> CourseProgress:

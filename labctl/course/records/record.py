@@ -61,9 +61,8 @@ class ExerciseRecord(Frozen):
     failing: Mapping[str, Failure] = Field(default_factory=dict)
     solves: Count = 0
     updated: str = ""
-    # Stored only if they are set, so that older versions read a record without them.
-    all_hints: Count = Field(default=0, exclude_if=lambda count: not count)
-    ready: bool = Field(default=False, exclude_if=lambda ready: not ready)
+    all_hints: Count = 0
+    ready: bool = False
 
 
 class AttemptTimes(Protocol):

@@ -8,7 +8,7 @@ import unicodedata
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import Final, Literal, TypeVar
+from typing import Final, TypeVar
 
 from pydantic import Field
 
@@ -24,9 +24,7 @@ from labctl.course.records.exam_record import ExamReview, Sitting
 from labctl.course.records.record import ExerciseRecord, better_record, merged_copies
 from labctl.labfile.sections import Frozen
 
-# A record has the oldest format that can hold it, so that older versions read it.
-WITH_EXAMS: Final = 2
-FORMAT: Final = 3  # adds an exercise's `all_hints` and `ready`
+FORMAT: Final = 3  # 2 has added exams, and 3 an exercise's `all_hints` and `ready`
 ROOT: Final = "root"
 MAX_NAME: Final = 32  # characters, as for a login name; in UTF-8 they fit a file name
 # Limits of a record from another host: its exercises, and the characters of an entry and of an id.
@@ -43,12 +41,12 @@ class StudentRecord(Frozen):
     review: the details of the last exam that was graded.
     """
 
-    format: Literal[1, 2, 3] = 1
+    format: int = Field(default=FORMAT, ge=1, le=FORMAT)
     student: str
     exercises: Mapping[str, ExerciseRecord] = Field(default_factory=dict)
     cases: Mapping[str, str] = Field(default_factory=dict)
-    exams: tuple[Sitting, ...] = Field(default=(), exclude_if=lambda exams: not exams)
-    review: ExamReview | None = Field(default=None, exclude_if=lambda review: review is None)
+    exams: tuple[Sitting, ...] = ()
+    review: ExamReview | None = None
 
     def with_exams(self, sittings: Iterable[Sitting], review: ExamReview | None = None) -> StudentRecord:
         """Return a copy with these exam sittings added, and the later of the stored and the given review.
@@ -59,13 +57,7 @@ class StudentRecord(Frozen):
             return self
         reviews = [candidate for candidate in (self.review, review) if candidate is not None]
         latest = max(reviews, key=lambda candidate: candidate.started, default=None)
-        return self.model_copy(update={"exams": exams, "review": latest}).with_format()
-
-    def with_format(self) -> StudentRecord:
-        """Return a copy with the number of the oldest format that can hold its content."""
-        if any(record.all_hints or record.ready for record in self.exercises.values()):
-            return self.model_copy(update={"format": FORMAT})
-        return self.model_copy(update={"format": WITH_EXAMS if self.exams else 1})
+        return self.model_copy(update={"exams": exams, "review": latest})
 
     def merged(self, exercises: Mapping[str, ExerciseRecord], cases: Mapping[str, str]) -> StudentRecord:
         """Return a copy with these records of exercises, and these last started cases, added.
@@ -213,7 +205,7 @@ def change(name: str, how: Callable[[StudentRecord], StudentRecord]) -> None:
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     with locked(path):
         before = read_or_set_aside(FILE, path) or StudentRecord(student=name)
-        if (after := how(before).with_format()) != before:
+        if (after := how(before)) != before:
             FILE.write(path, after.model_dump(mode="json"))
 
 

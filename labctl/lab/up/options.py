@@ -49,11 +49,11 @@ class LabOptions(BasicLabOptions):
     """The options that describe a lab. They are stored with it, and apply to every later `up`.
 
     variables: environment variables of earlier calls, used by the files if they are no longer set.
-    vm_memory: MiB for each node that is a VM. Stored only if it is set, so that older versions read the rest.
+    vm_memory: MiB for each node that is a VM.
     """
 
     mode: Mode | None = None
-    vm_memory: StrictInt | None = Field(default=None, ge=MIN_VM_MIB, exclude_if=lambda mib: mib is None)
+    vm_memory: StrictInt | None = Field(default=None, ge=MIN_VM_MIB)
     overrides: tuple[AnyPath, ...] = ()
     variables: Mapping[str, str] = Field(default_factory=dict)
 

@@ -2,7 +2,6 @@
 
 import pytest
 
-from labctl.lab import resolved
 from tests.rig.errors import raises_code
 
 calls = []
@@ -59,7 +58,6 @@ def test_the_mtu_and_the_groups_of_the_lab_file_take_effect(lab):
     assert (passes(8972, "jumbo"), passes(8973, "jumbo"), passes(1473, "default")) == (True, False, False)
     inventory = lab.inventory().document()
     assert (inventory["web"], inventory["front"]) == ({"hosts": ["node1", "node2"]}, {"hosts": ["node1"]})
-    assert resolved.known(lab.paths).format == 4
 
 
 @pytest.mark.lab(readonly=False)

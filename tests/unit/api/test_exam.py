@@ -294,14 +294,6 @@ def test_the_result_reaches_the_teacher_through_an_export(exam, nodes, tmp_path,
     assert "10/10" in capsys.readouterr().out
 
 
-def test_only_a_record_with_exams_has_the_new_format(nodes, file):
-    student.change("root", lambda record: record.model_copy(update={"cases": {"day4/break-fix": "ban"}}))
-    stored = json.loads(student.path_of("root").read_text())
-    assert (stored["format"], set(stored)) == (1, {"format", "student", "exercises", "cases"})
-    Lab("x").exam().start(file)
-    assert json.loads(student.path_of("root").read_text())["format"] == 2
-
-
 def test_a_result_from_another_host_is_taken_once(exam):
     begun = students.dump(current(), "root")
     result = exam.submit().sitting
@@ -367,7 +359,6 @@ def test_an_open_page_submits_when_the_time_is_up(exam, paths):
 
 
 def test_a_later_grading_has_the_time_and_the_work_of_the_submission(exam, nodes, paths, monkeypatch, capsys):
-    assert json.loads(paths.exam.read_text())["format"] == 1
     now = time.time()
     exam.hand_in(now)
     exam.hand_in(now + 7200)
@@ -435,7 +426,6 @@ def test_a_repaired_mistake_costs_its_part_once_even_if_the_grading_is_repeated(
     }
     exam, cancel = Lab("x").exam(), Cancellation()
     exam.start(write_exam(tmp_path, small_exam(tasks=[task], prepare=[])))
-    assert json.loads(paths.exam.read_text())["format"] == 3
     effects = {"prepare": lambda: nodes.passing.update(CHECKS), "safe": cancel.cancel}
     nodes.during = lambda command: command in effects and effects[command]()
     with raises_code("cancelled"):
@@ -445,8 +435,7 @@ def test_a_repaired_mistake_costs_its_part_once_even_if_the_grading_is_repeated(
     assert (graded.points, nodes.log.count("prepare")) == (2, 1)
 
 
-def test_a_paper_that_reads_the_effective_configuration_has_its_own_format(nodes, tmp_path, paths):
+def test_a_paper_that_reads_the_effective_configuration_is_stored(nodes, tmp_path, paths):
     actual = {"actual.vip": {"expected": "vip", "xpath": "//primitive", "effective": True}}
     Lab("x").exam().start(write_exam(tmp_path, small_exam(actual=actual)))
-    assert json.loads(paths.exam.read_text())["format"] == 4
-    assert Lab("x").exam().status().sitting
+    assert open_exam.load(paths).paper.actual["actual.vip"].effective

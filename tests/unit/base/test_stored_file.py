@@ -32,8 +32,10 @@ def test_a_file_gets_the_newest_format_and_its_mode(path):
     assert path.stat().st_mode & 0o777 == 0o600
 
 
-def test_a_document_can_keep_an_older_format(path):
+def test_only_content_that_is_not_migrated_keeps_an_older_format(path):
     NAMES.write(path, {"format": 1, "names": "kim"})
+    assert json.loads(path.read_bytes())["format"] == 2
+    NAMES.write(path, {"names": "kim"}, file_format=1)
     assert json.loads(path.read_bytes())["format"] == 1
     assert NAMES.read(path) == ["kim"]
 

@@ -1,7 +1,6 @@
 """A student's work in the teacher's table and grades, in a lab of fake nodes."""
 
 import errno
-import json
 
 import pytest
 import yaml
@@ -179,16 +178,10 @@ def test_a_repeated_attempt_is_unfinished_despite_the_earlier_pass(course):
     assert NAME in sentence
 
 
-def test_a_record_has_the_new_format_only_if_it_needs_it(course):
-    def stored():
-        return json.loads(student.path_of("x").read_text())
-
+def test_an_earlier_copy_of_a_record_takes_no_hint_back(course):
     assign(NAME)
-    assert stored()["format"] == 1
-    assert {"all_hints", "ready"}.isdisjoint(stored()["exercises"][NAME])
     before = students.dump(current(), "x")
     course.hint()
-    assert stored()["format"] == 3
     students.merge(current(), "x", before, is_source=True)  # as from a copy of an instance
     assert totals() == (0, 1, [])
 

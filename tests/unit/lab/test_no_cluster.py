@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import time
 from dataclasses import replace
 
@@ -125,11 +124,10 @@ def test_the_lab_is_up_while_all_nodes_answer(lab):
     assert lab_status(lab, machines(lab, State.OFF), {}).state == "stopped"
 
 
-@pytest.mark.parametrize(("text", "number"), [("", 2), (DISABLED, 3)])
-def test_only_such_a_lab_is_stored_in_the_new_format(ask, paths, text, number):
+@pytest.mark.parametrize("text", ["", DISABLED])
+def test_a_stored_lab_says_whether_it_has_a_cluster(ask, paths, text):
     ask(TWO_NODES + text)
-    stored = json.loads(paths.record.read_text())
-    assert (stored["format"], "enabled" in stored["lab"]["cluster"]) == (number, bool(text))
+    assert record.has_cluster(paths) is not bool(text)
     assert resolved.load(paths).lab.cluster.enabled is not bool(text)
     assert record.read_summary(paths)[1] == 2
 

@@ -211,7 +211,7 @@ def test_an_old_lab_opens_and_is_kept_resolved() -> None:
     assert (len(found.lab.nodes), found.until, found.lab.family) == (3, Until.CLUSTER, "debian")
     assert (found.lab.storage.driver, found.machines) == ("userspace", None)
     assert resolved.load(paths) == found
-    assert json.loads(paths.record.read_text())["format"] == 2
+    assert json.loads(paths.record.read_text())["format"] == record.NEWEST_FORMAT
     assert resolved.load(paths) == found
     assert record.read_summary(paths) == ("0.1.0", 3, "debian")
 

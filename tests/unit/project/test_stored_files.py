@@ -115,5 +115,4 @@ def test_only_the_one_reader_checks_the_format_of_a_json_file():
         "trials/acceptance/report.py",
         "nodes/fault_history.py",  # a log: each line has its format, and none is ever replaced
         "image/cloud_file.py",  # qemu-img's key
-        "labfile/key_rules.py",  # the format that a key needs
     }  # fmt: skip

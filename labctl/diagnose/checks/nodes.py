@@ -16,7 +16,7 @@ QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device
 # "enabled-runtime" does not survive a reboot, and "linked" only makes a unit available.
 ENABLED = frozenset({"enabled", "alias", "static", "generated"})
 NO_HOSTNAME = frozenset({"", "(none)", "localhost"})  # the defaults of Linux and systemd
-READ_ONLY_ROOT = Text("the root file system is read-only, possibly because the host's disk was full")
+READ_ONLY_ROOT = Text("the root file system refuses writes, possibly because the host's disk was full")
 MIN_FREE_BYTES = 512 * 1024 * 1024
 # Nodes' and BMCs' logs are compared by the second.
 MAX_CLOCK_SKEW = 1.0

@@ -4,7 +4,7 @@ labctl.nodes.probe_client passes this file to `python3 -I -S -c`, so its version
 It changes nothing; labctl.nodes.facts parses its output. monitor.py and stream.py call it repeatedly.
 
 Input: a JSON document on stdin, because it has the BMCs' password; see
-labctl.nodes.probe_client.BASIC_REQUEST. Output: a JSON document.
+labctl.nodes.probe_client.BASIC_REQUEST. In a run by hand, it may be the argument. Output: a JSON document.
 """
 
 from __future__ import annotations
@@ -408,7 +408,9 @@ def _is_root_read_only(mounts: Sequence[Sequence[str]]) -> bool:
     try:
         os.close(os.open(MACHINE_ID, os.O_WRONLY))
     except OSError as error:
-        return error.errno == errno.EROFS
+        # After an error, ext4 of Linux 6.12 to 6.14 shuts down instead of turning read-only. The commit
+        # "ext4: correct behaviors under errors=remount-ro mode" has ended that.
+        return error.errno in (errno.EROFS, errno.EIO)
     return False
 
 
@@ -444,5 +446,6 @@ def listing(directory: str) -> list[str]:
 
 
 if __name__ == "__main__":
-    print(json.dumps(collect(json.load(sys.stdin), {})), flush=True)
+    document = sys.argv[1] if len(sys.argv) > 1 else sys.stdin.read()
+    print(json.dumps(collect(json.loads(document), {})), flush=True)
     os._exit(0)  # without waiting for threads that have no answer yet

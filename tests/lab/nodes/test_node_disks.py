@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import shutil
 import signal
 import sys
@@ -17,6 +18,7 @@ from labctl.host import processes
 from labctl.lab.up import defaults
 from labctl.lab.up.options import LabOptions
 from labctl.nodes.engine.base import State
+from labctl.nodes.engine.node_disk import EXT4_IOC_SHUTDOWN, WITHOUT_LOG_FLUSH
 from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.fault_contract import fault, inject
 
@@ -114,12 +116,23 @@ def test_a_full_disk_survives_a_reboot_and_a_deletion_makes_room(lab):
     restart(lab)  # after a boot with a full disk, journald keeps its journal in /run
 
 
-def test_up_reboots_a_node_whose_disk_has_turned_read_only(lab):
-    shell(lab, "echo kept >/root/synced; sync -f /")
-    bystander = lab.started("node3")
+def report_disk_error(lab):
     device = shell(lab, "mountpoint --fs-devno /var/log/journal").stdout.strip()
     loop = Path("/sys/dev/block", device).resolve().name
     Path("/sys/fs/ext4", loop, "trigger_fs_error").write_text("test")
+
+
+def shut_disk_down(lab):
+    """On any kernel, this gives the state that an error leaves on Linux 6.12 to 6.14."""
+    ioctl = f"fcntl.ioctl(os.open('/var/log/journal', 0), {EXT4_IOC_SHUTDOWN}, {WITHOUT_LOG_FLUSH!r})"
+    shell(lab, shlex.join(["python3", "-c", f"import fcntl, os; {ioctl}"]))
+
+
+@pytest.mark.parametrize("fail", [report_disk_error, shut_disk_down])
+def test_up_reboots_a_node_whose_disk_has_failed(lab, fail):
+    shell(lab, "echo kept >/root/synced; sync -f /")
+    bystander = lab.started("node3")
+    fail(lab)
     # Some kernels refuse to read from it, too.
     assert set(lab.failed_checks()) & {("disk.room", "node1"), ("node.running", "node1")}
     lab.up()

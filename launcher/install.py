@@ -8,12 +8,17 @@ import contextlib
 import os
 import shutil
 import subprocess
+import sys
 from enum import Enum, auto
 from pathlib import Path
 
+import place
 from backup import SAVED, Backup, remove
-from console import USAGE, Console
+from console import UNAVAILABLE, USAGE, Console
 from state import FAILED, MADE, MAKING, ROOT, VirtualEnvironment
+
+sys.path.insert(1, ROOT)  # labctl is not installed yet
+from labctl.host.pip_settings import pip_variables
 
 # An existing environment stays if its Python passes this part of the function `fits` of ./lab.
 PYTHON_FITS = "import sys; assert sys.version_info >= (3, 11); import venv, ensurepip"
@@ -31,11 +36,11 @@ class Outcome(Enum):
     UNUSABLE = auto()
 
 
-def succeeds(*argv: str) -> bool:
+def succeeds(*argv: str, env: dict[str, str] | None = None) -> bool:
     """Run a program without input and output, and return whether it exits with 0."""
     null = subprocess.DEVNULL
     try:
-        subprocess.run(argv, stdin=null, stdout=null, stderr=null, close_fds=False, check=True)
+        subprocess.run(argv, env=env, stdin=null, stdout=null, stderr=null, close_fds=False, check=True)
     except (OSError, subprocess.CalledProcessError):
         return False
     return True
@@ -55,6 +60,11 @@ class Installer:
     def update(self, required_extra: str) -> Outcome:
         """Bring the environment up to date. If that fails, one that worked before is restored."""
         self._refuse_unrelated_directory()
+        if obstacle := place.find_obstacle(self._directory):
+            place.explain(obstacle, self._directory, self._console)
+            if obstacle is place.Obstacle.NOT_WRITABLE and self._is_working():
+                return Outcome.ROLLED_BACK
+            raise SystemExit(UNAVAILABLE)
         self._undo_interrupted_update()
         # Another process may have done the work while this one waited for the lock.
         if self._is_current(required_extra):
@@ -133,9 +143,9 @@ class Installer:
         return True
 
     def _is_reusable(self) -> bool:
-        if self._has(MAKING) or not succeeds(self._venv.python, "-P", "-c", PYTHON_FITS):
+        if self._has(MAKING) or not succeeds(self._venv.python, "-I", "-c", PYTHON_FITS):
             return False
-        return succeeds(*self._pip(), "--version")
+        return succeeds(*self._pip(), "--version", env=self._pip_variables())
 
     def _create(self) -> bool:
         """Replace the directory's content by an empty environment, and return whether that has succeeded."""
@@ -149,13 +159,14 @@ class Installer:
             f"creating the virtual environment {self._directory} with {version.strip()}",
             f"{version.strip()} 가상 환경을 만드는 중입니다: {self._directory}",
         )
-        self._directory.mkdir(parents=True, exist_ok=True)
+        place.make_directory(self._directory)
         (self._directory / MAKING).touch()
         self._empty_directory()
-        argv = [self._python, "-P", "-m", "venv"]
+        argv = [self._python, "-I", "-m", "venv"]
         # pip 22.3 can install into other environments. Installing a pip takes a third as long as the rest.
         target = shutil.which(self._python) or self._python
-        if succeeds(self._python, "-P", "-m", "pip", "--python", target, "--version"):
+        pip = [self._python, "-I", "-m", "pip", "--python", target]
+        if succeeds(*pip, "--version", env=self._pip_variables()):
             argv.append("--without-pip")
         if subprocess.call([*argv, "--", self._venv.directory], stdout=2, close_fds=False) == 0:
             return True
@@ -175,15 +186,16 @@ class Installer:
     def _pip(self) -> list[str]:
         """Return the command for the environment's own pip, or else for that of the Python outside it."""
         if self._has("bin/pip"):
-            return [self._venv.python, "-P", "-m", "pip"]
-        return [self._python, "-P", "-m", "pip", "--python", self._venv.python]
+            return [self._venv.python, "-I", "-m", "pip"]
+        return [self._python, "-I", "-m", "pip", "--python", self._venv.python]
 
     def _pip_variables(self) -> dict[str, str]:
-        variables = dict(os.environ)
+        """Return pip's environment: the user's index, proxy and certificates, and the pinned versions."""
+        variables = {**os.environ, **pip_variables(os.environ, self._directory)}
         # Only variables reach the pip that installs the build backend, and pip splits them at spaces.
         pins = Path(self._venv.constraints).as_uri()
         for name in ("PIP_CONSTRAINT", "PIP_BUILD_CONSTRAINT"):
-            variables[name] = f"{pins} {variables.get(name, '')}"
+            variables[name] = pins
         if self._backup.exists() and not variables.get("PIP_RETRIES"):
             variables["PIP_RETRIES"] = "1"  # the command can run without the update
         return variables
@@ -252,6 +264,6 @@ class Installer:
 
     def _compile_in_background(self, *directories: str) -> None:
         """Write the bytecode, which a user without write access would have to compile on each call."""
-        argv = [self._venv.python, "-P", "-m", "compileall", "-q", "-x", DEV_TOOLS, *directories]
+        argv = [self._venv.python, "-I", "-m", "compileall", "-q", "-x", DEV_TOOLS, *directories]
         # A shell's background job survives Ctrl-C. This one does not inherit the lock.
         subprocess.call(["sh", "-c", '"$@" </dev/null >/dev/null 2>&1 &', "sh", *argv], close_fds=True)

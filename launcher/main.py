@@ -15,7 +15,7 @@ from console import UNAVAILABLE, Console
 from install import Installer, Outcome
 from state import ROOT, SCRIPTS, VirtualEnvironment, required_extra
 
-LAB = shlex.quote(f"{ROOT}/lab")
+LAB = ("" if os.access(f"{ROOT}/lab", os.X_OK) else "sh ") + shlex.quote(f"{ROOT}/lab")
 LOCK_DESCRIPTOR = 9  # ./lab opens it if the state is "outdated"
 
 

@@ -79,13 +79,14 @@ VARIABLES = {
 INTERNAL = frozenset(
     {
         "LABCTL_ARCHIVES",
+        "LABCTL_CALLER_",
         "LABCTL_CLOCK_SLOWDOWN",
         "LABCTL_CONTEXT",
         "LABCTL_EXEC",
-        "LABCTL_FILE_",
         "LABCTL_IN_PAGE",
         "LABCTL_INVOKED_AS",
         "LABCTL_ORIGIN",
+        "LABCTL_PIP_FILES",
     }
 )
 
@@ -115,7 +116,8 @@ The [keys of JSON documents](json.md) have a page of their own.
 MORE_VARIABLES = """\
 `NO_COLOR` disables colours. `LC_ALL`, `LC_MESSAGES` and `LANG` choose the language if nothing above
 does. When `./lab` becomes root, it passes on these, all variables that begin with `LABCTL_` or `PIP_`, `CI`,
-`TERM`, `SSL_CERT_FILE`, and `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `NO_PROXY` in upper or lower case.
+`TERM`, `SSL_CERT_FILE`, `REQUESTS_CA_BUNDLE`, and
+`HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `NO_PROXY` in upper or lower case.
 """
 MORE_EXIT_CODES = """\
 `exec`, `ssh`, `cp`, `podman`, `virsh` and `console` return the exit code of the program that they run.

@@ -19,6 +19,7 @@ from labctl.base.run import python_module, run
 from labctl.base.text import Text
 from labctl.host import packages
 from labctl.host.libvirt_binding import agent_binding, built_directory
+from labctl.host.pip_settings import pip_variables
 
 REQUIREMENT = "libvirt-python>=9.0"  # as in the extra `vm` of pyproject.toml
 BUILD_SECONDS = 900.0
@@ -68,7 +69,8 @@ def _compile_into(directory: Path) -> None:
     pip = [str(work / "venv/bin/python"), "-P", "-m", "pip", "install", "--no-input", "--no-cache-dir"]
     try:
         run(python_module("venv", str(work / "venv")), timeout=BUILD_SECONDS)
-        run([*pip, "--target", work / "result", REQUIREMENT], timeout=BUILD_SECONDS, env=HOST_COMPILER)
+        variables = pip_variables(os.environ, work / "venv") | HOST_COMPILER
+        run([*pip, "--target", work / "result", REQUIREMENT], timeout=BUILD_SECONDS, env=variables)
         shutil.rmtree(directory, ignore_errors=True)
         (work / "result").rename(directory)
     except CommandFailed as error:

@@ -12,6 +12,7 @@ from typing import Any, Final
 
 from pydantic import ValidationError
 
+from labctl.base.caller import caller_environment
 from labctl.base.errors import UsageError, unknown
 from labctl.base.packaged import data_file
 from labctl.base.text import ProgressCallback, Text
@@ -32,7 +33,7 @@ from labctl.labfile.parser.moved_subnets import without_stale_addresses
 from labctl.labfile.parser.nodes import first_nodes
 from labctl.labfile.parser.notices import is_read, notices
 from labctl.labfile.parser.ports import LOCAL
-from labctl.labfile.parser.variables import Variables, user_environment
+from labctl.labfile.parser.variables import Variables
 from labctl.labfile.sections import LabSections
 
 SCENARIOS: Final = Path(__file__).resolve().parent / "scenarios"
@@ -78,7 +79,7 @@ def load_lab(
     files = [main, *scenario_files, *overrides]
     project_directory = project(file, overrides)
     if environment is None:
-        environment = Variables(user_environment(os.environ), project_directory)
+        environment = Variables(caller_environment(os.environ), project_directory)
     reading = read_files(files, environment, nodes=nodes)
     if reading.form is None or reading.mistakes:
         raise bad_file(reading.mistakes, _fix_for(reading.mistakes))

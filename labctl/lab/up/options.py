@@ -14,6 +14,7 @@ from typing import Annotated, Final, Literal, Self, TypedDict, get_args
 
 from pydantic import BeforeValidator, Field, StrictInt, ValidationError
 
+from labctl.base.caller import caller_environment
 from labctl.base.errors import unknown
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.vm_memory import MIN_VM_MIB
@@ -124,10 +125,10 @@ class LabOptions(BasicLabOptions):
         Returns the options, extended by the environment variables that the files use, and the lab.
         """
         from labctl.labfile.load import load_lab, project
-        from labctl.labfile.parser.variables import Variables, user_environment
+        from labctl.labfile.parser.variables import Variables
 
         variables = Variables(
-            user_environment(os.environ), project(self.file, self.overrides), self.variables
+            caller_environment(os.environ), project(self.file, self.overrides), self.variables
         )
         spec = load_lab(
             lab,

@@ -5,19 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import cached_property
 from pathlib import Path
-from typing import Final
 
 from labctl.base.yamlfile.mistake import Mistake
 from labctl.labfile.parser.dotenv import read_dotenv
-
-# sudo drops the user's variables, so ./lab passes those that a lab file uses with this prefix.
-SUDO_PREFIX: Final = "LABCTL_FILE_"
-
-
-def user_environment(environment: Mapping[str, str]) -> dict[str, str]:
-    """The user's environment, including the variables that ./lab has passed through sudo."""
-    handed = {name: value for name, value in environment.items() if name.startswith(SUDO_PREFIX)}
-    return {**environment, **{name.removeprefix(SUDO_PREFIX): value for name, value in handed.items()}}
 
 
 class Variables(Mapping[str, str]):

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import labctl
+from labctl.base.caller import caller_environment
 from labctl.base.deadline import Deadline
 from labctl.base.errors import TimedOut
 from labctl.base.paths import LabPaths
@@ -88,7 +89,7 @@ class Workload:
 
 
 def in_caller_environment(command: Sequence[str]) -> list[str]:
-    """Wrap the user's command to run in the current directory and with the caller's PYTHONPATH."""
-    path = os.environ.get("PYTHONPATH")
-    python_path = ["--unset=PYTHONPATH"] if path is None else [f"PYTHONPATH={path}"]
-    return ["env", f"--chdir={Path.cwd()}", *python_path, *command]
+    """Wrap the user's command to run in the current directory and with the caller's Python settings."""
+    variables = caller_environment(os.environ).items()
+    settings = [f"{name}={value}" for name, value in variables if name.startswith("PYTHON")]
+    return ["env", f"--chdir={Path.cwd()}", "--unset=PYTHONPATH", *settings, *command]

@@ -22,6 +22,7 @@ from labctl.host.packages import MORE_PATH
 pytestmark = pytest.mark.minutes(0.5)
 
 ROOT = Path(__file__).parents[3]
+SHARED_MODULE = "labctl/host/pip_settings.py"
 # What the launcher itself needs; everything else on PATH is a stand-in.
 TOOLS = (
     "sh", "env", "sed", "readlink", "dirname", "cat", "tail", "mkdir", "rm", "ls", "tr",
@@ -33,7 +34,7 @@ TOOLS = (
 # With STANDIN_PIP its own pip installs into other environments, too.
 PYTHON = r"""#!/bin/sh
 log() { printf '%s\n' "$*" >>"$STANDIN_LOG"; }
-[ "$1" != -P ] || shift
+case $1 in -P | -I) shift ;; esac
 case "$*" in
     -*/launcher/*.py*) exec "$STANDIN_REAL_PYTHON" "$@" ;;
     *"-m pip --version") exit 0 ;;
@@ -129,6 +130,9 @@ def clone(tmp_path: Path) -> Clone:
     script = (ROOT / "lab").read_text().replace("_bin=/usr/bin\n", f"_bin={made.distribution_bin}\n")
     (made.root / "lab").write_text(script)
     shutil.copytree(ROOT / "launcher", made.root / "launcher", ignore=shutil.ignore_patterns("__pycache__"))
+    (made.root / SHARED_MODULE).parent.mkdir(parents=True)
+    for name in ("labctl/__init__.py", "labctl/host/__init__.py", SHARED_MODULE):
+        shutil.copy(ROOT / name, made.root / name)
     for tool in TOOLS:
         found = shutil.which(tool)
         assert found, tool
@@ -360,8 +364,8 @@ def test_variables_of_a_lab_file_come_along_to_root(clone: Clone, command: str) 
     file.write_bytes("a: ${HOME}/x $$x\nb: ${LACKS:-${WORD}}\nOTHER: 1".encode("utf-16"))
     words = {"WORD": "it's $1", "HOME": "/home/kim", "OTHER": "2"}
     told = clone.lab(command, f"--override={file}", **words).stdout.splitlines()
-    assert {"LABCTL_FILE_WORD=it's $1", "LABCTL_FILE_HOME=/home/kim", "HOME=/root"} <= set(told)
-    assert [line for line in told if line.startswith(("LABCTL_FILE_OTHER", "LABCTL_FILE_LACKS"))] == []
+    assert {"LABCTL_CALLER_WORD=it's $1", "LABCTL_CALLER_HOME=/home/kim", "HOME=/root"} <= set(told)
+    assert [line for line in told if line.startswith(("LABCTL_CALLER_OTHER", "LABCTL_CALLER_LACKS"))] == []
 
 
 @pytest.mark.parametrize("granted", [True, False])
@@ -376,7 +380,9 @@ def test_passwords_reach_root_in_no_argument_and_stay_in_no_file(clone: Clone, g
     proxy = "http://kim:s3cret' $x@proxy.test"
     variables = {"https_proxy": proxy, "PIP_INDEX_URL": "https://index.test/s3cret/simple", "WORD": "s3cret"}
     result = clone.lab("up", "--file", "lab.yaml", cwd=clone.base, **variables)
-    assert ({f"https_proxy={proxy}", "LABCTL_FILE_WORD=s3cret"} <= set(result.stdout.splitlines())) is granted
+    assert (
+        {f"https_proxy={proxy}", "LABCTL_CALLER_WORD=s3cret"} <= set(result.stdout.splitlines())
+    ) is granted
     arguments = (clone.base / "arguments").read_text().splitlines()
     assert "s3cret" not in str(arguments)
     file = Path(arguments[arguments.index(str(clone.base)) - 1])

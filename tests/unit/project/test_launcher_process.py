@@ -28,9 +28,10 @@ def test_the_scripts_import_only_the_standard_library() -> None:
     scripts = list((ROOT / "launcher").glob("*.py"))
     own = {path.stem for path in scripts}
     assert own.isdisjoint(sys.stdlib_module_names)
-    for path in scripts:
+    for path in (*scripts, ROOT / test_launcher.SHARED_MODULE):
         imported = set(imported_packages(ast.parse(path.read_text(encoding="utf-8"))))
-        assert imported - sys.stdlib_module_names - own == ({"labctl"} if path.stem == "check" else set())
+        others = imported - sys.stdlib_module_names - own
+        assert others == ({"labctl"} if path.stem in ("check", "install") else set())
 
 
 def test_the_check_imports_only_cheap_modules() -> None:

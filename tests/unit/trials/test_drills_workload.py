@@ -40,6 +40,10 @@ def test_a_probe_runs_as_the_user_would_run_it(paths: LabPaths, tmp_path: Path, 
     with asked(paths, "./probe.sh") as load:
         assert load.is_answered(timeout=TIMEOUT), load.output()
     monkeypatch.delenv("PYTHONPATH")
+    monkeypatch.setenv("LABCTL_CALLER_PYTHONPATH", "/own")  # as ./lab passes it
+    with asked(paths, "./probe.sh") as load:
+        assert load.is_answered(timeout=TIMEOUT), load.output()
+    monkeypatch.delenv("LABCTL_CALLER_PYTHONPATH")
     with asked(paths, "sh", "-c", '[ -z "$PYTHONPATH" ]') as load:
         assert load.is_answered(timeout=TIMEOUT), load.output()
 

@@ -1,1 +1,2 @@
 end_of_life: 2030-05-31
+archive: https://vault.centos.org

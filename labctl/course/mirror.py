@@ -7,6 +7,7 @@ too. The last result is kept among the lab's logs, so that suggestions need no n
 from __future__ import annotations
 
 import os
+import shlex
 import time
 from dataclasses import replace
 from typing import Any, Final
@@ -77,18 +78,6 @@ def usable_part(course: Catalog, paths: LabPaths) -> Catalog:
 def refusal(exercise: Exercise, lab: LabSpec, paths: LabPaths) -> HostLacks:
     """Return the error for an exercise that needs a package mirror, after is_missing() has found none."""
     lab_option = lab_flag(lab.name)
-    if lab.isolated:
-        fix = Text("use a lab whose file does not have `isolated: true`")
-    else:
-        is_debian_based = bool(load_family(lab.family).suite)  # Enterprise Linux has no suite
-        variable = VARIABLE if is_debian_based else EL_VARIABLE
-        fix = Text(
-            "connect this host to the internet, or name a mirror with `{mirror}` or a proxy with `{proxy}`;"
-            " then run `{up}`",
-            mirror=f"export {variable}=URL",
-            proxy="export http_proxy=URL https_proxy=URL",
-            up=f"labctl up{lab_option}",
-        )
     alternative = Text(
         "The lab was not changed. The other exercises need no mirror, and `{command}` continues with them.",
         command=f"labctl exercise {'path' if exercise.path else exercise.day}{lab_option}",
@@ -96,8 +85,34 @@ def refusal(exercise: Exercise, lab: LabSpec, paths: LabPaths) -> HostLacks:
     return HostLacks(
         Text("Exercise {id} installs packages, but the nodes cannot reach a package mirror.", id=exercise.id),
         details=Joined("\n", filter(None, [_last_test(paths).get("output"), alternative])),
-        fix=fix,
+        fix=_advice(lab),
         code="exercise.no_mirror",
+    )
+
+
+def _advice(lab: LabSpec) -> Text:
+    """Return how to give the nodes a package mirror."""
+    if lab.isolated:
+        return Text("use a lab whose file does not have `isolated: true`")
+    family = load_family(lab.family)
+    variable = VARIABLE if family.suite else EL_VARIABLE  # Enterprise Linux has no suite
+    up = f"labctl up{lab_flag(lab.name)}"
+    has_moved = family.has_ended and family.archive and os.environ.get(variable) != family.archive
+    if has_moved and _host_may_reach_mirror():
+        return Text(
+            "{title} reached its end of life on {date}, and its packages have moved to an archive. Run"
+            " `{mirror}` and then `{up}`. Do not use this variable for labs of another distribution",
+            title=family.title,
+            date=str(family.end_of_life),
+            mirror=f"export {variable}={shlex.quote(family.archive)}",
+            up=up,
+        )
+    return Text(
+        "connect this host to the internet, or name a mirror with `{mirror}` or a proxy with `{proxy}`;"
+        " then run `{up}`",
+        mirror=f"export {variable}=URL",
+        proxy="export http_proxy=URL https_proxy=URL",
+        up=up,
     )
 
 

@@ -39,7 +39,7 @@ _REQUIRED = {
     "units.chrony", "units.iscsi_login", "units.pcsd", "units.target",
     "paths.chrony_conf", "paths.corosync_log", "paths.iscsi_records",
 }  # fmt: skip
-_NOT_INHERITED = {"auto", "proven", "end_of_life", "successor"}
+_NOT_INHERITED = {"auto", "proven", "end_of_life", "archive", "successor"}
 
 
 class FromPackages(pydantic.BaseModel):
@@ -83,6 +83,7 @@ class FamilyLifecycle(pydantic.BaseModel):
     model_config = pydantic.ConfigDict(frozen=True, extra="forbid", defer_build=True)
 
     end_of_life: date | None = None
+    archive: str = ""
     successor: Name | None = None
     repository_test: str = ""
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from datetime import datetime
-
 import pytest
 import yaml
 
@@ -94,16 +92,17 @@ def test_an_isolated_lab_is_told_its_setting(course, paths):
     assert "isolated" in caught.value.fix
 
 
+@pytest.mark.usefixtures("course")
 @pytest.mark.parametrize(
-    ("day", "host_is_offline"), [("2027-05-31", ""), ("2027-06-01", ""), ("2027-06-01", "no route")]
+    ("day", "why_offline"), [("2027-05-31", ""), ("2027-06-01", ""), ("2027-06-01", "down")]
 )
-def test_after_the_end_of_life_the_advice_names_the_vault(course, paths, monkeypatch, day, host_is_offline):
-    names_vault = day == "2027-06-01" and not host_is_offline
+def test_after_the_end_of_life_the_advice_names_the_vault(paths, monkeypatch, set_today, day, why_offline):
+    names_vault = day == "2027-06-01" and not why_offline
     lab = resolved.known(paths).lab.model_copy(update={"family": "centos"})
     for variable in (mirror.VARIABLE, mirror.EL_VARIABLE):
         monkeypatch.delenv(variable, raising=False)
     monkeypatch.setattr(mirror, "host_proxy", lambda: None)
-    monkeypatch.setattr(mirror, "why_no_outside", lambda: host_is_offline)
-    monkeypatch.setattr("time.time", datetime.fromisoformat(f"{day}T12:00Z").timestamp)
+    monkeypatch.setattr(mirror, "why_no_outside", lambda: why_offline)
+    set_today(day)
     fix = mirror.refusal(catalog.load().find("day1/install"), lab, paths).fix
     assert ("LABCTL_EL_MIRROR=https://vault.centos.org" in fix, "2027-05-31" in fix) == (names_vault,) * 2

@@ -56,7 +56,7 @@ def up(
             record, _ = description.merged_into(record).with_roster(description.entries)
         incus = IncusSettings.with_remotes(record.incus, remotes)
         return record.model_copy(
-            update={"gateway": record.gateway.model_copy(update=gateway), "incus": incus}
+            update={"gateway": record.gateway.with_options(gateway or {}), "incus": incus}
         )
 
     with contextlib.nullcontext() if dry_run else _exclusively(store):

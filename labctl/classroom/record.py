@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import re
 import secrets
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Annotated, Final, Literal
@@ -58,6 +58,13 @@ class GatewaySettings(Model):
     host: str | None = None
     certificate: Path | None = None
     key: Path | None = None
+
+    def with_options(self, options: Mapping[str, object]) -> GatewaySettings:
+        """Return the settings with the values of a command's options. Raises UsageError."""
+        changed = self.model_copy(update=options)
+        if "key" in options and not changed.certificate:
+            raise UsageError(Text("--key needs --certificate."), code="class.invalid_option")
+        return changed
 
     @property
     def host_name(self) -> str:

@@ -38,7 +38,7 @@ def serve(
     with context.active():
         store = Store(name)
         stored = store.load()
-        settings = stored.gateway.model_copy(update=changes)
+        settings = stored.gateway.with_options(changes)
         record = stored.model_copy(update={"gateway": settings})
         process.require_valid(settings)
         require_trust(stored, record, trusted=trusted)

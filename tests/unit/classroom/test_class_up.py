@@ -129,8 +129,8 @@ def test_a_stored_class_that_serves_other_computers_continues(up, public):
     assert run(["class", "up", "--overcommit"]) == run(["class", "serve", "--dry-run"]) == OK
 
 
-@pytest.mark.parametrize("options", ["--replace-lost", "--trusted --incus school"])
-def test_an_option_for_the_other_kind_of_class_is_refused(up, capsys, options):
+@pytest.mark.parametrize("options", ["--replace-lost", "--trusted --incus school", "--key key.pem"])
+def test_an_option_that_does_not_apply_is_refused(up, capsys, options):
     up()
     refuses(capsys, ["class", "up", *options.split()], USAGE, "class.invalid_option")
 

@@ -37,7 +37,7 @@ def lab(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver
 
 @pytest.mark.timeout(600)
 def test_a_learner_who_fills_the_disk_comes_back_to_the_start(image: str, tmp_path: Path) -> None:
-    """The lab lies on a small file system. A plain restore leaves it as it is, the course's makes room."""
+    """The lab lies on a small file system. Only --no-save may discard the work to make room."""
     lab = Driver(f"{NAME}-full")
     lab.log = tmp_path
     lab.paths.root.mkdir(mode=0o700, parents=True)
@@ -52,12 +52,15 @@ def test_a_learner_who_fills_the_disk_comes_back_to_the_start(image: str, tmp_pa
         assert told.rc == FAILED
         assert "space left on device" in told.stdout
         assert "labctl exercise day1/snapshot --reset" in told.stderr
-        lab("exercise", "day1/snapshot", "--reset")
+        restart = ("exercise", "day1/snapshot", "--reset")
+        refused(lab(*restart, check=False), HOST_LACKS, "/root/filler", fix="--no-save")
+        lab(*restart, "--no-save")
         assert lab.on("node1", "ls", "/root").stdout.split() == ["notes.txt"]
         # And where the start has no snapshot any more, so that the lab is recreated.
         lab.snapshot("delete", "fresh-nodes")
         lab.on("node1", "dd", "if=/dev/zero", "of=/root/filler", "bs=1M", check=False)
-        lab("exercise", "day1/snapshot", "--reset")
+        refused(lab(*restart, check=False), HOST_LACKS, "/root/filler", fix="--no-save")
+        lab(*restart, "--no-save")
         assert lab.on("node1", "ls", "/root").stdout.split() == ["notes.txt"]
     finally:
         lab("down", "--keep", check=False)
@@ -184,7 +187,7 @@ def test_results_for_a_teacher(lab: Driver, tmp_path: Path) -> None:
     # The earlier tests of this file leave failed exercises in the record.
     assert everything.rc == (FAILED if "failed" in statuses.values() else 0)
     lab("progress", "export", str(tmp_path / "kim.json"), "--student", "kim")
-    [student] = json.loads(lab("progress", "report", str(tmp_path), "--json").stdout)["students"]
+    [student] = json.loads(labctl("progress", "report", str(tmp_path), "--json").stdout)["students"]
     assert (student["student"], student["exercises"]["day1/ssh"]["state"]) == ("kim", "done")
     lab("exercise", "day1", "--reset")
     told = json.loads(lab("progress", "show", "--json").stdout)

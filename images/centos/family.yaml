@@ -6,6 +6,10 @@ base: quay.io/centos/centos:stream{release}
 os_ids: [centos, rhel]
 auto: 10
 proven: false
+end_of_life: 2027-05-31
+archive: https://vault.centos.org
+successor: alma9
+repository_test: dnf makecache --repo=baseos,highavailability --setopt=timeout=15 --setopt=*.skip_if_unavailable=0
 cpu_model: Nehalem # x86-64-v2, which EL9 requires
 capabilities: [dlm] # its kernel has no DRBD
 # logical name: systemd unit

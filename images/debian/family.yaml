@@ -8,6 +8,9 @@ base_from_packages:
 os_ids: [debian]
 auto: 20
 proven: true
+end_of_life: 2028-06-30 # of its long-term support
+archive: http://archive.debian.org/debian http://archive.debian.org/debian-security
+successor: debian13
 cpu_model: Nehalem # x86-64-v2 and no more: wide vectors are slow to emulate
 capabilities: [crmsh, dlm, drbd]
 # logical name: systemd unit

@@ -5,6 +5,8 @@ release: "13"
 base_from_packages:
   suite: trixie
 proven: true
+end_of_life: 2030-06-30 # of its long-term support
+archive: http://archive.debian.org/debian http://archive.debian.org/debian-security
 capabilities: [crmsh, dlm, drbd, pacemaker3]
 paths:
   iscsi_records: /var/lib/iscsi

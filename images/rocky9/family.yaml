@@ -5,3 +5,4 @@ title: Rocky Linux {release}
 base: quay.io/rockylinux/rockylinux:{release}
 os_ids: [rocky]
 proven: false
+end_of_life: 2032-05-31

@@ -22,7 +22,7 @@ from labctl.base.packaged import data_file
 from labctl.base.text import Text
 
 AUTO = "auto"
-FILE, LIFECYCLE_FILE = "family.yaml", "lifecycle.yaml"
+FILE = "family.yaml"
 PATH_VARIABLE = "LABCTL_FAMILY_PATH"
 NAME_PATTERN = r"[a-z0-9][a-z0-9._-]{0,39}"  # fits into an image tag, a file name and a shell word
 
@@ -63,6 +63,10 @@ class FamilyFile(pydantic.BaseModel):
     base_from_packages: FromPackages | None = None
     os_ids: tuple[Word, ...] = ()
     auto: int | None = None
+    end_of_life: date | None = None
+    archive: str = ""
+    successor: Name | None = None
+    repository_test: str = ""
     proven: bool = False
     cpu_model: Word = ""
     capabilities: frozenset[Name] = frozenset()
@@ -74,21 +78,7 @@ class FamilyFile(pydantic.BaseModel):
     optional: frozenset[str] = frozenset()
 
 
-class FamilyLifecycle(pydantic.BaseModel):
-    """The keys of the optional lifecycle.yaml.
-
-    They are not in family.yaml, because an older gateway that runs during an upgrade refuses unknown keys.
-    """
-
-    model_config = pydantic.ConfigDict(frozen=True, extra="forbid", defer_build=True)
-
-    end_of_life: date | None = None
-    archive: str = ""
-    successor: Name | None = None
-    repository_test: str = ""
-
-
-class Family(FamilyFile, FamilyLifecycle):
+class Family(FamilyFile):
     """A family with everything that it inherits.
 
     directories: those of its ancestors, and then its own. For built-in families they are relative to
@@ -213,7 +203,7 @@ def _load(name: str, search_path: str) -> Family:
         )
         raise unknown(Text("family"), name, sorted(known), fix=fix, code="family.not_found")
     lineage = _lineage(name, known)
-    merged = _merged_keys(name, lineage, known)
+    merged = _merged_keys(name, lineage)
     if missing := _missing_keys(merged):
         raise BadFile(
             Text(
@@ -237,23 +227,20 @@ def _missing_keys(merged: dict[str, Any]) -> list[str]:
     return missing + sorted(required - defined)
 
 
-def _merged_keys(name: str, lineage: list[FamilyFile], known: dict[str, Path]) -> dict[str, Any]:
+def _merged_keys(name: str, lineage: list[FamilyFile]) -> dict[str, Any]:
     """Merge the keys of an image family with those that it inherits.
 
     Mappings are combined; for other keys, the last value counts.
     lineage: the family.yaml of each ancestor, oldest first, and then that of the family `name`.
-    known: each family's directory, by name.
     """
     merged: dict[str, Any] = {}
     for file in lineage:
-        lifecycle = _read_lifecycle(sources() / known[file.name] / LIFECYCLE_FILE)
         is_ancestor = file.name != name
-        for keys in (file, lifecycle):
-            for key in keys.model_fields_set:  # only those that the file sets, so defaults override nothing
-                if is_ancestor and key in _NOT_INHERITED:
-                    continue
-                value = getattr(keys, key)
-                merged[key] = {**merged.get(key, {}), **value} if isinstance(value, dict) else value
+        for key in file.model_fields_set:  # only those that the file sets, so defaults override nothing
+            if is_ancestor and key in _NOT_INHERITED:
+                continue
+            value = getattr(file, key)
+            merged[key] = {**merged.get(key, {}), **value} if isinstance(value, dict) else value
     return merged
 
 
@@ -262,12 +249,6 @@ def _read(path: Path) -> FamilyFile:
     from labctl.base.yamlfile.validate import load  # a stored lab is read without YAML
 
     return load(path, FamilyFile)
-
-
-def _read_lifecycle(path: Path) -> FamilyLifecycle:
-    from labctl.base.yamlfile.validate import load
-
-    return load(path, FamilyLifecycle) if path.exists() else FamilyLifecycle()
 
 
 def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:

@@ -1,2 +1,0 @@
-end_of_life: 2030-05-31
-archive: https://vault.centos.org

@@ -1,3 +1,0 @@
-end_of_life: 2028-06-30 # of its long-term support
-archive: http://archive.debian.org/debian http://archive.debian.org/debian-security
-successor: debian13

@@ -89,9 +89,9 @@ def environment_of(lab: LabHandle, *, lock_timeout: float = 0.0) -> ExerciseEnv:
 
 
 @contextmanager
-def connected(lab: LabHandle, *, lock_timeout: float = 0.0) -> Iterator[ExerciseEnv]:
+def connected(lab: LabHandle) -> Iterator[ExerciseEnv]:
     """Yield environment_of(lab), and close its connection to the engine after the block."""
-    env = environment_of(lab, lock_timeout=lock_timeout)
+    env = environment_of(lab)
     try:
         yield env
     finally:

@@ -39,7 +39,7 @@ def to_plan(flows: Sequence[Flow]) -> dict[str, Any]:
     """Convert traffic flows to the JSON data from which the lab's daemon installs a network fault.
 
     `flows` has the MAC addresses of each flow's senders and receivers. `ports` maps each address to its
-    machine, interface and network (a Cable). An older lab's daemon reads only `flows`.
+    machine, interface and network (a Cable).
     """
     planned = []
     cable_by_address = {}

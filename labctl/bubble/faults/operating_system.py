@@ -53,7 +53,6 @@ class FullDisk(LocalDiskFault):
     drill_target = "node"
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
-        """List the nodes under "machines": an older lab's daemon uses the FILL script only for those."""
         return {"machines": list(fault.nodes)}
 
     def survives_lab_restart(self, fault: ActiveFault) -> bool:

@@ -26,14 +26,9 @@ def is_up(resource: Resource) -> bool:
     return resource.runs and not is_starting(resource)
 
 
-def active_nodes_of(view: ClusterView, name: str, *, promoted: bool = False) -> tuple[str, ...]:
-    """The nodes on which a resource is known to run, excluding unreachable nodes.
-
-    promoted: count only promoted instances.
-    """
+def active_nodes_of(view: ClusterView, name: str) -> tuple[str, ...]:
+    """The nodes on which a resource is known to run, excluding unreachable nodes."""
     active = [instance for instance in find_instances(view, name) if instance.runs]
-    if promoted:
-        active = [instance for instance in active if instance.role in PROMOTED]
     nodes = [node for instance in active for node in instance.nodes if node not in view.lost]
     return tuple(dict.fromkeys(nodes))
 

@@ -10,7 +10,7 @@ from labctl.guest.iscsiadm.options import INVALID, IscsiadmError, IscsiadmOption
 from labctl.guest.iscsiadm.printing import error
 from labctl.guest.output import say
 
-SESSION_EXISTS, NO_OBJECTS = 15, 21
+SESSION_EXISTS = 15
 # QEMU's initiator uses the node's routes; it cannot be bound to an interface or address.
 _BINDING = ("iface.net_ifacename", "iface.ipaddress", "iface.hwaddress")
 

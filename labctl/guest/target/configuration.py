@@ -20,7 +20,6 @@ SAVED = "/etc/target/saveconfig.json"
 STATE = "/run/labctl-target"  # gone after a reboot, like LIO's configfs
 RUNNING = f"{STATE}/running.json"
 RAMDISKS = f"{STATE}/ramdisk"
-TAG = 1
 # iSCSI parameters by tgtd's names; these values were the fastest with libiscsi.
 PARAMETERS = {
     "MaxRecvDataSegmentLength": "262144",

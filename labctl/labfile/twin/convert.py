@@ -37,12 +37,11 @@ OLDEST_KEPT_SCHEMA = (3, 0)  # of Pacemaker 2.0; every family reads these, so th
 
 @dataclass(frozen=True)
 class Twin:
-    """The result of convert(). agents: maps each original agent to the twin's."""
+    """The result of convert()."""
 
     cib: ET.Element
     lab_file: str
     machines: list[nodes.TwinNode]
-    agents: Mapping[ResourceAgent, ResourceAgent]
     resources: int
     report: TwinReport
 
@@ -124,7 +123,7 @@ def convert(
     report.warnings += limits.limits(configuration)
     has_fencing = is_fencing_on(configuration.properties())
     lab_file_text = lab_file(machines, settings, fencing=has_fencing, family=family)
-    return Twin(twin_cib, lab_file_text, machines, new_agents, len(configuration.primitives()), report)
+    return Twin(twin_cib, lab_file_text, machines, len(configuration.primitives()), report)
 
 
 def _mark_lost_corosync_settings(

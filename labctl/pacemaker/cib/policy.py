@@ -45,16 +45,12 @@ class LocationScore:
 
 @dataclass(frozen=True)
 class Dependency:
-    """A colocation (score > 0: with the other resource, else apart) or an ordering (after the other).
-
-    promoted: it refers to the promoted instance of the other resource.
-    """
+    """A colocation (score > 0: with the other resource, else apart) or an ordering (after the other)."""
 
     id: str
     resource: str
     other: str
     score: int
-    promoted: bool = False
 
 
 @dataclass(frozen=True)
@@ -225,7 +221,7 @@ def _locations(cib: CibConfiguration) -> Iterator[LocationScore]:
 
 def _dependencies(links: Iterable[constraints.ResourceLink], kind: str) -> tuple[Dependency, ...]:
     return tuple(
-        Dependency(link.id, resource, other, link.score, link.needs_promoted_primary)
+        Dependency(link.id, resource, other, link.score)
         for link in links
         for resource, other in product(link.dependents, link.primaries)
         if link.kind == kind and resource != other

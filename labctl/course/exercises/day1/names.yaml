@@ -197,10 +197,10 @@ near_miss:
 debrief:
   remember:
     en: >-
-      All nodes must resolve every name to the same address. `getent hosts NAME` shows the address that programs
-      get.
+      All nodes must resolve every name to the same address. `getent ahostsv4 NAME` shows the address that
+      programs get.
     ko: >-
-      모든 노드가 모든 이름을 같은 주소로 해석해야 합니다. 프로그램이 실제로 받는 주소는 `getent hosts 이름`
+      모든 노드가 모든 이름을 같은 주소로 해석해야 합니다. 프로그램이 실제로 받는 주소는 `getent ahostsv4 이름`
       명령으로 확인합니다.
   question:
     en: Some installers write the line `127.0.1.1 node1` to `/etc/hosts` on node1. Why does that harm a cluster?

@@ -89,5 +89,5 @@ failure:
       en: Check the daemon on that node.
       ko: 그 노드에서 데몬을 확인합니다.
     look:
-      en: It does not run. If it does, check the node's name with `getent hosts`, and the firewall.
-      ko: 실행되고 있지 않습니다. 실행 중이라면 `getent hosts` 명령으로 노드 이름을 확인하고 방화벽도 살펴보세요.
+      en: It does not run. If it does, check the node's name with `getent ahostsv4`, and the firewall.
+      ko: 실행되고 있지 않습니다. 실행 중이라면 `getent ahostsv4` 명령으로 노드 이름을 확인하고 방화벽도 살펴보세요.

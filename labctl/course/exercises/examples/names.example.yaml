@@ -38,14 +38,14 @@ steps:
         서버마다 주소, 전체 이름, 짧은 이름 순서로 한 줄씩 추가합니다. `cat >>파일 <<'END'`는 `END` 앞까지의 줄을 파일
         끝에 덧붙이고, `>`를 하나만 쓰면 파일을 새로 씁니다. `vi` 같은 편집기를 써도 됩니다.
   - on: node1
-    run: getent hosts archive
+    run: getent ahostsv4 archive
     shows: files.example.org
     why:
-      en: Look a name up in the same way as every program does.
-      ko: 다른 프로그램과 같은 방법으로 이름을 조회합니다.
+      en: Look up the IPv4 address of a name in the same way as every program does.
+      ko: 다른 프로그램과 같은 방법으로 이름의 IPv4 주소를 조회합니다.
     look:
-      en: The address comes first, then the full name.
-      ko: 주소가 먼저 나오고 그다음이 전체 이름입니다.
+      en: The address appears once for each type of socket. The first line ends with the full name.
+      ko: 주소는 소켓 종류마다 한 번씩 나옵니다. 첫 줄의 끝이 전체 이름입니다.
   - on: node1
     run: sshpass -p {password.root} scp -o StrictHostKeyChecking=accept-new /etc/hosts root@files:/etc/hosts
     why:
@@ -63,7 +63,7 @@ failure:
       en: Add the line that an installer writes.
       ko: 설치 프로그램이 쓰는 줄을 추가합니다.
   - on: node1
-    run: getent hosts mail
+    run: getent ahostsv4 mail
     shows: ^127.0.1.1
     why:
       en: On many new machines, the machine's own name gives a surprising answer.

@@ -63,8 +63,20 @@ jobs:
           cd /
           /tmp/wheel/bin/labctl --version
           /tmp/wheel/bin/labctl schema > /dev/null
+          /tmp/wheel/bin/labctl class handout day1 --family debian > /dev/null
           sudo /tmp/wheel/bin/labctl doctor --fix
           sudo /tmp/wheel/bin/labctl up --dry-run --lab wheel
+
+  page: # the runner has Node.js and Chrome
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: npm ci
+      - run: npm run lint
+      - run: ./lab test tests/lab/web/test_page_load.py
 
   unit:
     runs-on: ubuntu-24.04

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -15,6 +17,21 @@ NOW = 1_800_000_000.0
 def message(state: live.LiveState) -> str:
     """The state as the server sends it to a page."""
     return encoded({"type": "state", "state": state}, "en")
+
+
+def show(tab, server, state, path="/"):
+    """Open the page with this state instead of the lab's. Returns the addresses of its sockets."""
+    opened = []
+
+    def feed(socket):
+        opened.append(socket.url)
+        if "/events" in socket.url:
+            socket.send(json.dumps({"type": "hello", "now": NOW, "server": "generated"}))
+            socket.send(message(state))
+
+    tab.page.route_web_socket(re.compile(""), feed)
+    tab.open(server.address(f"{path}#token={server.token}"))
+    return opened
 
 
 def names(count: int, first: int = 1) -> list[str]:

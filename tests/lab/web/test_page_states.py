@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import json
-import re
 from urllib.parse import urlsplit
 
 import pytest
@@ -11,6 +9,7 @@ from playwright.sync_api import expect
 
 from tests.rig import page_states as states
 from tests.rig.page import HANGUL, MARKUP
+from tests.rig.page_states import show
 from tests.rig.web import page_without_lab
 
 pytestmark = pytest.mark.minutes(2)
@@ -20,21 +19,6 @@ pytestmark = pytest.mark.minutes(2)
 def server(tmp_path_factory):
     with page_without_lab(tmp_path_factory.mktemp("page")) as client:
         yield client
-
-
-def show(tab, server, state, path="/"):
-    """Open the page with this state instead of the lab's. Returns the addresses of its sockets."""
-    opened = []
-
-    def feed(socket):
-        opened.append(socket.url)
-        if "/events" in socket.url:
-            socket.send(json.dumps({"type": "hello", "now": states.NOW, "server": "generated"}))
-            socket.send(states.message(state))
-
-    tab.page.route_web_socket(re.compile(""), feed)
-    tab.open(server.address(f"{path}#token={server.token}"))
-    return opened
 
 
 def test_the_page_needs_the_token_and_keeps_it_out_of_the_address(server, tab):

@@ -210,7 +210,13 @@ function FoldedText({ text }) {
     `;
   // Prose turns commands into buttons, which must not be inside another one.
   return html`
-    <button type="button" class="folded" data-do="unfold" aria-expanded="false" onClick=${() => setOpen(true)}>
+    <button
+      type="button"
+      class="folded"
+      data-do="unfold"
+      aria-expanded="false"
+      onClick=${() => setOpen(true)}
+    >
       ${text.replaceAll("`", "")}
     </button>
   `;

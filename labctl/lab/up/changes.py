@@ -52,6 +52,10 @@ def compare(
     changed_keys = differences(before, now)
     added_or_removed = _names(before) ^ _names(now)
     held = _keys_requiring_new_lab(changed_keys, before, now, made=made, whole=whole, is_bare=is_bare)
+    # The time server is by default the last member, so it waits for the change of that node.
+    held_nodes = {_node_of(key) for key in held} & added_or_removed
+    deferred = {"time.server"} if held_nodes & {before.time.server, now.time.server} else set()
+    unapplied = held | deferred
 
     def reported_key(key: str) -> str:
         """Return the key as the lab file spells it. An added or removed node is reported as a whole."""
@@ -61,7 +65,7 @@ def compare(
     keys_by_component: dict[Component, tuple[str, ...]] = {}
     keys_by_node: dict[str, tuple[str, ...]] = {}
     for key in changed_keys:
-        if key in held:
+        if key in unapplied:
             continue
         reported = reported_key(key)
         for component in _on_change(key).components:
@@ -69,7 +73,7 @@ def compare(
         if key.startswith("nodes."):
             name = _node_of(key)
             keys_by_node[name] = _with_key(keys_by_node.get(name, ()), reported)
-    applicable_lab = merged(before, now, held) if held else now  # with the old values of the held keys
+    applicable_lab = merged(before, now, unapplied) if unapplied else now
     in_component_order = {
         component: keys_by_component[component] for component in Component if component in keys_by_component
     }

@@ -100,6 +100,33 @@ def test_what_only_a_new_lab_can_have_stays_and_is_named(change, new, held) -> N
     assert set(held) <= set(again.held), "the next call names it again"
 
 
+@pytest.mark.parametrize(
+    ("services", "held"),
+    [
+        ("a: , b: , c: , d: ", "services.d"),
+        ("a: , b: ", "services.c"),
+        ("a: , b: , d: ", "services.d"),
+        ("d: , a: , b: , c: ", "services.d"),
+        ("a: , b: , c: , d: {x-lab: {role: client}}", "services.d"),
+        ("a: , b: , c: , d: {networks: [other]}", "services.d"),
+    ],
+    ids=["appended", "last removed", "last replaced", "prepended", "client", "in another network"],
+)
+def test_a_held_node_changes_nothing_else(tmp_path, paths, services, held):
+    file, said = tmp_path / "lab.yaml", []
+    file.write_text("services: {a: , b: , c: }")
+    options = LabOptions(file=file)
+    described = options.describe("x")
+    before = ResolvedLab(options=options, described=described, lab=settled(described, "debian", "none"))
+    networks = "networks: {other: }" if "other" in services else ""
+    file.write_text(f"services: {{{services}}}\n{networks}")
+    now = asked_for(UpRequest("x"), before, hypervisor_of(paths), said.append)
+    assert held in now.changes.held
+    assert "x-lab.time.server" not in now.changes.held
+    assert (now.changes.parts, now.changes.nodes, now.lab) == ({}, {}, before.lab)
+    assert "labctl down --lab x && labctl up --lab x --file" in said[-1]
+
+
 def test_what_nothing_in_the_lab_depends_on_is_a_change_all_the_same(change) -> None:
     found = change(f"{BASE}x-lab: {{vips: {{web: 192.168.90.7}}, family: debian}}").changes
     assert found.parts == {Component.RECORD: ("x-lab.vips.web",)}

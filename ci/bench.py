@@ -18,8 +18,8 @@
 
 up        `up` against the plain sequence, a repeated `up`, `validate` and `down`; --scale: 2 to 16 nodes
 compare   against that commit: the start, short commands, a snapshot, a restore, a failover, the restart of an
-          unfinished exercise, the status request of pcsd's GUI, and an idle lab; also `up` and `status`
-          against pcs, and a CIB reset against a restore
+          unfinished exercise, the status request of pcsd's GUI, 1,000 calls of `Node.run`, and an idle lab;
+          also `up` and `status` against pcs, and a CIB reset against a restore
 first     the first `up` in an empty state directory, with the host's base image and a local registry's
 gfs2      day3/gfs2 from the accepted offer to a passed `check`; `pcs status` in a VM against a container
 scale     `status` with 4 and 16 nodes, and with 30 and 300 resources

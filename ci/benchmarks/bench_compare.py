@@ -14,7 +14,7 @@ from labctl.base.errors import CommandFailed
 
 PARTS = (
     "start", "status", "commands", "idle", "pcsd", "reset", "snapshot", "restore", "failover", "check",
-    "saving", "plain",
+    "saving", "run", "plain",
 )  # fmt: skip
 OF_BOTH = set(PARTS) - {"status", "reset", "plain"}  # these three need only this checkout
 IDLE_SECONDS = 60.0  # the monitor interval of the fence devices
@@ -31,6 +31,15 @@ COMMANDS = {
     "why": ("why", "fence-node1"),
     "up again": ("up",),
 }
+RUNS, LEFTOVER_SECONDS = "1,000 calls of Node.run", 10
+RUN_COMMANDS = """
+import sys, time
+from labctl import Lab
+node, began = Lab.open(sys.argv[1]).node("node1"), time.monotonic()
+for _ in range(1000):
+    node.run("true")
+print(time.monotonic() - began)
+"""
 EXERCISE = "day2/first-resource"  # it needs four nodes
 FAILING_CHECK = "check --quick after a mistake"
 # It stops the solved exercise's resource, so that the check has to ask for the cause.
@@ -61,7 +70,7 @@ for try in $(seq 600); do
 done
 exit 1
 """
-UNITS = {"wall": "seconds", "cpu": "CPU seconds", "cores": "cores", "memory": "MiB"}
+UNITS = {"wall": "seconds", "cpu": "CPU seconds", "cores": "cores", "memory": "MiB", "left": "processes left"}
 
 
 class Goal(NamedTuple):
@@ -82,6 +91,7 @@ GOALS = (
     *(Goal(name, NO_SLOWER, unit="cpu") for name in (READY, GUI)),
     *(Goal(name, NO_SLOWER) for name in (SNAPSHOT, FAILOVER)),
     Goal(FAILING_CHECK, 1.5),
+    Goal(RUNS, 1 / 3),
     Goal(RESTART, 1.1),  # it saves the work
     Goal(IDLE, 1.0, unit="cores"),
     Goal(IDLE, 1.05, unit="memory"),
@@ -122,7 +132,17 @@ def measure(
             figures[CHECK] = subject.repeated("check", "--quick")
             subject.in_node("sh", "-ec", MISTAKE)
             figures[FAILING_CHECK] = middle([_failing_check(subject) for _ in range(REPEATS)])
+        if "run" in parts:  # last, because the processes that it may leave would slow the other parts
+            figures[RUNS] = _runs(subject)
         return figures
+
+
+def _runs(subject: Subject) -> Figures:
+    """Also counts the new processes of the lab that remain some seconds after the last call."""
+    before = subject.processes()
+    seconds = float(subject.python("-c", RUN_COMMANDS, subject.lab).stdout)
+    time.sleep(LEFTOVER_SECONDS)
+    return {"wall": seconds, "left": len(subject.processes() - before)}
 
 
 def _failing_check(subject: Subject) -> Figures:

@@ -48,12 +48,18 @@ class Subject(Checkout):
     def memory(self) -> float:
         """MiB of the lab's processes. Each counts its share of the pages that it has in common (PSS)."""
         size = 0
-        for processes in cgroup2_mounts()[0].glob(f"labctl/*/{self.lab}/**/cgroup.procs"):
-            with contextlib.suppress(FileNotFoundError):  # the cgroup has ended
-                for pid in processes.read_text().split():
-                    with contextlib.suppress(psutil.NoSuchProcess):
-                        size += psutil.Process(int(pid)).memory_full_info().pss
+        for pid in self.processes():
+            with contextlib.suppress(psutil.NoSuchProcess):
+                size += psutil.Process(pid).memory_full_info().pss
         return size / 1024**2
+
+    def processes(self) -> set[int]:
+        """The ids of the lab's processes."""
+        found: set[int] = set()
+        for members in cgroup2_mounts()[0].glob(f"labctl/*/{self.lab}/**/cgroup.procs"):
+            with contextlib.suppress(FileNotFoundError):  # the cgroup has ended
+                found.update(map(int, members.read_text().split()))
+        return found
 
     @contextlib.contextmanager
     def own_lab(self) -> Iterator[None]:

@@ -27,8 +27,12 @@ class Checkout:
 
     def labctl(self, *arguments: str, check: bool = True) -> RunResult:
         """Run this version. With `check`, a failure raises CommandFailed."""
+        return self.python("-m", "labctl", *arguments, check=check)
+
+    def python(self, *arguments: str, check: bool = True) -> RunResult:
+        """Run a Python that imports this version."""
         env = {"PYTHONPATH": str(self.source)} | ({"LABCTL_STATE": str(self.state)} if self.state else {})
-        argv = [sys.executable, "-P", "-m", "labctl", *arguments]
+        argv = [sys.executable, "-P", *arguments]
         return run(argv, timeout=COMMAND_SECONDS, env=env, cwd=Path("/"), check=check)
 
     def prepare(self, family: str) -> None:

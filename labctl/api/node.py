@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import os
 from collections.abc import Mapping
 from pathlib import Path
@@ -11,13 +12,14 @@ from labctl.api.argument_types import checked, require_type
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.terminal import transport_of
 from labctl.base import run
-from labctl.base.context import Context
+from labctl.base.context import Context, cancellation
 from labctl.base.deadline import Deadline, WallSeconds, scaled
 from labctl.base.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.wait import NotYet
-from labctl.lab.transport import CLIENT_FAILED, CopyEndpoint, marked
+from labctl.lab.transport import SSH_FAILED, CopyEndpoint, marked
+from labctl.nodes.engine import container_command
 from labctl.nodes.engine.base import State
 
 if TYPE_CHECKING:
@@ -121,8 +123,8 @@ class Node:
                 # output. Only the output is of use to the caller.
                 details=error.details.partition("\nexit code -1")[2].strip(),
             ) from None
-        # These exit codes may be those of podman or ssh, so report it if the node is not running.
-        if done.rc in CLIENT_FAILED:
+        # The command may not have run, so report it if the node is not running.
+        if done.rc in (container_command.NOT_STARTED, SSH_FAILED):
             self._require_on()
         result = RunResult(argv, done.rc, done.stdout, done.stderr)
         if check and not result.ok:
@@ -146,13 +148,33 @@ class Node:
             if done.timed_out:
                 raise TimedOut(done.stderr)
             return done
-        if stdin and self._spec.runtime.transport == "podman":
-            from labctl.nodes.engine.podman_exec import draining_input
-
-            command = draining_input(command)  # podman loses the output if input remains unread
-        host_command = transport.command(self._spec, command, stdin=stdin is not None)
         with run.cleanup_on_exit(transport.command(self._spec, kill_command, stdin=False)):
-            return run.run(host_command, timeout=timeout, check=False, stdin=stdin)
+            if self._spec.runtime.transport == "podman":
+                return self._in_container(transport.bubble.root, command, stdin, timeout)
+            ssh = transport.command(self._spec, command, stdin=stdin is not None)
+            return run.run(ssh, timeout=timeout, check=False, stdin=stdin)
+
+    def _in_container(
+        self, root: Path, argv: list[str], stdin: str | bytes | None, timeout: float
+    ) -> RunResult:
+        """Run a command in a container, with the result and errors of labctl.base.run.run()."""
+        out, err = bytearray(), bytearray()
+        try:
+            code = container_command.execute(
+                root,
+                self.name,
+                argv,
+                stdin=stdin.encode(errors="replace") if isinstance(stdin, str) else stdin,
+                on_stdout=out.extend,
+                on_stderr=err.extend,
+                deadline=Deadline.fixed(timeout),
+                cancel=cancellation(),
+            )
+        except ActionFailed as error:
+            return RunResult(tuple(argv), container_command.NOT_STARTED, "", error.message)
+        except TimeoutError:
+            raise TimedOut("", details=RunResult((), -1, _text(out), _text(err)).describe()) from None
+        return RunResult(tuple(argv), code, _text(out), _text(err))
 
     def _require_on(self) -> None:
         """Raise ActionFailed if the node is known not to be running."""
@@ -255,6 +277,11 @@ class Node:
         from labctl.api.power import power
 
         return power(self._lab, action, self.name)
+
+
+def _text(output: bytearray) -> str:
+    """Decode output as subprocess does for ssh, with universal newlines."""
+    return io.TextIOWrapper(io.BytesIO(output), encoding="utf-8", errors="replace").read()
 
 
 def _require_variables(env: object) -> None:

@@ -7,6 +7,7 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from labctl.api.common.exam_rules import refuse_after_submission
 from labctl.api.common.full_disk import disk_full_error, is_disk_full
@@ -17,15 +18,19 @@ from labctl.base.errors import ActionFailed, UsageError
 from labctl.base.text import Text
 from labctl.lab import record
 from labctl.lab.transport import (
-    PODMAN_FAILED,
     SSH_FAILED,
     CopyEndpoint,
     Transport,
     in_container,
-    lingering,
     marked,
+    on_container_terminal,
 )
+from labctl.nodes.engine import container_command
+from labctl.nodes.engine.container_command import NOT_STARTED
 from labctl.nodes.storage.base import TARGET
+
+if TYPE_CHECKING:
+    from labctl.bubble.start import Bubble
 
 AGENT_SECONDS = 3600.0  # the guest agent cannot run a command without a limit
 
@@ -45,7 +50,7 @@ def transport_of(lab: LabHandle) -> Transport:
 @operation
 def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
     """Run a command in a node, or a login shell if argv is empty. It is killed when this process ends."""
-    lab.require_running()
+    bubble = lab.require_running()
     refuse_after_submission(lab)
     # A standard stream that is closed is None.
     has_terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))
@@ -53,11 +58,11 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
     command, kill_command = marked(argv or ["bash", "-l"])
     # A container can usually be found without loading the lab's description, which is faster.
     if container := record.container_named(lab.paths, node):
-        return _in_container(lab, container, command, kill_command, terminal=has_terminal)
+        return _in_container(lab, bubble, container, command, kill_command, terminal=has_terminal)
     transport = transport_of(lab)
     spec = transport.lab.node(node)
     if spec.runtime.transport == "podman":
-        return _in_container(lab, spec.name, command, kill_command, terminal=has_terminal)
+        return _in_container(lab, bubble, spec.name, command, kill_command, terminal=has_terminal)
     if not transport.reaches(spec):  # a virtual machine that does not accept ssh
         if has_terminal and not argv:
             raise ActionFailed(
@@ -74,20 +79,24 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
         return run.attach(transport.command(spec, command, terminal=has_terminal), cleanup=cleanup)
 
 
-def _in_container(lab: LabHandle, name: str, command: list[str], kill: list[str], *, terminal: bool) -> int:
+def _in_container(
+    lab: LabHandle, bubble: Bubble, name: str, command: list[str], kill: list[str], *, terminal: bool
+) -> int:
     """Run a command in a container node. kill: the command that ends it if this process ends first."""
     _require_free_space(lab)
-    if not terminal:
-        command = lingering(command)  # discards unread input, which would make podman lose the output
-    with run.cleanup_on_exit(in_container(lab.paths, name, kill, stdin=False)) as cleanup:
-        code = run.attach(in_container(lab.paths, name, command, terminal=terminal), cleanup=cleanup)
-    if code == PODMAN_FAILED:
+    with run.cleanup_on_exit(in_container(bubble, name, kill, stdin=False)) as cleanup:
+        if terminal:
+            code = run.attach(on_container_terminal(lab.paths, name, command), cleanup=cleanup)
+        else:
+            code = container_command.on_own_streams(bubble.root, name, command)
+            cleanup.requested = code >= run.SIGNALLED  # e.g. the reader of its output has gone
+    if code == NOT_STARTED:
         _report_stopped(lab, [name])
     return code
 
 
 def _require_free_space(lab: LabHandle) -> None:
-    """Raise HostLacks if the lab's disk is full, because podman writes there for each command."""
+    """Raise HostLacks if the lab's disk is full, because the nodes' writes may then fail."""
     if is_disk_full(lab.paths.root):
         raise disk_full_error(lab.paths)
 
@@ -138,9 +147,9 @@ def execute_all(lab: LabHandle, argv: Sequence[str], on_line: OnLine) -> int:
         code = _in_parallel(
             {node.name: transport.command(node, command, stdin=False) for node in nodes}, on_line
         )
-        # If a signal has ended a podman or ssh client, its command may still run in the node.
+        # If a signal has ended a client on the host, its command may still run in the node.
         cleanup.requested = code >= run.SIGNALLED
-    if code >= PODMAN_FAILED:  # podman or ssh itself may have failed, e.g. because a node is off
+    if code >= NOT_STARTED:  # a command may not have run, e.g. because a node is off
         _report_stopped(lab, [node.name for node in nodes])
     return code
 

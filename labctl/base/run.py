@@ -8,6 +8,7 @@ for an action: `run(..., check=False)` or the default.
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import logging
 import os
 import pwd
@@ -314,6 +315,29 @@ def spawn(
             env=_environment(env),
             pass_fds=tuple(pass_fds),
             cwd="/",
+        )
+
+
+def start_isolated(argv: Sequence[str], descriptors: Sequence[int]) -> int:
+    """Start a command without this process's variables and ignored signals. The caller reaps the PID.
+
+    descriptors: these become its 0, 1, 2 and so on. subprocess can neither number them nor reset signals.
+    """
+    with contextlib.ExitStack() as copies:
+        actions = []
+        for number, descriptor in enumerate(descriptors):
+            # A copy above all the new numbers cannot be overwritten by an earlier action.
+            copy = fcntl.fcntl(descriptor, fcntl.F_DUPFD_CLOEXEC, len(descriptors))
+            copies.callback(os.close, copy)
+            actions.append((os.POSIX_SPAWN_DUP2, copy, number))
+        environment = {"PATH": os.environ.get("PATH", os.defpath)}
+        return os.posix_spawnp(
+            argv[0],
+            list(argv),
+            environment,
+            file_actions=actions,
+            setpgroup=0,
+            setsigdef=signal.valid_signals(),
         )
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import socket
 import termios
@@ -9,15 +10,19 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from labctl.base import run
+from labctl.base import run, syscalls
+from labctl.base.errors import ActionFailed
 from labctl.lab.transport import Transport
-from labctl.nodes.engine.podman_exec import ContainerExec
+from labctl.nodes.engine.container_command import ContainerCommand
+from labctl.nodes.engine.podman_exec import ContainerTerminal
 
 if TYPE_CHECKING:
     from labctl.labfile.model import NodeSpec
 
 # Readline needs a UTF-8 locale to edit Korean input.
 TERMINAL_ENVIRONMENT = {"TERM": "xterm-256color", "LANG": "C.UTF-8"}
+EXIT_SECONDS = 1.0  # from the end of a command's input or output to its exit
+MAX_ERROR_BYTES = 4000
 
 
 class CommandChannel(Protocol):
@@ -86,6 +91,42 @@ class HostPipe:
         return run.hung_up(self._process)
 
 
+class ContainerPipe:
+    """A command in a container whose standard input and output are one socket.
+
+    errors: the end of its standard error, once the channel is closed.
+    """
+
+    def __init__(self, root: Path, name: str, argv: Sequence[str]) -> None:
+        """Start the command. root: the bubble's root directory. Raises ActionFailed."""
+        self.errors = b""
+        with contextlib.ExitStack() as files:
+            self._socket, child_end = socket.socketpair()
+            files.enter_context(self._socket)
+            self._stderr = files.enter_context(os.fdopen(syscalls.memfd_create("stderr"), "rb"))
+            with child_end:
+                streams = child_end.fileno(), child_end.fileno(), self._stderr.fileno()
+                self._command = ContainerCommand(root, name, argv, streams)
+            files.callback(self._command.close)
+            self._files = files.pop_all()
+        self._socket.setblocking(False)
+
+    def fileno(self) -> int:
+        return self._socket.fileno()
+
+    def resize(self, columns: int, rows: int) -> None:
+        """Do nothing, because a pipe has no terminal."""
+
+    def close(self) -> int | None:
+        self._socket.close()
+        with self._files, contextlib.suppress(ActionFailed):  # the node went down before the command began
+            if self._command.has_exited(within_seconds=EXIT_SECONDS):
+                self._stderr.seek(0)
+                self.errors = self._stderr.read()[-MAX_ERROR_BYTES:]
+                return self._command.exit_code()
+        return None
+
+
 def open_channel(
     transport: Transport, node: NodeSpec, argv: Sequence[str], size: tuple[int, int] | None = None
 ) -> CommandChannel:
@@ -94,9 +135,10 @@ def open_channel(
     size: the columns and rows of the command's terminal; None runs it without a terminal.
     """
     if node.runtime.transport == "podman":
-        paths = transport.paths
-        environment = TERMINAL_ENVIRONMENT if size else {}
-        return ContainerExec(paths.lab, paths.socket, node.name, argv, environment=environment, size=size)
+        if size is None:
+            return ContainerPipe(transport.bubble.root, node.name, argv)
+        lab, api = transport.paths.lab, transport.paths.socket
+        return ContainerTerminal(lab, api, node.name, argv, environment=TERMINAL_ENVIRONMENT, size=size)
     if size is None:
         # The node is a VM, and session() returns the ssh command that runs argv in it.
         return HostPipe(transport.session(node, argv, terminal=False))

@@ -1,4 +1,4 @@
-"""How a user's commands and files reach a node: podman's client for containers, ssh for VMs.
+"""How a user's commands and files reach a node: ssh for VMs; the runtime or podman for containers.
 
 Unlike Engine.node(), these are host processes, so they can stream, use a terminal and be killed.
 """
@@ -16,6 +16,7 @@ from labctl.base import run
 from labctl.base.errors import TimedOut
 from labctl.base.paths import LabPaths
 from labctl.guest import scripts
+from labctl.nodes.engine import container_command
 
 if TYPE_CHECKING:
     from labctl.bubble.start import Bubble
@@ -23,16 +24,12 @@ if TYPE_CHECKING:
 
 # Host keys are not checked: a recreated node has new ones, and no other machine can have its address.
 UNKNOWN_HOSTS = {"StrictHostKeyChecking": "no", "UserKnownHostsFile": "/dev/null", "LogLevel": "ERROR"}
-PODMAN_FAILED, SSH_FAILED = CLIENT_FAILED = 125, 255  # exit codes for the clients' own errors
+SSH_FAILED = 255  # the exit code for ssh's own errors
 CHECK_SECONDS = 10.0
 LOGIN_SECONDS = 60.0  # the sshd of a busy emulated VM is slow
 NETWORK_PROFILE = "/etc/profile.d/labctl-network.sh"  # written by labctl.lab.host_network, if needed
 # labctl/guest/scripts/end_command.py finds the command by this variable.
 MARKED = f'export LABCTL_EXEC="$1.$$"; shift; [ ! -s {NETWORK_PROFILE} ] || . {NETWORK_PROFILE}; exec "$@"'
-# The redirections hide only the shell's own report of a signal. `read -t 0` tests for input (bash(1)).
-LINGERING = (
-    '{ "$@" 2>&3 3>&-; } 3>&2 2>/dev/null; code=$?; ! read -t 0 || timeout 1 cat >/dev/null; exit $code'
-)
 
 
 class CopyEndpoint(NamedTuple):
@@ -75,7 +72,7 @@ def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
 def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     """Make a command in a node killable: return a wrapper for it, and a command that kills its processes.
 
-    Neither podman nor ssh stops a command in the node when its client goes away. The shell script MARKED
+    Nothing stops a command in the node when its client on the host goes away. The shell script MARKED
     puts a random marker into the command's environment, by which end_command.py finds it.
     """
     mark = os.urandom(8).hex()
@@ -83,30 +80,20 @@ def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     return ["sh", "-c", MARKED, "sh", mark, *argv], kill_command
 
 
-def lingering(argv: Sequence[str]) -> list[str]:
-    """Wrap a command so that its unread input is discarded for up to a second after it exits.
-
-    podman abandons the output and exit code of a command that exits with unread input (attachExecHTTP in
-    libpod). Unlike podman_exec.draining_input(), this returns even if the input never ends.
-    """
-    return ["bash", "-c", LINGERING, "bash", *argv]
-
-
 def podman_client(paths: LabPaths, *arguments: str) -> list[str]:
     """The host's podman as a client of the lab's service."""
     return ["podman", "--remote", "--url", f"unix://{paths.socket}", *arguments]
 
 
-def in_container(
-    paths: LabPaths, name: str, argv: Sequence[str], *, terminal: bool = False, stdin: bool = True
-) -> list[str]:
-    """Return the host command that runs argv as root in a container node's /root."""
-    options = []
-    if stdin:
-        options.append("--interactive")
-    if terminal:
-        options.append("--tty")
-    return podman_client(paths, "exec", *options, "--workdir", "/root", name, *argv)
+def in_container(bubble: Bubble, name: str, argv: Sequence[str], *, stdin: bool = True) -> list[str]:
+    """Return the host command that runs argv as root in a container node's /root, without a terminal."""
+    option = "--stdin" if stdin else "--no-stdin"
+    return run.python_module(container_command.__name__, str(bubble.root), name, option, *argv)
+
+
+def on_container_terminal(paths: LabPaths, name: str, argv: Sequence[str]) -> list[str]:
+    """Like in_container(), but with a pseudo-terminal."""
+    return podman_client(paths, "exec", "--interactive", "--tty", "--workdir", "/root", name, *argv)
 
 
 @dataclass(frozen=True)
@@ -120,7 +107,7 @@ class Transport:
     def command(
         self, node: NodeSpec, argv: Sequence[str], *, terminal: bool = False, stdin: bool = True
     ) -> list[str]:
-        """Return the host command that runs argv as root in the node's /root: ssh or `podman exec`.
+        """Return the host command that runs argv as root in the node's /root.
 
         terminal: allocate a pseudo-terminal.  stdin: pass standard input on to the command.
         """
@@ -128,7 +115,9 @@ class Transport:
             options = [] if stdin else ["-n"]
             options.append("-tt" if terminal else "-T")
             return [*self._shared_ssh(), *options, root_at(self.lab, node), shlex.join(argv)]
-        return in_container(self.paths, node.name, argv, terminal=terminal, stdin=stdin)
+        if terminal:
+            return on_container_terminal(self.paths, node.name, argv)
+        return in_container(self.bubble, node.name, argv, stdin=stdin)
 
     def login(self, node: NodeSpec, arguments: Sequence[str]) -> list[str]:
         """Return the command for a plain ssh login, which works for containers too."""
@@ -159,7 +148,8 @@ class Transport:
         is_special_file = is_existing_file and (local.is_symlink() or not local.is_file())
         if source.node and not target.node and is_special_file:
             # Write through a shell redirection instead, which opens the existing target.
-            cat = podman_client(self.paths, "exec", source.node.name, "cat", "--", source.path)
+            path = str(Path("/", source.path))  # as for podman cp, a relative path starts at the root
+            cat = self.command(source.node, ["cat", "--", path], stdin=False)
             return ["sh", "-c", 'to=$1; shift; exec "$@" >"$to"', "sh", target.path, *cat]
         ends = [f"{end.node.name}:{end.path}" if end.node else end.path for end in (source, target)]
         return podman_client(self.paths, "cp", *ends)

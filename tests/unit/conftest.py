@@ -92,7 +92,9 @@ def running_lab(paths, monkeypatch):
     lab = load_lab("x", nodes=2, environment={})
     resolved.save(paths, resolved.ResolvedLab(options=LabOptions(), described=lab, lab=lab))
     fake = FakeEngine(on=["node1", "node2", "target"])
-    bubble = SimpleNamespace(pid=1, enter=lambda *namespaces: ["nsenter", *namespaces])
+    bubble = SimpleNamespace(
+        pid=1, root=paths.root / "bubble", enter=lambda *namespaces: ["nsenter", *namespaces]
+    )
     monkeypatch.setattr(start, "find", lambda asked: bubble if asked == paths else None)
     monkeypatch.setattr(engine, "engine_of", lambda *_: fake)
     monkeypatch.setattr(saving.power_off, "save_volatile_state", lambda *_, **__: NOTHING_VOLATILE)

@@ -19,10 +19,9 @@ from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import LabError
 from labctl.base.threads import ThreadPool
 from labctl.guest import scripts
-from labctl.lab.channel import CommandChannel, open_channel
+from labctl.lab.channel import CommandChannel, ContainerPipe, open_channel
 from labctl.lab.transport import SSH_FAILED, Transport
 from labctl.nodes.engine.base import Engine
-from labctl.nodes.engine.podman_exec import Frames
 from labctl.nodes.facts import NodeFacts, parse_node
 from labctl.nodes.probe_client import BASIC_REQUEST, MONITOR, PYTHON_FAILED, crash_message
 from labctl.pacemaker.log_events import INCIDENT_MARKERS
@@ -38,7 +37,7 @@ HISTORY_SECONDS = 3600
 REFRESH_SECONDS_PER_NODE = 30
 HEARTBEAT_SECONDS = 10.0
 AGENT_SECONDS, AGENT_PAUSE_SECONDS = 20.0, 3.0
-MAX_REPORT_BYTES, MAX_ERROR_BYTES = 16_000_000, 4000
+MAX_REPORT_BYTES = 16_000_000
 READ_BYTES, READ_TIMEOUT_MS = 1 << 16, 1000
 CLOCK_TOLERANCE_SECONDS = 5.0  # a report may have been under way for this long
 
@@ -149,12 +148,12 @@ class Feed:
             with self._lock:
                 self._channel = None
             code = channel.close()
+        if isinstance(channel, ContainerPipe):
+            self._stderr_tail = channel.errors
         return code
 
     def _read(self, channel: CommandChannel, cancel: Cancellation) -> None:
         """Process the channel's lines, and send heartbeats, until it closes or the feed is cancelled."""
-        # podman multiplexes standard output and standard error on one connection.
-        frames = Frames() if self._node.runtime.transport == "podman" else None
         partial_line, heartbeat = b"", Deadline.fixed(0)
         poller = select.poll()
         poller.register(channel, select.POLLIN)
@@ -172,9 +171,7 @@ class Feed:
                 return
             if not data:
                 return
-            output, errors = frames.split(data) if frames else (data, b"")
-            self._stderr_tail = (self._stderr_tail + errors)[-MAX_ERROR_BYTES:]
-            *lines, partial_line = (partial_line + output).split(b"\n")
+            *lines, partial_line = (partial_line + data).split(b"\n")
             for line in lines:
                 self._receive(line)
 

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import io
 import json
 import os
-import re
+import shlex
 import signal
 import threading
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -18,28 +19,19 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from labctl.base import internal_failures
-from labctl.base.context import current
-from labctl.base.deadline import scaled
-from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.context import Cancellation, current
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut
 from labctl.base.text import Text
-from labctl.base.threads import SharedResults
 from labctl.host.limits import out_of_reach
-from labctl.nodes.engine import container, node_disk
+from labctl.nodes.engine import container, container_command, node_disk
 from labctl.nodes.engine.archive import first_file, pack
 from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, ObservedMachine, State
 from labctl.nodes.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
 from labctl.nodes.engine.guest_files import cluster_timeout_files, peer_files, timeout_files
 from labctl.nodes.engine.handle import EngineNode
 from labctl.nodes.engine.node_disk import INSIDE, DiskSettings, NodeDisk
-from labctl.nodes.engine.podman_api import Api, reason_of, timed_out
-from labctl.nodes.engine.podman_exec import (
-    DETACH_KEYS,
-    Frames,
-    attach,
-    communicate,
-    draining_input,
-    not_started,
-)
+from labctl.nodes.engine.podman_api import Api, reason_of
 from labctl.nodes.engine.running_container import RunningContainer
 
 if TYPE_CHECKING:
@@ -49,10 +41,6 @@ MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
 # The suffix of a container's name until it has its files. It is invalid in a host name.
 INCOMPLETE_SUFFIX = "_making"
-# Once an exec is attached, podman reports its errors as output (hijackWriteError in libpod/util.go). pcs's
-# errors have the same prefix, but it exits with 1; podman's codes are in libpod/define/exec_codes.go.
-PODMAN_ERROR, PODMAN_CODES = b"Error: ", (125, 126, 127)
-RUNTIME_ERROR = re.compile(rb"\AError: .*(conmon|OCI )")
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
 INITIALIZED = "initialized"  # after podman-init(1): it has its network, but runs nothing yet
 # HTTP statuses of libpod's API. It answers NOT_MODIFIED if the container already has the requested state.
@@ -89,8 +77,8 @@ class PodmanEngine:
         self._limits = dict(limits or {})
         self._find_host_error = functools.cache(blame)
         self._diagnosis_lock = threading.Lock()
-        # This calls proc() once, and shares its result between threads.
-        self._proc_directory = functools.partial(SharedResults[Path | None]().get, None, proc)
+        self._find_proc = proc
+        self._known_proc: Path | None = None
         self._pids: dict[str, int] = {}  # PID 1 of each running container, by name, as last listed
         self._creation_lock = threading.Lock()
         self.timeout_factor = timeout_factor
@@ -273,6 +261,12 @@ class PodmanEngine:
             disk.provide()  # mounts it, unless it is mounted and writable
         return disk
 
+    def _proc_directory(self) -> Path | None:
+        """Return the /proc of podman's PID namespace. It is searched for once per start of the lab."""
+        if self._known_proc is None or not os.access(self._known_proc, os.F_OK):
+            self._known_proc = self._find_proc()
+        return self._known_proc
+
     def _root(self) -> Path:
         """Return the bubble's root directory, as this process sees it. Raises ActionFailed."""
         if proc := self._proc_directory():
@@ -426,22 +420,30 @@ class PodmanEngine:
     ) -> tuple[int, bytes, bytes]:
         """Run a command in a container, and return its exit code, stdout and stderr.
 
-        If a failure may come from podman rather than from the command, the container runtime is tested, and
-        ActionFailed is raised if it is broken.
+        Raises ActionFailed if it cannot be started, and TimedOut if the node does not end it in time.
         """
+        out, err = bytearray(), bytearray()
         try:
-            code, out, err = self._execute(name, argv, stdin, timeout)
-        except ActionFailed as error:
-            if error.code in ("podman.refused", "exec.not_started"):
-                self._require_runtime(name)
-            raise
-        # Once a command is attached, podman reports its own errors at the start of the output.
-        output = err[:500] + out[:500]
-        is_podman_error = code in PODMAN_CODES and output.startswith(PODMAN_ERROR)
-        is_runtime_error = code != 0 and RUNTIME_ERROR.search(output) is not None
-        if is_podman_error or is_runtime_error:
+            code = container_command.execute(
+                self._root(),
+                name,
+                argv,
+                stdin=stdin or None,
+                on_stdout=out.extend,
+                on_stderr=err.extend,
+                deadline=Deadline.fixed(scaled(timeout, self)),
+                cancel=Cancellation(),  # a step of labctl's own is not abandoned halfway
+                directory="/",
+                environment={"LC_ALL": "C.UTF-8"},
+            )
+        except TimeoutError:
+            seconds = scaled(timeout, self)
+            message = Text("{node} did not answer within {seconds:.0f} s.", node=name, seconds=seconds)
+            raise TimedOut(message, details=shlex.join(argv)) from None
+        except ActionFailed:
             self._require_runtime(name)
-        return code, out, err
+            raise
+        return code, bytes(out), bytes(err)
 
     def _require_runtime(self, name: str) -> None:
         """Raise ActionFailed if the container runtime is broken, which only a test container can show.
@@ -461,39 +463,6 @@ class PodmanEngine:
         with self._diagnosis_lock:  # nodes fail concurrently: one diagnosis serves all
             return self._find_host_error()
 
-    def _execute(
-        self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
-    ) -> tuple[int, bytes, bytes]:
-        """Create an exec session, run it to its end, and return its exit code, stdout and stderr."""
-        document = {
-            "AttachStdin": bool(stdin),
-            "AttachStdout": True,
-            "AttachStderr": True,
-            "Cmd": draining_input(argv) if stdin else list(argv),
-            "Env": ["LC_ALL=C.UTF-8"],
-            "DetachKeys": DETACH_KEYS,
-        }
-        session = self._api.call("POST", f"/containers/{name}/exec", document=document).json()["Id"]
-        start = f"/exec/{session}/start"
-        if stdin:
-            # Input needs a two-way connection, so this request bypasses the HTTP client.
-            limit = scaled(timeout, self)
-            try:
-                with attach(self._socket, session, None, limit) as connection:
-                    frames = communicate(connection, stdin, limit)
-            except TimeoutError:
-                raise timed_out("POST", start, limit, argv) from None
-            except OSError as error:
-                raise not_started(name, error) from None
-        else:
-            options = {"Detach": False, "Tty": False}
-            frames = self._api.call("POST", start, document=options, timeout=timeout, what=argv).content
-        out, err = Frames().split(frames)
-        state = self._api.call("GET", f"/exec/{session}/json").json()
-        if state.get("Running"):  # a restarted service reports the exit code 0 for it
-            raise self._api.unreachable(Text("the connection ended during a command"))
-        return int(state["ExitCode"]), out, err
-
     def writable_layer(self, name: str) -> Path | None:
         if disk := self._mount_disk_if_off(name) or self._disk(name):
             return disk.layer
@@ -512,8 +481,7 @@ class PodmanEngine:
             params={"stdout": "true", "stderr": "true", "tail": "30"},
             accept=(NOT_FOUND,),
         )
-        out, err = Frames().split(answer.content if answer.status_code == OK else b"")
-        return (out + err).decode(errors="replace")
+        return _without_frames(answer.content if answer.status_code == OK else b"").decode(errors="replace")
 
     def close(self) -> None:
         self._api.close()
@@ -535,6 +503,14 @@ class PodmanEngine:
     def _state(self, name: str) -> str:
         document = self._inspect(name)
         return str(document["State"]["Status"]) if document else "missing"
+
+
+def _without_frames(log: bytes) -> bytes:
+    """Join the data of a log's frames. Each starts with a stream number, three zeros and a 32-bit length."""
+    frames, data = io.BytesIO(log), b""
+    while header := frames.read(8):
+        data += frames.read(int.from_bytes(header[4:]))
+    return data
 
 
 def _is_inside_bubble() -> bool:

@@ -1,4 +1,4 @@
-"""Runs interactive commands, and commands with input, in a container through the API's socket.
+"""Runs a command on a terminal in a container, through the API's socket.
 
 A `podman exec` client for each would take about 30 MiB, and an extra hop for every key. The connection is
 hijacked as the libpod API describes under "Start an exec instance".
@@ -8,29 +8,21 @@ from __future__ import annotations
 
 import contextlib
 import json
-import selectors
 import socket
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from labctl.base.deadline import Deadline
-from labctl.base.errors import ActionFailed, LabError
-from labctl.base.text import Text
+from labctl.base.errors import LabError
 from labctl.nodes.engine.podman_api import CALL_TIMEOUT, Api
+from labctl.nodes.engine.runtime_container import not_started
 
 # The API takes an empty value for the default, which withholds Ctrl-P until the next key.
 DETACH_KEYS = "ctrl-^,ctrl-_,ctrl-^,ctrl-_,ctrl-^"
 MAX_HEADER_BYTES = 8192
-CHUNK_BYTES = 256 * 1024
-_FRAME_HEADER_BYTES = 8
-_STDOUT_STREAM = 1
 
 
-class ContainerExec:
-    """A running command in a container, whose input and output are attached to a socket.
-
-    size: the columns and rows of its terminal. Without a terminal, the output is framed (see `Frames`).
-    """
+class ContainerTerminal:
+    """A running command in a container, whose terminal is attached to a socket."""
 
     def __init__(
         self,
@@ -40,19 +32,19 @@ class ContainerExec:
         argv: Sequence[str],
         *,
         environment: Mapping[str, str],
-        size: tuple[int, int] | None,
+        size: tuple[int, int],
     ) -> None:
         """Start a command in a container, and attach to it. Raises ActionFailed, TimedOut.
 
         path: the socket of podman's API.
-        size: the columns and rows of the command's terminal; None for no terminal.
+        size: the columns and rows of the command's terminal.
         """
         self._api = Api(lab, path)
         document = {
             "AttachStdin": True,
             "AttachStdout": True,
             "AttachStderr": True,
-            "Tty": size is not None,
+            "Tty": True,
             "Cmd": list(argv),
             "Env": [f"{name}={value}" for name, value in environment.items()],
             "WorkingDir": "/root",
@@ -61,7 +53,7 @@ class ContainerExec:
         with contextlib.closing(self._api):
             self._id = self._api.call("POST", f"/containers/{container}/exec", document=document).json()["Id"]
         try:
-            self._socket = attach(path, self._id, size, CALL_TIMEOUT)
+            self._socket = _attach(path, self._id, size)
         except OSError as error:
             raise not_started(container, error) from None
 
@@ -81,15 +73,15 @@ class ContainerExec:
         return None
 
 
-def attach(path: Path, session: str, size: tuple[int, int] | None, timeout: float) -> socket.socket:
+def _attach(path: Path, session: str, size: tuple[int, int]) -> socket.socket:
     """Start an exec session. Returns the non-blocking socket of its input and output. Raises OSError.
 
     The request is sent without an HTTP client, because its connection then carries that input and output.
     path: the socket of podman's API.
-    size: the columns and rows of the session's terminal; None for no terminal.
+    size: the columns and rows of the session's terminal.
     """
-    columns, rows = size or (0, 0)
-    body = json.dumps({"Detach": False, "Tty": size is not None, "w": columns, "h": rows})
+    columns, rows = size
+    body = json.dumps({"Detach": False, "Tty": True, "w": columns, "h": rows})
     lines = [
         f"POST /v4.0.0/libpod/exec/{session}/start HTTP/1.1",
         "Host: podman",
@@ -102,7 +94,7 @@ def attach(path: Path, session: str, size: tuple[int, int] | None, timeout: floa
     ]
     with contextlib.ExitStack() as on_error:
         connection = on_error.enter_context(socket.socket(socket.AF_UNIX))
-        connection.settimeout(timeout)
+        connection.settimeout(CALL_TIMEOUT)
         connection.connect(str(path))
         connection.sendall("\r\n".join(lines).encode())
         header = _read_header(connection)
@@ -123,74 +115,3 @@ def _read_header(connection: socket.socket) -> bytes:
             break
         header += byte
     return header
-
-
-def draining_input(argv: Sequence[str]) -> list[str]:
-    """Wrap a command so that its unread input is discarded afterwards. The input must be finite.
-
-    podman abandons the output of a command that exits with unread input (attachExecHTTP in libpod).
-    """
-    return ["sh", "-c", '"$@"; code=$?; cat >/dev/null; exit $code', "sh", *argv]
-
-
-def not_started(container: str, error: OSError) -> ActionFailed:
-    """The error for a session that attach() could not start."""
-    return ActionFailed(
-        Text("Cannot start a command on {node}: {reason}", node=container, reason=error),
-        code="exec.not_started",
-    )
-
-
-def communicate(connection: socket.socket, stdin: bytes, timeout: float) -> bytes:
-    """Send the input, and return all output until podman closes the connection. Raises TimeoutError.
-
-    Sending and receiving are interleaved, because a command whose output is not read stops reading its input.
-    """
-    deadline = Deadline.fixed(timeout)
-    unsent = memoryview(stdin)
-    received: list[bytes] = []
-    with selectors.DefaultSelector() as selector:
-        selector.register(connection, selectors.EVENT_READ | selectors.EVENT_WRITE)
-        while remaining := deadline.remaining:
-            events = sum(mask for _, mask in selector.select(remaining))
-            if events & selectors.EVENT_READ:
-                try:
-                    chunk = connection.recv(CHUNK_BYTES)
-                except ConnectionResetError:  # closed with unread input: the node lost power
-                    chunk = b""
-                if not chunk:
-                    return b"".join(received)
-                received.append(chunk)
-            if events & selectors.EVENT_WRITE:
-                try:
-                    sent_bytes = connection.send(unsent[:CHUNK_BYTES])
-                except ConnectionError:  # podman accepts no more input, so the rest is discarded
-                    sent_bytes = len(unsent)
-                unsent = unsent[sent_bytes:]
-                if not unsent:  # send the end of the input, and only read from now on
-                    connection.shutdown(socket.SHUT_WR)
-                    selector.modify(connection, selectors.EVENT_READ)
-    raise TimeoutError
-
-
-class Frames:
-    """Decodes output frames: a stream number, three zeros, a 32-bit length, the data."""
-
-    def __init__(self) -> None:
-        self._buffer = bytearray()
-
-    def split(self, data: bytes) -> tuple[bytes, bytes]:
-        """Add data to the buffer, and return the stdout and stderr of the frames that are now complete.
-
-        A frame has a stream number, three zeros and a 32-bit length, followed by its data.
-        """
-        self._buffer += data
-        out, err = bytearray(), bytearray()
-        while len(self._buffer) >= _FRAME_HEADER_BYTES:
-            end = _FRAME_HEADER_BYTES + int.from_bytes(self._buffer[4:_FRAME_HEADER_BYTES])
-            if len(self._buffer) < end:
-                break
-            stream = out if self._buffer[0] == _STDOUT_STREAM else err
-            stream.extend(self._buffer[_FRAME_HEADER_BYTES:end])
-            del self._buffer[:end]  # constant time for a bytearray
-        return bytes(out), bytes(err)

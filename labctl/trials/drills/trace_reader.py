@@ -69,10 +69,7 @@ class TraceReader:
         return tuple(self._seen.values())
 
     def _read(self, node: str) -> NodeTrace:
-        """Read from the host if possible, because podman keeps a process for five minutes after each exec.
-
-        That is exit_command_delay in containers.conf(5); a drill would accumulate thousands of processes.
-        """
+        """Read from the host if possible, which starts no process in the node."""
         now = time.time()
         if layer := self._layers[node]:
             with contextlib.suppress(OSError):  # the trace may be on a volume

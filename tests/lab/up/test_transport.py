@@ -1,6 +1,7 @@
-"""Large input and output on the paths that bypass the engine: podman's client, ssh, and a channel."""
+"""Large input and output on the paths that bypass the engine: the API, `exec`, ssh, and a channel."""
 
 import socket
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -8,7 +9,6 @@ from labctl import Lab
 from labctl.api.terminal import transport_of
 from labctl.base.run import run
 from labctl.lab.channel import open_channel
-from labctl.nodes.engine.podman_exec import Frames, communicate
 from tests.rig.driver import LABCTL, ROOT, TIMEOUT, Driver
 from tests.rig.engine_contract import TROUBLE, checksum, large_text
 
@@ -56,8 +56,15 @@ def test_a_channel(lab, text):
     channel = open_channel(transport_of(lab), lab.description().node("node1"), ["cat"])
     try:
         with socket.fromfd(channel.fileno(), socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-            connection.setblocking(False)
-            output = Frames().split(communicate(connection, text.encode(), TIMEOUT))[0]
+            connection.settimeout(TIMEOUT)
+
+            def send():
+                connection.sendall(text.encode())
+                connection.shutdown(socket.SHUT_WR)
+
+            with ThreadPoolExecutor(1) as pool, connection.makefile("rb") as reader:
+                pool.submit(send)
+                output = reader.read()
     finally:
         code = channel.close()
     assert (code, checksum(output)) == (0, checksum(text))

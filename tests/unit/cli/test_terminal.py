@@ -17,6 +17,7 @@ from labctl.base.errors import FAILED, OK, USAGE
 from labctl.base.run import RunResult
 from labctl.cli.main import run
 from labctl.lab import resolved, transport
+from labctl.nodes.engine import container_command
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses
 
@@ -141,8 +142,7 @@ def test_a_container_that_is_off_is_told_how_to_be_switched_on(
     does: str,
     told: str,
 ) -> None:
-    played = programs(monkeypatch, ssh=True)
-    played.ends = 125
+    programs(monkeypatch, ssh=True)
     getattr(engine, does)("node1")
     assert run(["exec", "node1", "--", "true"]) == 125
     said = capsys.readouterr().err
@@ -226,9 +226,10 @@ def test_all_nodes_answer_side_by_side(
     assert sorted(told.out.splitlines()) == ["node1: node1", "node2: node2"]
     assert sorted(told.err.splitlines()) == ["node1: e", "node2: e"]
     refuses(capsys, ["exec", "--all"], USAGE, "exec.no_command")
-    played = programs(monkeypatch, ssh=False)
+    started = []
+    monkeypatch.setattr(container_command, "on_own_streams", lambda _, __, argv: started.append(argv) or 7)
     assert run(["exec", "node1", "ls", "--all"]) == 7
-    assert played.attached[0][-2:] == ("ls", "--all")
+    assert started[0][-2:] == ["ls", "--all"]
 
 
 @pytest.mark.usefixtures("lab")
@@ -250,7 +251,7 @@ def test_a_copy_is_written_through_a_symlink(monkeypatch, tmp_path):
     file, link = tmp_path / "file", tmp_path / "link"
     file.touch()
     link.symlink_to(file)
-    monkeypatch.setattr(transport, "podman_client", lambda _, *arguments: ["echo", *arguments])
+    monkeypatch.setattr(transport, "in_container", lambda _, name, argv, **__: ["echo", name, *argv])
     assert run(["cp", "node1:/etc/hosts", str(link)]) == OK
     assert link.is_symlink()
-    assert file.read_text() == "exec node1 cat -- /etc/hosts\n"
+    assert file.read_text() == "node1 cat -- /etc/hosts\n"

@@ -2,7 +2,6 @@
 
 import ast
 import importlib
-import os
 import re
 import sys
 from pathlib import Path
@@ -85,6 +84,8 @@ EXEC = PARSER | {
     "cli.lab_commands", "cli.lab_commands.execute", "cli.parsing.passed_command", "guest", "guest.scripts",
     "host", "host.boot", "host.cgroups", "host.namespaces", "host.processes", "host.udev", "host.wsl", "lab",
     "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
+    "base.piped", "base.syscalls", "host.limits", "nodes.engine", "nodes.engine.container_command",
+    "nodes.engine.runtime_container",
 }  # fmt: skip
 
 
@@ -121,14 +122,17 @@ def test_the_list_of_all_commands_needs_none_of_their_libraries():
 
 
 @pytest.mark.usefixtures("running_lab")
-def test_the_imports_of_exec(tmp_path):
-    """A script stands in for podman's client, and a constant for the lab's processes."""
-    (tmp_path / "podman").write_text('#!/bin/sh\necho "$@"')
-    (tmp_path / "podman").chmod(0o755)
-    running = "import os; os.geteuid = lambda: 0; from labctl.bubble import start; start.find = lambda _: 1\n"
-    env = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
-    output, modules = loaded_by(running + labctl_with("exec", "--lab", "x", "node2", "--", "true"), env)
-    assert re.search(r" exec .* node2 .* true$", output)
+def test_the_imports_of_exec():
+    """print() stands in for the container, and a constant for the lab's processes."""
+    running = """
+import os
+from labctl.bubble import start
+from labctl.nodes.engine import container_command
+os.geteuid, start.find = lambda: 0, lambda _: start.Bubble("x", 1, 1)
+container_command.execute = lambda _, node, argv, **__: print(node, *argv) or 0
+"""
+    output, modules = loaded_by(running + labctl_with("exec", "--lab", "x", "node2", "--", "true"))
+    assert re.search(r"^node2 .* true$", output)
     assert modules - EXEC == set()
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from tests.rig.driver import Driver
 from tests.rig.machines import MACHINES, UP_SECONDS, WITHOUT_ACCEPTANCE
-from tests.rig.observations import RAW, SERVER, ObservedLab
+from tests.rig.observations import FORMATTED, RAW, SERVER, ObservedLab
 
 pytestmark = pytest.mark.minutes(15)
 
@@ -24,7 +24,8 @@ def observed(image, tmp_path_factory):
             lab.on(node, "sh", "-ec", setting)
             # A disk without recent writes has no share of the dirty pages, and is written back at once:
             # Documentation/ABI/testing/sysfs-class-bdi.
-            lab.on(node, "sh", "-ec", f"echo 10 >/sys/class/bdi/$(mountpoint --devno {RAW})/min_ratio")
+            for disk in (RAW, FORMATTED):
+                lab.on(node, "sh", "-ec", f"echo 10 >/sys/class/bdi/$(mountpoint --devno {disk})/min_ratio")
         yield ObservedLab(lab)
     finally:
         lab.down()

@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 import re
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from labctl.base.wait import wait_until
@@ -32,9 +33,18 @@ SERVER = {
     "kernel.watchdog": "present",
     "disk.unsynced-write": "missing",
     "disk.synced-write": "written",
-    "disk.write-after-close": "missing",
+    "disk.write-after-read": "missing",
+    "disk.write-after-close": "written",
+    "disk.closed-write": "written",
     "disk.cached-read": "stale",
     "disk.reservations": "supported",
+    "mounted.after-status": "missing",
+    "mounted.after-blkid": "missing",
+    "mounted.after-lsblk": "missing",
+    "mounted.after-pvs": "missing",
+    "mounted.after-monitor": "missing",
+    "mounted.after-sync": "written",
+    "mounted.read-after-unmount": "current",
     "freeze.peer": "connection silent, connect silent, ICMP silent, ARP silent, carrier on",
     "freeze.afterwards": "answered",
     "cut.peer": "connection silent, connect silent, ICMP silent, ARP silent, carrier on",
@@ -85,6 +95,15 @@ TRACES = {
     "sysctl": ("sysctl net.ipv4.tcp_retries2=7", "sysctl -n net.ipv4.tcp_retries2 | grep -x 7"),
     "mount": (f"mount -o _netdev {FORMATTED} /mnt", "mountpoint /mnt"),
 }
+# What runs between an unsynced write to a mounted file system and the peer's search for it.
+AFTER_A_WRITE = {
+    "blkid": "blkid",
+    "lsblk": "lsblk -f",
+    "pvs": "pvs",
+    "monitor": f"OCF_ROOT=/usr/lib/ocf OCF_CHECK_LEVEL=10 OCF_RESKEY_device={FORMATTED}"
+    " OCF_RESKEY_fstype=ext4 OCF_RESKEY_directory=/mnt /usr/lib/ocf/resource.d/heartbeat/Filesystem monitor",
+    "sync": "sync -f /mnt",
+}
 # `second` needs `first`, and `first` the network.
 STOP_COMMANDS = f"""
 : >/root/stopped
@@ -123,6 +142,7 @@ class ObservedLab:
             "network": self._network,
             "kernel": self._kernel,
             "disk": self._disk,
+            "mounted": self._mounted,
             "freeze": lambda: self._interruption("freeze"),
             "cut": lambda: self._interruption("cut", "--network", "internal"),
             "unplug": lambda: self._interruption("unplug", "--network", "internal"),
@@ -195,9 +215,27 @@ class ObservedLab:
             "synced-write": self._observe(PEER, "read_direct", RAW, "1"),
         }
         self._shell(SUBJECT, f": <{RAW}; sleep {observer.SILENCE_SECONDS}")
+        seen["write-after-read"] = self._observe(PEER, "read_direct", RAW, "2")
+        self._shell(SUBJECT, f": <>{RAW}; sleep {observer.SILENCE_SECONDS}")
         seen["write-after-close"] = self._observe(PEER, "read_direct", RAW, "2")
+        self._shell(SUBJECT, f"echo new >{FORMATTED}; sleep {observer.SILENCE_SECONDS}")
+        seen["closed-write"] = self._observe(PEER, "read_direct", FORMATTED, "0")
         has_reservations = self._succeeds(SUBJECT, f"sg_persist --in --read-keys {RAW}")
         return seen | {"reservations": "supported" if has_reservations else "refused"}
+
+    def _mounted(self) -> Results:
+        self._shell(SUBJECT, f"mkfs.ext4 -qF {FORMATTED} 8M; mount {FORMATTED} /mnt; sync -f /mnt")
+        try:
+            seen = {"after-status": self._unsynced_file(lambda: self._lab("status", check=False))}
+            for name, script in AFTER_A_WRITE.items():
+                seen[f"after-{name}"] = self._unsynced_file(partial(self._shell, SUBJECT, script))
+            self._shell(SUBJECT, f"head -c 16M {FORMATTED} >/dev/null")
+        finally:
+            self._shell(SUBJECT, "umount /mnt")
+        # The block is beyond the file system, so only the disk's last close drops it from the cache.
+        self._shell(PEER, f"echo new | dd of={FORMATTED} bs=1M seek=12 conv=fsync")
+        is_current = self._succeeds(SUBJECT, f"dd if={FORMATTED} bs=1M skip=12 count=1 | grep -q new")
+        return seen | {"read-after-unmount": "current" if is_current else "stale"}
 
     def _interruption(self, kind: str, *options: str) -> Results:
         self._start(SUBJECT, "serve")
@@ -253,6 +291,14 @@ class ObservedLab:
         return seen | self._after_boot("shutdown")
 
     # -- their steps ---------------------------------------------------------------------------
+
+    def _unsynced_file(self, action: Callable[[], object]) -> str:
+        """Write a file on the shared disk, and tell whether it is on the target after the action."""
+        mark = f"unsynced-{next(self._numbers)}"
+        self._shell(SUBJECT, f"echo {mark}. >/mnt/file-$$")
+        action()
+        search = f"sleep 1; dd if={FORMATTED} bs=1M count=8 iflag=direct | grep -qF {mark}."
+        return "written" if self._succeeds(PEER, search) else "missing"
 
     def _view_of_peer(self, client: str) -> str:
         def answer(script: str) -> str:

@@ -9,12 +9,12 @@ import re
 import socket
 import struct
 import threading
+from collections.abc import Callable
 from pathlib import Path
 
-from labctl.guest.initiator.loop_devices import Loop
-
 _UEVENT = 15  # NETLINK_KOBJECT_UEVENT
-_CLOSED = 0x08 | 0x10  # IN_CLOSE_WRITE | IN_CLOSE_NOWRITE
+_CLOSED_BY_WRITER = 0x08  # IN_CLOSE_WRITE
+_CLOSED = _CLOSED_BY_WRITER | 0x10  # and IN_CLOSE_NOWRITE
 _LOOP = re.compile(r"/block/loop(\d+)(?:/|$)")
 
 
@@ -65,38 +65,37 @@ class Closings:
         if number >= 0:
             self._names[number] = path.name
 
-    def names(self) -> set[str]:
-        """The names of disks closed since the last call."""
-        found: set[str] = set()
+    def names(self) -> tuple[set[str], set[str]]:
+        """The names of the disks closed since the last call, and of those that were open for writing."""
+        closed: set[str] = set()
+        written: set[str] = set()
         try:
             data = os.read(self._fd, 65536)
         except BlockingIOError:
-            return found
+            return closed, written
         at = 0
         while at < len(data):
             watch, mask, _, size = struct.unpack_from("iIII", data, at)
             if mask & _CLOSED and watch in self._names:
-                found.add(self._names[watch])
+                closed.add(self._names[watch])
+                if mask & _CLOSED_BY_WRITER:
+                    written.add(self._names[watch])
             if mask & 0x8000:  # IN_IGNORED: the node was removed
                 self._names.pop(watch, None)
             at += 16 + size
-        return found
+        return closed, written
 
 
 class Flusher:
-    """Flushes disks in its own thread, since that blocks while the target is unreachable.
-
-    The kernel writes dirty data and drops cached blocks when a disk is closed for the last time. A session
-    keeps its loop devices open, so that never happens by itself.
-    """
+    """Runs flushes in its own thread, since they block while the target is unreachable."""
 
     def __init__(self) -> None:
-        self._waiting: queue.Queue[Loop | None] = queue.Queue()
+        self._waiting: queue.Queue[Callable[[], None] | None] = queue.Queue()
         self._thread = threading.Thread(target=self._work, daemon=True)
         self._thread.start()
 
-    def flush(self, loop: Loop) -> None:
-        self._waiting.put(loop)
+    def submit(self, flush: Callable[[], None]) -> None:
+        self._waiting.put(flush)
 
     def finish(self, timeout: float) -> bool:
         """Wait at most timeout seconds for all flushes; whether they are done."""
@@ -105,8 +104,5 @@ class Flusher:
         return not self._thread.is_alive()
 
     def _work(self) -> None:
-        while True:
-            loop = self._waiting.get()
-            if loop is None:
-                return
-            loop.flush()
+        while flush := self._waiting.get():
+            flush()

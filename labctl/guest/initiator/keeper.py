@@ -15,7 +15,7 @@ import socket
 import time
 from typing import Any
 
-from labctl.guest.initiator import device_nodes, inventory, protocol, state, sysfs
+from labctl.guest.initiator import device_nodes, disk_users, inventory, protocol, state, sysfs
 from labctl.guest.initiator.events import Uevents
 from labctl.guest.initiator.loop_devices import NoLoopDevice
 from labctl.guest.initiator.qemu import QemuError, release
@@ -57,7 +57,8 @@ class Keeper:
         uevents = Uevents()
         try:
             self._begin()
-            self._serve(uevents)
+            with disk_users.MOUNT_TABLE.open("rb") as mount_table:
+                self._serve(uevents, mount_table.fileno())
         except Terminated:
             self._say(f"logging out of {self._target}")
         except (protocol.IscsiError, QemuError, NoLoopDevice) as error:
@@ -121,7 +122,7 @@ class Keeper:
 
     # -- keeping --------------------------------------------------------------------------------
 
-    def _serve(self, uevents: Uevents) -> None:
+    def _serve(self, uevents: Uevents, mount_table: int) -> None:
         listener, closings = self._listen(), self._disks.closings
         read, write = socket.socketpair()
         for end in (read, write):
@@ -132,7 +133,10 @@ class Keeper:
         while True:
             if self._disks.ended() is not None:
                 self._revive()
-            ready, _, _ = select.select(fds, [], [], LOOK if self._disks.pid else RETRY)
+            # A mount or an unmount is an exceptional condition of the table (proc_pid_mounts(5)).
+            ready, _, changed = select.select(fds, [], [mount_table], LOOK if self._disks.pid else RETRY)
+            if changed:
+                self._disks.mounts_changed()
             if fds[1] in ready:
                 read.recv(4096)
             if fds[3] in ready:

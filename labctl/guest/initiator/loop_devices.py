@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import ctypes
 import errno
 import fcntl
 import os
@@ -18,10 +19,12 @@ _CONTROL = os.makedev(10, 237)
 _GET_FREE, _CONFIGURE, _CLEAR, _GET_STATUS = 0x4C82, 0x4C0A, 0x4C01, 0x4C05
 _INFO = struct.Struct("=5Q4I64s64s32s2Q")  # struct loop_info64, which begins with its file's device and inode
 DEVICES = Path("/dev")
-AUTOCLEAR, _PARTSCAN, _DIRECT = 4, 8, 16
-_FLUSH = 0x1261  # BLKFLSBUF: write dirty data, drop cached blocks
+_READ_ONLY, AUTOCLEAR, _PARTSCAN, _DIRECT = 1, 4, 8, 16
+_FLUSH = 0x1261  # BLKFLSBUF
+_WRITE_AND_WAIT = 7  # all three flags of sync_file_range(2)
 _LOOKS, _LOOK_SECONDS = 50, 0.02
 _TRIES = 64  # another node or lab may take the free device first
+_libc = ctypes.CDLL(None)
 
 
 class NoLoopDevice(Exception):
@@ -53,15 +56,24 @@ class Loop:
         return os.makedev(LOOP_MAJOR, self.number)
 
     def flush(self) -> None:
-        """Write dirty data to the target and drop cached blocks, as the last close of a disk does.
-
-        The kernel does not drop blocks that it is still reading ahead, so this repeats for up to a second.
-        """
+        """Write all dirty data to the target, including that of a mounted file system."""
         # If the daemon has ended, its users have got errors already. ValueError: closed meanwhile.
         with contextlib.suppress(OSError, ValueError):
+            fcntl.ioctl(self.fd, _FLUSH)
+
+    def release_cache(self) -> None:
+        """Write the device's own dirty blocks and drop its cached ones, as the last close of a disk does.
+
+        See blkdev_flush_mapping() in block/bdev.c of Linux. Unlike flush(), this does not sync a file system
+        that has been mounted meanwhile, and unlike fsync(2), it does not flush the target's write cache.
+        The kernel does not drop blocks that it is still reading ahead, so this repeats for up to a second.
+        """
+        whole_device = ctypes.c_int64(0), ctypes.c_int64(0)
+        with contextlib.suppress(OSError):  # closed meanwhile
             for _ in range(_LOOKS):
                 still = not self._reads_in_flight()
-                fcntl.ioctl(self.fd, _FLUSH)
+                _libc.sync_file_range(self.fd, *whole_device, _WRITE_AND_WAIT)
+                os.posix_fadvise(self.fd, 0, 0, os.POSIX_FADV_DONTNEED)
                 if still:
                     return
                 time.sleep(_LOOK_SECONDS)
@@ -115,7 +127,10 @@ def attach(backing: int, name: str, flags: int, directory: Path = DEVICES) -> tu
 
 
 def open_attached(file: Path) -> BinaryIO | None:
-    """Open the loop device that this file is attached to. It stays attached while it is open."""
+    """Open the loop device that this file is attached to. It stays attached while it is open.
+
+    Devices that differ from labctl's are ignored, such as one with which the user inspects the file.
+    """
     wanted = file.stat()
     for backing_file in Path("/sys/block").glob("loop*/loop/backing_file"):
         with contextlib.suppress(OSError), contextlib.ExitStack() as stack:  # it may be detached meanwhile
@@ -124,8 +139,10 @@ def open_attached(file: Path) -> BinaryIO | None:
             number = int(backing_file.parents[1].name[len("loop") :])
             with device_node(stat.S_IFBLK, os.makedev(LOOP_MAJOR, number)) as path:
                 loop = stack.enter_context(path.open("rb"))
-            device, inode, *_ = _INFO.unpack(fcntl.ioctl(loop, _GET_STATUS, bytes(_INFO.size)))
-            if (device, inode) == (wanted.st_dev, wanted.st_ino):
+            info = _INFO.unpack(fcntl.ioctl(loop, _GET_STATUS, bytes(_INFO.size)))
+            device, inode, _, offset, size_limit, _, _, _, flags = info[:9]
+            is_like_ours = offset == size_limit == 0 and flags & (AUTOCLEAR | _READ_ONLY) == AUTOCLEAR
+            if (device, inode) == (wanted.st_dev, wanted.st_ino) and is_like_ours:
                 stack.pop_all()
                 return loop
     return None

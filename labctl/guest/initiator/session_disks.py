@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
-from labctl.guest.initiator import inventory, state
+from labctl.guest.initiator import disk_users, inventory, state
 from labctl.guest.initiator.device_nodes import SharedDisk
 from labctl.guest.initiator.events import Closings, Flusher
 from labctl.guest.initiator.loop_devices import Loop
@@ -102,11 +103,26 @@ class SessionDisks:
     # -- attached -----------------------------------------------------------------------------
 
     def closed(self) -> None:
-        """Flush disks that a program has closed."""
-        names = self.closings.names()
-        for disk in self._disks.values():
-            if disk.name in names:
-                self._flusher.flush(disk.loop)
+        """React to programs that have closed a disk."""
+        closed, written = self.closings.names()
+        self._release_caches([disk for disk in self._disks.values() if disk.name in closed], written)
+
+    def mounts_changed(self) -> None:
+        """React to a change of the mount table, because an unmount closes a disk too."""
+        self._release_caches(self._disks.values(), written=())
+
+    def _release_caches(self, disks: Collection[SharedDisk], written: Collection[str]) -> None:
+        """Do what the kernel does at a disk's last close, which never occurs while the session has it open.
+
+        written: the disks that a writer has closed. Its data is written even if another program has the disk
+        open, because that one may have opened it only after the close.
+        """
+        mounted = disk_users.mounted_devices()
+        unmounted = [disk for disk in disks if disk.loop.device not in mounted]
+        open_files = disk_users.open_files() if unmounted else set()
+        for disk in unmounted:
+            if disk.name in written or str(disk.path) not in open_files:
+                self._flusher.submit(disk.loop.release_cache)
 
     def repartition(self, loops: set[int]) -> bool:
         """Update partitions after events of these loop devices; whether that changed a disk."""
@@ -153,7 +169,7 @@ class SessionDisks:
         for disk in self._disks.values():
             disk.unmake()
             if self._daemon:
-                self._flusher.flush(disk.loop)
+                self._flusher.submit(disk.loop.flush)
         complete = self._flusher.finish(FLUSH_WITHIN)
         if not complete and self._daemon:
             self._daemon.process.kill()  # pending requests fail

@@ -11,10 +11,9 @@ from tests.rig.small_course import EXERCISE, write_course
 pytestmark = [pytest.mark.alone, pytest.mark.minutes(4)]
 
 ABOUT_LOST_WRITES = "extra/lost"
-# Without fsync, each write is acknowledged as soon as it is in the page cache. mount and sync close
-# the disk's device file, after which the initiator flushes the disk for up to a second (Loop.flush).
+# Without fsync, each write is acknowledged as soon as it is in the page cache.
 WRITE = """
-mkdir -p '/mnt/my data'; mount /dev/sdb '/mnt/my data'; sync; sleep 2
+mkdir -p '/mnt/my data'; mount /dev/sdb '/mnt/my data'; sync
 echo $0 >/root/$0; echo $0 >'/mnt/my data'/$0
 """
 READ = "until test -b /dev/sdb; do sleep 0.2; done; mount /dev/sdb /mnt; cat /root/$0 /mnt/$0; umount /mnt"

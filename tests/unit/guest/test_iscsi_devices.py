@@ -157,8 +157,9 @@ def test_a_disk_that_was_let_go_meanwhile_does_not_end_the_flushing(monkeypatch:
     gone, there = (loop_devices.Loop.__new__(loop_devices.Loop) for _ in range(2))
     gone.fd = there.fd = -1  # as close() leaves it
     flusher = events.Flusher()
-    flusher.flush(gone)
-    flusher.flush(there)
+    for loop in (gone, there):
+        flusher.submit(loop.flush)
+        flusher.submit(loop.release_cache)
     assert flusher.finish(5)
     assert turns == [gone, there]
 

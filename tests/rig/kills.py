@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from labctl.lab.snapshots import copying, swap
+from labctl.lab.snapshots import copying, swap, tree_copy
 
 
 class Killed(BaseException):
@@ -14,7 +14,7 @@ class Killed(BaseException):
 
 
 CHANGES = ((Path, "rename"), (Path, "unlink"), (Path, "replace"), (swap, "remove_tree"))
-CHANGES_AND_COPIES = (*CHANGES, (copying, "remove"), (copying, "copy_all"))
+CHANGES_AND_COPIES = (*CHANGES, (copying, "remove"), (tree_copy, "remove"), (tree_copy.TreeCopy, "copy_all"))
 
 
 def killed_at(step: int, changes: Sequence[tuple[Any, str]], what: Callable[[], object]) -> bool:

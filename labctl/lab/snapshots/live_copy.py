@@ -17,6 +17,7 @@ from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.lab import flush
 from labctl.lab.snapshots import changed_blocks, copying, memory, swap
+from labctl.lab.snapshots.tree_copy import TreeChanges, TreeCopy
 from labctl.lab.up import vms
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
@@ -45,17 +46,19 @@ class LabCopy:
     """The copy of a running lab's directory in `tree`. Each pass copies what has changed since the last."""
 
     def __init__(self, paths: LabPaths, tree: Path, disks: Sequence[NodeDisk]) -> None:
-        self._paths, self._tree, self._disks = paths, tree, disks
+        self._paths, self._disks = paths, disks
+        self._copy = TreeCopy(paths.root, tree)
         self._changed_blocks: changed_blocks.ChangedBlocks | None = None
         self._last_pass_began: float | None = None
 
     @contextlib.contextmanager
     def tracking_disks(self, say: ProgressCallback) -> Iterator[None]:
-        """Let the passes in the block read only the changed parts of the node disks, if the host can."""
+        """Let the passes in the block read only the changed parts of the disks, if the host can."""
+        images = [*(disk.image for disk in self._disks), *sorted(self._paths.disks.glob("*.img"))]
         with contextlib.ExitStack() as stack:
-            if self._disks:
+            if images:
                 name = "-".join(self._paths.cgroup.parts)  # unique on the host
-                tracking = changed_blocks.tracking(name, [disk.image for disk in self._disks])
+                tracking = changed_blocks.tracking(name, images)
                 try:
                     self._changed_blocks = stack.enter_context(tracking)
                 except OSError as error:
@@ -75,7 +78,7 @@ class LabCopy:
             if not is_short:
                 amount = copying.format_size(changes.disk)
                 say(Text("copying {amount} of lab data while the lab runs", amount=amount))
-            self._apply(changes, moving=True)
+            self._copy.apply(changes, moving=True)
             self._last_pass_began = began
             if is_short:
                 return
@@ -84,15 +87,15 @@ class LabCopy:
         """Copy the rest. Raises ActionFailed if files keep changing."""
         in_parallel(NodeDisk.flush, self._disks)
         if self._last_pass_began is None:
-            copying.copy_all(self._paths.root, swap.content(self._paths), self._tree)
+            self._copy.copy_all(swap.content(self._paths))
         else:
-            self._apply(self._changes(since=self._last_pass_began), moving=False)
+            self._copy.apply(self._changes(since=self._last_pass_began), moving=False)
         # The kernel may still complete writes that it had received before the freeze, e.g. as iSCSI target.
         for _ in range(ROUNDS):
             changes = self._changes(since=None)
             if not changes:
                 return
-            self._apply(changes, moving=False)
+            self._copy.apply(changes, moving=False)
         if changes := self._changes(since=None):
             raise ActionFailed(
                 Text("The snapshot failed: files kept changing while the lab was paused."),
@@ -101,14 +104,10 @@ class LabCopy:
                 code="snapshot.files_changing",
             )
 
-    def _changes(self, *, since: float | None) -> copying.TreeChanges:
+    def _changes(self, *, since: float | None) -> TreeChanges:
         """Return what the copy lacks. It must be applied, because a changed block is reported only once."""
         tracked = self._changed_blocks.take() if self._changed_blocks else None
-        content = swap.content(self._paths)
-        return copying.changes(self._paths.root, content, self._tree, since=since, tracked=tracked)
-
-    def _apply(self, changes: copying.TreeChanges, *, moving: bool) -> None:
-        copying.apply_changes(self._paths.root, swap.content(self._paths), self._tree, changes, moving=moving)
+        return self._copy.changes(swap.content(self._paths), since=since, tracked=tracked)
 
 
 def copy_lab(
@@ -129,7 +128,7 @@ def copy_lab(
     """
     if bubble.find(paths) is None:  # the lab is off
         say(Text("copying {amount} of lab data", amount=copying.format_size(used.disk)))
-        copying.copy_all(paths.root, swap.content(paths), tree)
+        TreeCopy(paths.root, tree).copy_all(swap.content(paths))
         return StateDuringCopy()
     # Only for a lab of containers does the limit grow with the timeout factor of a slow host.
     max_frozen_seconds = freeze.LONGEST if lab.has_vms else scaled(freeze.LONGEST, engine)

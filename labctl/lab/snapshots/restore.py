@@ -25,6 +25,7 @@ from labctl.lab.progress import UpProgress
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, snapshot, swap, undo
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
+from labctl.lab.snapshots.tree_copy import TreeCopy
 from labctl.lab.up import vms
 from labctl.lab.up.bring_up import bring_up_locked
 from labctl.lab.up.plan import Until
@@ -321,7 +322,7 @@ def _copy_beside_lab(paths: LabPaths, chosen: Snapshot, size: int, fix: str) -> 
     ):
         try:
             staging_directory = swap.prepare(paths)
-            copying.copy_all(snapshot.folder(paths, chosen.name) / TREE, chosen.names, staging_directory)
+            TreeCopy(snapshot.folder(paths, chosen.name) / TREE, staging_directory).copy_all(chosen.names)
         except BaseException:
             swap.abort(paths)
             raise

@@ -18,6 +18,7 @@ from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import copying, snapshot, swap, undo
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.lab.snapshots.restore import restore
+from labctl.lab.snapshots.tree_copy import TreeCopy
 from labctl.lab.up import vms
 from labctl.lab.up.bring_up import bring_up_locked
 from labctl.lab.up.plan import Until
@@ -111,7 +112,7 @@ def _clear(paths: LabPaths) -> None:
         undo.release_content(paths, error)  # gives up the undo; raises if the work must be saved
     if undo.claim_content(paths):  # the old files must be kept
         staging_directory = swap.prepare(paths)
-        copying.copy_all(paths.root, kept, staging_directory)
+        TreeCopy(paths.root, staging_directory).copy_all(kept)
         swap.commit(paths, kept, undoable=True)
     else:
         swap.clear(paths, kept)

@@ -23,6 +23,7 @@ from labctl.base.threads import ThreadPool
 from labctl.lab.down import end_processes
 from labctl.lab.snapshots import copying
 from labctl.lab.snapshots.copying import remove_tree
+from labctl.lab.snapshots.tree_copy import TreeCopy
 
 # Runtime state, logs and this module's own files: never part of a snapshot, and never replaced.
 EXCLUDED = frozenset(
@@ -224,7 +225,7 @@ def _copy_in_place(paths: LabPaths, names: Collection[str], snapshot: str) -> No
         Text("free some disk space on the host, then run: labctl up --lab {lab}", lab=lab),
     ):
         try:
-            copying.copy_all(origin, sorted(names), tree)
+            TreeCopy(origin, tree).copy_all(sorted(names))
         except OSError:
             remove_tree(tree)  # do not leave the disk full
             raise

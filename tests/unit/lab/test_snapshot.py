@@ -1,4 +1,4 @@
-"""Snapshots without a lab that runs: the copy, the swap, the list, what is refused, the guard."""
+"""Snapshots without a lab that runs: the swap, the list, what is refused, the guard."""
 
 from __future__ import annotations
 
@@ -27,8 +27,9 @@ from labctl.lab import lock, resolved, stored_state
 from labctl.lab.images import image_users
 from labctl.lab.progress import UpProgress
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.snapshots import before_up, capture, copying, entries, restore, snapshot, starts, swap
+from labctl.lab.snapshots import before_up, capture, copying, restore, snapshot, starts, swap
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
+from labctl.lab.snapshots.tree_copy import TreeCopy
 from labctl.lab.up.options import LabOptions, settled
 from labctl.lab.up.plan import Until
 from labctl.lab.up.request import UpRequest
@@ -143,7 +144,7 @@ def test_a_disk_that_fills_up_meanwhile(
     def full(*_: Any) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
-    monkeypatch.setattr(copying, "copy_all", full)
+    monkeypatch.setattr(TreeCopy, "copy_all", full)
     with raises_code("snapshot.disk_full", HostLacks):
         take(paths)
     assert list(paths.snapshots.iterdir()) == []
@@ -378,7 +379,7 @@ def test_a_swap_that_is_killed_anywhere_is_finished(lab: LabSpec, paths: LabPath
     (paths.root / "new-folder").mkdir()
     (paths.root / "new-folder" / "file").write_text("made since")
     tree = swap.prepare(paths)
-    copying.copy_all(snapshot.folder(paths, "one") / TREE, ["disks", "lab.json", "storage"], tree)
+    TreeCopy(snapshot.folder(paths, "one") / TREE, tree).copy_all(["disks", "lab.json", "storage"])
 
     def replace_content():
         swap.commit(paths, ["disks", "lab.json", "storage"])
@@ -497,7 +498,7 @@ def test_a_copy_that_finds_no_room_is_finished_later(
         raise OSError(errno.ENOSPC, "No space left on device")
 
     with monkeypatch.context() as patched:
-        patched.setattr(copying, "copy_all", full)
+        patched.setattr(TreeCopy, "copy_all", full)
         with raises_code("snapshot.disk_full", HostLacks) as told:
             swap.commit_in_place(paths, ["disks", "lab.json", "storage"], "one")
     assert "labctl up" in told.value.fix
@@ -655,7 +656,7 @@ def test_the_last_restore_is_remembered_and_in_no_snapshot(lab: LabSpec, paths: 
     take(paths)
     for name in ("one", ""):  # "": recreated
         tree = swap.prepare(paths)
-        copying.copy_all(snapshot.folder(paths, "one") / TREE, ["lab.json"], tree)
+        TreeCopy(snapshot.folder(paths, "one") / TREE, tree).copy_all(["lab.json"])
         swap.commit(paths, ["lab.json"], name)
         found, since = swap.last(paths)
         assert found == name
@@ -665,203 +666,7 @@ def test_the_last_restore_is_remembered_and_in_no_snapshot(lab: LabSpec, paths: 
     assert swap.last(paths) == ("", 0.0)
 
 
-# -- the copy ----------------------------------------------------------------------------------
-
-
-# In the kernel's formats: vfs_cap_data of linux/capability.h, and linux/posix_acl_xattr.h for u:5:rwx.
-CAP_NET_RAW = bytes.fromhex("01000002 00200000 00000000 00000000 00000000")
-ACL = bytes.fromhex(
-    "02000000 01000700ffffffff 0200070005000000 04000500ffffffff 10000700ffffffff 20000500ffffffff"
-)
-
-
-@pytest.fixture
-def trees(tmp_path: Path) -> tuple[Path, Path]:
-    top, copy = tmp_path / "top", tmp_path / "copy"
-    (top / "a" / "deep").mkdir(parents=True)
-    (top / "a" / "file").write_text("one")
-    (top / "a" / "other").hardlink_to(top / "a" / "file")
-    (top / "a" / "deep" / "link").symlink_to("nowhere")
-    (top / "b").mkdir()
-    (top / "b" / "gone").write_text("soon")
-    copy.mkdir()
-    return top, copy
-
-
-def test_a_copy_has_nothing_to_change(trees: tuple[Path, Path]) -> None:
-    top, copy = trees
-    copying.copy_all(top, ["a", "b"], copy)
-    assert not copying.changes(top, ["a", "b"], copy, since=None)
-    assert (copy / "a" / "file").samefile(copy / "a" / "other")
-
-
-def test_a_change_with_equal_attributes_is_detected_by_ctime(trees: tuple[Path, Path]) -> None:
-    top, copy = trees
-    copying.copy_all(top, ["a"], copy)
-    about = (top / "a" / "file").stat()
-    (top / "a" / "file").write_text("two")
-    os.utime(top / "a" / "file", ns=(about.st_atime_ns, about.st_mtime_ns))
-    assert not copying.changes(top, ["a"], copy, since=None).files
-    found = copying.changes(top, ["a"], copy, since=about.st_ctime)
-    assert {"a/file", "a/other"} <= set(found.files)
-
-
-def changed(top: Path) -> None:
-    (top / "a" / "file").write_text("longer than before")
-    (top / "b" / "gone").unlink()
-    (top / "b").rmdir()
-    (top / "b").write_text("a file now")
-    (top / "a" / "deep" / "link").unlink()
-    (top / "a" / "deep" / "link").mkdir()
-    (top / "a" / "new" / "er").mkdir(parents=True)
-    (top / "a" / "new" / "er" / "-f").write_text("dash")
-    (top / "a" / "new").chmod(0o711)
-    os.utime(top / "a", ns=(1, 1))
-
-
-def test_applying_the_changes_makes_the_copy_equal(trees: tuple[Path, Path]) -> None:
-    top, copy = trees
-    copying.copy_all(top, ["a", "b"], copy)
-    changed(top)
-    found = copying.changes(top, ["a", "b"], copy, since=None)
-    assert found
-    copying.apply_changes(top, ["a", "b"], copy, found, moving=False)
-    assert not copying.changes(top, ["a", "b"], copy, since=None)
-    assert (copy / "a" / "other").read_text() == "longer than before"
-    assert (copy / "a" / "file").samefile(copy / "a" / "other")
-    assert (copy / "a").stat().st_mtime_ns == 1
-    assert stat.S_IMODE((copy / "a" / "new").stat().st_mode) == 0o711
-
-
-@needs_root
-def test_overlay_metadata_is_preserved(trees: tuple[Path, Path]) -> None:
-    """Whiteouts, opaque folders and their attributes, in both passes (overlayfs.rst of the kernel)."""
-    top, copy = trees
-    os.mknod(top / "a" / "whiteout", stat.S_IFCHR, os.makedev(0, 0))
-    os.setxattr(top / "a" / "deep", "trusted.overlay.opaque", b"y")
-    os.setxattr(top / "a" / "file", "trusted.overlay.origin", b"\0\1handle")
-    os.mknod(top / "a" / "socket", stat.S_IFSOCK | 0o600)
-    copying.copy_all(top, ["a", "b"], copy)
-    (top / "b" / "gone").unlink()
-    (top / "b").rmdir()
-    os.mknod(top / "b", stat.S_IFCHR, os.makedev(0, 0))
-    (top / "a" / "late").mkdir()
-    os.setxattr(top / "a" / "late", "trusted.overlay.opaque", b"y")
-    os.removexattr(top / "a" / "deep", "trusted.overlay.opaque")
-    os.chown(top / "a" / "file", 1, 2)
-    found = copying.changes(top, ["a", "b"], copy, since=0.0)
-    copying.apply_changes(top, ["a", "b"], copy, found, moving=False)
-    assert not copying.changes(top, ["a", "b"], copy, since=None)
-    for name in ("a/whiteout", "b"):
-        about = (copy / name).lstat()
-        assert stat.S_ISCHR(about.st_mode)
-        assert about.st_rdev == 0
-    assert stat.S_ISSOCK((copy / "a" / "socket").lstat().st_mode)
-    assert os.getxattr(copy / "a" / "late", "trusted.overlay.opaque") == b"y"
-    assert os.getxattr(copy / "a" / "file", "trusted.overlay.origin") == b"\0\1handle"
-    assert "trusted.overlay.opaque" not in os.listxattr(copy / "a" / "deep")
-
-
-def described(top: Path) -> dict[str, object]:
-    """Everything about a tree's entries, apart from their inode numbers and their access and change times."""
-    paths = sorted(top.rglob("*"))
-    descriptions = {}
-    for path in paths:
-        info = path.lstat()
-        names = os.listxattr(path, follow_symlinks=False)
-        descriptions[str(path.relative_to(top))] = (
-            (info.st_mode, info.st_uid, info.st_gid, info.st_rdev, info.st_mtime_ns),
-            {name: os.getxattr(path, name, follow_symlinks=False) for name in names},
-            [other.relative_to(top) for other in paths if other.lstat().st_ino == info.st_ino],
-            os.readlink(path) if path.is_symlink() else path.is_file() and path.read_bytes(),  # noqa: PTH115
-        )
-    return descriptions
-
-
-@needs_root
-@pytest.mark.parametrize("passes", [1, 2])
-def test_every_kind_of_entry_is_copied_exactly(trees: tuple[Path, Path], passes: int) -> None:
-    top, copy = trees
-    if passes == 2:
-        copying.copy_all(top, ["a", "b"], copy)
-    long = top / "a" / ("longer than the address of a socket " * 4)
-    long.mkdir()
-    os.mknod(long / "socket", stat.S_IFSOCK | 0o755)
-    os.mknod(long / "disk", stat.S_IFBLK | 0o660, os.makedev(7, 99))
-    os.mkfifo(long / "fifo")
-    os.mknod(long / "whiteout", stat.S_IFCHR, 0)
-    (top / "b" / "whiteout").hardlink_to(long / "whiteout")  # as overlayfs creates them
-    os.symlink("./dangling//", long / os.fsdecode(b"\xff\n"))  # noqa: PTH211
-    os.lchown(top / "a/deep/link", 7, 8)
-    os.setxattr(top / "a/deep/link", "trusted.overlay.origin", b"\0", follow_symlinks=False)
-    os.chown(top / "a/file", 5, 6)
-    (top / "a/file").chmod(0o6755)
-    os.setxattr(top / "a/file", "security.capability", CAP_NET_RAW)
-    os.setxattr(top / "b", "system.posix_acl_default", ACL)  # which b's older files must not inherit
-    (top / "b").chmod(0o1555)
-    if passes == 2:
-        copying.apply_changes(
-            top, ["a", "b"], copy, copying.changes(top, ["a", "b"], copy, since=0.0), moving=False
-        )
-    else:
-        copying.copy_all(top, ["a", "b"], copy)
-    assert described(copy) == described(top)
-
-
-@pytest.mark.parametrize("data_at", [(), (0,), (1, 5), (0, 7)])
-def test_holes_stay_holes(trees: tuple[Path, Path], data_at: tuple[int, ...], monkeypatch) -> None:
-    monkeypatch.setattr(entries, "CHUNK", 100_000)
-    top, copy = trees
-    with (top / "disk").open("wb") as disk:
-        disk.truncate(8 * 1024**2)
-        for mebibyte in data_at:
-            disk.seek(mebibyte * 1024**2)
-            disk.write(os.urandom(1024**2))
-    copying.copy_all(top, ["disk"], copy)
-    assert (copy / "disk").read_bytes() == (top / "disk").read_bytes()
-    assert (copy / "disk").stat().st_blocks * 512 < (len(data_at) + 1) * 1024**2
-
-
-@pytest.mark.parametrize("mebibytes", [3, 8, 12])
-def test_a_changed_file_is_updated_in_place_with_its_holes(trees: tuple[Path, Path], mebibytes: int) -> None:
-    top, copy = trees
-    (top / "disk").write_bytes(os.urandom(8 * 1024**2))
-    copying.copy_all(top, ["disk"], copy)
-    with (copy / "disk").open("rb") as first_copy:
-        with (top / "disk").open("wb") as disk:
-            disk.seek(1024**2)
-            disk.write(os.urandom(1024**2))
-            disk.truncate(mebibytes * 1024**2)
-        copying.apply_changes(
-            top, ["disk"], copy, copying.changes(top, ["disk"], copy, since=0.0), moving=False
-        )
-        assert first_copy.read() == (top / "disk").read_bytes()
-    assert not copying.changes(top, ["disk"], copy, since=None)
-    assert (copy / "disk").stat().st_blocks * 512 < 2 * 1024**2
-
-
-def test_a_file_that_is_no_longer_a_hard_link_changes_alone(trees: tuple[Path, Path]) -> None:
-    top, copy = trees
-    copying.copy_all(top, ["a", "b"], copy)
-    (top / "a" / "other").unlink()
-    (top / "a" / "other").write_text("separate")
-    copying.apply_changes(
-        top, ["a", "b"], copy, copying.changes(top, ["a", "b"], copy, since=None), moving=False
-    )
-    assert described(copy) == described(top)
-
-
-def test_only_a_running_lab_may_lose_files_during_the_copy(trees: tuple[Path, Path]) -> None:
-    top, copy = trees
-    found = copying.changes(top, ["a", "b"], copy, since=None)
-    (top / "b" / "gone").unlink()
-    copying.apply_changes(top, ["a", "b"], copy, found, moving=True)
-    assert described(copy) == described(top)
-    with pytest.raises(ActionFailed) as lost_file:
-        copying.apply_changes(top, ["a", "b"], copy, found, moving=False)
-    with pytest.raises(ActionFailed) as lost_part:
-        copying.copy_all(top, ["a", "missing"], copy)
-    assert lost_file.value.code == lost_part.value.code == "snapshot.copy_failed"
+# -- removing ----------------------------------------------------------------------------------
 
 
 def test_removal_waits_for_a_remaining_writer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

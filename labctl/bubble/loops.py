@@ -23,15 +23,16 @@ NOTE = ".loops"
 # udisks would act on the result. Without nowatch, udev would re-read the partition table whenever a node
 # closes a disk.
 RULE = """\
-# labctl: these loop devices are the disks of a lab's nodes.
-SUBSYSTEM=="block", KERNEL=="loop*", ATTRS{loop/backing_file}=="*/run/labctl-iscsi/*|*/node-disks/*.img", \\
+# labctl: these loop devices are the disks of a lab's nodes and of its target.
+SUBSYSTEM=="block", KERNEL=="loop*", \\
+  ATTRS{loop/backing_file}=="*/run/labctl-iscsi/*|*/node-disks/*.img|*/var/lib/iscsi_disks/*.img", \\
   ENV{UDEV_DISABLE_PERSISTENT_STORAGE_RULES_FLAG}="1", ENV{UDISKS_IGNORE}="1", ENV{SYSTEMD_READY}="0", \\
   OPTIONS:="nowatch"
 """
 
 
 def hide(paths: LabPaths) -> None:
-    """Keep the host's udev away from the nodes' loop devices until unhide()."""
+    """Keep the host's udev away from the lab's loop devices until unhide()."""
     udev.add_rule(_rule_name(paths), RULE)
 
 

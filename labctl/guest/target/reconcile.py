@@ -10,7 +10,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from labctl.guest.target import configuration, disconnect, tgtadm
+from labctl.guest.initiator.loop_devices import NoLoopDevice
+from labctl.guest.target import configuration, disconnect, loops, tgtadm
 from labctl.guest.target.configuration import ServedDisk, WantedConfiguration, WantedTarget
 
 FIRST_PORTAL = "127.0.0.2:3261"  # tgtd needs one from its start; only this machine can reach it
@@ -221,7 +222,7 @@ def _add(tid: int, disk: ServedDisk) -> list[str]:
     if fault := configuration.fault(disk):
         return [f"{fault}{LEFT_OUT}"]
     try:
-        tgtadm.new_lun(tid, disk.lun, disk.path, sync=not disk.write_back)
+        _new_lun(tid, disk)
         about = {
             "vendor_id": "TGT",
             "product_id": disk.name[:16],
@@ -232,7 +233,19 @@ def _add(tid: int, disk: ServedDisk) -> list[str]:
         tgtadm.update_lun(tid, disk.lun, about)
     except tgtadm.TgtError as error:
         return [f"{disk.name}: tgtd does not take its image {disk.path}: {error}"]
+    except (NoLoopDevice, OSError) as error:
+        return [f"{disk.name}: {error}{LEFT_OUT}"]
     return []
+
+
+def _new_lun(tid: int, disk: ServedDisk) -> None:
+    open_flags = [] if disk.write_back else ["sync"]
+    if loops.are_used():
+        # Without the device's cache, a write is in the image when it is acknowledged.
+        with loops.device_of(disk.path) as device:
+            tgtadm.new_lun(tid, disk.lun, device, [*open_flags, "direct"])
+    else:
+        tgtadm.new_lun(tid, disk.lun, disk.path, open_flags)
 
 
 def _ramdisk(disk: ServedDisk) -> None:

@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from labctl.guest import command
+from labctl.guest.target import loops
 
 TIMEOUT = 20.0  # s; tgtd answers within milliseconds unless a peer is blocking it
 CONTROLLER_LUN = 0
@@ -160,7 +161,7 @@ def _lun(block: Sequence[str]) -> TgtdLun:
     about = dict(line.split(": ", 1) for line in block[1:] if ": " in line)
     return TgtdLun(
         lun=int(block[0]),
-        path=about.get("Backing store path", ""),
+        path=loops.image_of(about.get("Backing store path", "")),
         serial=about.get("SCSI SN", ""),
         identifier=about.get("SCSI ID", ""),
         online=about.get("Online") == "Yes",
@@ -202,9 +203,9 @@ def set_parameter(tid: int, name: str, value: str) -> None:
     _change("update", "target", "--tid", str(tid), "--name", name, "--value", value)
 
 
-def new_lun(tid: int, lun: int, path: str, *, sync: bool) -> None:
-    """sync: acknowledge a write only when it is on the disk (for a store without write cache)."""
-    flags = ["--bsoflags", "sync"] if sync else []
+def new_lun(tid: int, lun: int, path: str, open_flags: Sequence[str]) -> None:
+    """open_flags: "sync" for O_SYNC, "direct" for O_DIRECT."""
+    flags = ["--bsoflags", ":".join(open_flags)] if open_flags else []
     words = ["--tid", str(tid), "--lun", str(lun), "--backing-store", path, "--bstype", "rdwr"]
     _change("new", "logicalunit", *words, *flags)
 

@@ -1,6 +1,6 @@
-"""Tracks which parts of the nodes' disk images change while a snapshot copies them.
+"""Tracks which parts of the node disks and shared disks change while a snapshot copies them.
 
-The kernel writes to an image only through its loop device, whose sectors are those of the file. Whenever the
+An image that has a loop device is written only through it, and their sectors are the same. Whenever the
 trace of that device may be incomplete, the whole image counts as changed (docs/adr/0012-snapshots.md).
 """
 
@@ -61,7 +61,7 @@ class ChangedBlocks:
             self._read_trace()
             changed = {}
             for image, loop in self._loops.items():
-                # A node that has lost its power gets a new loop device when it boots.
+                # A node or a target that has lost its power gets a new loop device when it boots.
                 is_attached = _sequence(loop.device) == loop.sequence
                 if is_attached and not self._has_overflowed and loop.known_sectors >= counted[image]:
                     changed[image] = _merged(loop.ranges)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from labctl import guest
 from labctl.guest.initiator.records import ROOT_SETTING
+from labctl.guest.target import loops
 from labctl.labfile.family import Family
 from labctl.nodes.engine.base import UNITS, VENDOR_UNITS, Engine, File, at_boot
 from labctl.nodes.storage import driver
@@ -48,7 +49,7 @@ class Userspace(Driver):
     name = USERSPACE
 
     def appliance_files(self, paths: LabPaths) -> list[File]:  # noqa: ARG002 (they are mounted)
-        return [*_library(), _program("labctl-target")]
+        return [*_library(), _program("labctl-target"), File(loops.SETTING, b"")]
 
     def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
         family = lab.family_of(node)

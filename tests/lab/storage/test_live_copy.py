@@ -1,8 +1,10 @@
-"""The copy of a node's disk that is in use, on a real loop device and the kernel's tracer, without a lab."""
+"""The copy of disks that are in use, on real loop devices and the kernel's tracer, without a lab."""
 
 import contextlib
 import filecmp
+import mmap
 import os
+import shutil
 import sys
 import threading
 from pathlib import Path
@@ -13,8 +15,11 @@ import pytest
 from labctl.base.paths import lab_paths
 from labctl.base.run import kill_group, run, spawn
 from labctl.base.wait import wait_until
-from labctl.lab.snapshots import block_trace, changed_blocks, copying
+from labctl.guest.initiator import loop_devices
+from labctl.guest.target import loops
+from labctl.lab.snapshots import block_trace, changed_blocks
 from labctl.lab.snapshots.live_copy import LabCopy
+from labctl.lab.snapshots.tree_copy import TreeCopy
 from labctl.nodes.engine.node_disk import DiskSettings, NodeDisk, image_of
 from tests.rig.driver import ROOT, TIMEOUT
 from tests.rig.errors import raises_code
@@ -59,6 +64,7 @@ class Copier:
     def __init__(self, paths, disk, tree):
         tree.mkdir()
         self.disk, self.image = disk, tree / disk.image.relative_to(paths.root)
+        self.paths, self.tree = paths, tree
         self.copy = LabCopy(paths, tree, [disk])
         self.said = []
         self.read_in_pause = None
@@ -73,6 +79,8 @@ class Copier:
             self.read_in_pause = psutil.Process().io_counters().read_chars - before
         filecmp.clear_cache()
         assert filecmp.cmp(self.disk.image, self.image, shallow=False)
+        for shared in self.paths.disks.glob("*"):
+            assert filecmp.cmp(shared, self.tree / "disks" / shared.name, shallow=False)
 
 
 @pytest.fixture
@@ -146,14 +154,14 @@ def test_a_disk_that_fills_up_meanwhile(copier, disk):
 
 
 def test_a_copy_that_cannot_catch_up_is_refused(copier, disk, monkeypatch):
-    apply_changes = copying.apply_changes
+    apply_changes = TreeCopy.apply
 
     def write_after_each_pass(*arguments, **keywords):
         apply_changes(*arguments, **keywords)
         change_database(disk, pages=1)
         disk.flush()
 
-    monkeypatch.setattr(copying, "apply_changes", write_after_each_pass)
+    monkeypatch.setattr(TreeCopy, "apply", write_after_each_pass)
     with raises_code("snapshot.files_changing"), copier.running():
         pass
 
@@ -199,6 +207,63 @@ def test_a_host_without_tracefs_compares_the_whole_disk(copier, disk, monkeypatc
     with copier.running():
         change_database(disk)
     assert "/missing" in copier.said[0]
+
+
+@pytest.fixture
+def shared_image(paths, tmp_path, monkeypatch):
+    monkeypatch.setattr(loops, "DEVICES", f"/dev/{tmp_path.name}-{os.getpid()}")
+    paths.disks.mkdir()
+    image = paths.disks / "sdb.img"
+    image.write_bytes(os.urandom(MIB) * (STORED // MIB))
+    yield image
+    shutil.rmtree(loops.DEVICES, ignore_errors=True)
+
+
+@contextlib.contextmanager
+def served(image):
+    """Open a shared disk as tgtd does, and yield a function that changes a page of it."""
+    with loops.device_of(str(image)) as device:
+        descriptor = os.open(device, os.O_RDWR | os.O_DIRECT)
+
+    def change(page):
+        with mmap.mmap(-1, 4096) as aligned:
+            aligned.write(os.urandom(4096))
+            os.pwrite(descriptor, aligned, page * 4096)
+
+    try:
+        yield change
+    finally:
+        os.close(descriptor)
+
+
+def test_the_pause_reads_only_the_changed_pages_of_a_shared_disk(copier, shared_image):
+    with served(shared_image) as change, copier.running():
+        for page in range(0, 10_000, 100):
+            change(page)
+    assert copier.read_in_pause < LITTLE
+
+
+@pytest.mark.parametrize("stays_open", [False, True])
+def test_a_target_that_restarts_meanwhile(copier, shared_image, stays_open):
+    with contextlib.ExitStack() as first, contextlib.ExitStack() as others:
+        change = first.enter_context(served(shared_image))
+        if stays_open:  # as by a program on the host
+            others.enter_context(loop_devices.open_attached(shared_image))
+        with copier.running():
+            change(1)
+            first.close()
+            others.enter_context(served(shared_image))(2)
+
+
+@pytest.mark.parametrize("options", [[], ["--read-only"]])
+def test_a_target_that_writes_to_the_file_itself(copier, shared_image, options):
+    """LIO does, and so does the target of an older lab. The user's own loop device sees none of that."""
+    device = run(["losetup", "--find", "--show", *options, shared_image], timeout=TIMEOUT).stdout.strip()
+    try:
+        with copier.running(), shared_image.open("r+b") as image:
+            image.write(b"changed")
+    finally:
+        run(["losetup", "--detach", device], timeout=TIMEOUT)
 
 
 def test_the_tracing_instance_ends_with_its_block():

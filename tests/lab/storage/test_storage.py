@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable, Iterator
+from fnmatch import fnmatch
+from pathlib import Path
 
 import pytest
 
+from labctl.bubble import loops
+from labctl.guest.initiator import loop_devices
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, refused
 from tests.rig.writer import Writer
 
@@ -68,6 +73,18 @@ def test_nodes_are_told_by_their_full_names(calm: Driver) -> None:
         f"iqn.2023-02.com.example:{node}.init" for node in ALL
     ]
     assert FQDN not in "".join(session["node"] for session in told)
+
+
+def test_the_hosts_udev_ignores_the_targets_loop_devices(calm: Driver) -> None:
+    """Otherwise, the host would activate the volume groups on a shared disk."""
+    [patterns] = re.findall(r'backing_file}=="(.*?)"', loops.RULE)
+    names = []
+    if loop := loop_devices.open_attached(calm.paths.disks / "sdb.img"):
+        with loop:
+            number = os.minor(os.fstat(loop.fileno()).st_rdev)
+            names.append(Path(f"/sys/dev/block/7:{number}/loop/backing_file").read_text().strip())
+    assert bool(names) == (calm.json("status")["storage"]["driver"] == "userspace")
+    assert all(any(fnmatch(name, pattern) for pattern in patterns.split("|")) for name in names)
 
 
 # -- what up repairs ---------------------------------------------------------------------------

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 def main() -> NoReturn:
     """Run labctl and exit with the documented code."""
-    gc.set_threshold(100_000)  # imports free nothing, and collecting took a quarter of a short command
+    gc.set_threshold(200_000)  # imports free nothing, and collecting took a quarter of a short command
     from labctl.cli import resident
 
     resident.delegate(sys.argv[1:])

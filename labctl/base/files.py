@@ -6,6 +6,7 @@ import contextlib
 import fcntl
 import json
 import os
+import stat
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import IO, Any
@@ -14,6 +15,7 @@ from labctl.base.deadline import Deadline
 from labctl.base.text import Text
 
 WRITE_SECONDS = 60.0
+DEFAULT_ACL = "system.posix_acl_default"
 
 
 @contextlib.contextmanager
@@ -80,6 +82,19 @@ def is_open_in(path: Path, pid: int) -> bool:
                 if os.path.samestat(descriptor.stat(), wanted):
                     return True
     return False
+
+
+def make_plain_directory(directory: Path, *, mode: int = 0o755) -> None:
+    """Create a directory whose new files inherit neither a default ACL (acl(5)) nor a group.
+
+    Otherwise those of a team's data disk would become part of images and nodes.
+    """
+    directory.mkdir(mode=mode, parents=True, exist_ok=True)
+    if DEFAULT_ACL in os.listxattr(directory):
+        os.removexattr(directory, DEFAULT_ACL)
+    current = directory.stat().st_mode
+    if current & stat.S_ISGID:
+        directory.chmod(current & ~stat.S_ISGID)
 
 
 def is_mount_point(directory: Path) -> bool:

@@ -18,7 +18,11 @@ PR_CAPBSET_DROP = 24
 MFD_CLOEXEC = 1  # linux/memfd.h
 FALLOC_FL_KEEP_SIZE, FALLOC_FL_PUNCH_HOLE = 1, 2  # linux/falloc.h
 SYS_PIDFD_OPEN = 434  # asm-generic/unistd.h, and the same on x86
-MS_REC, MS_PRIVATE, MNT_DETACH = 0x4000, 0x40000, 2  # sys/mount.h
+SYS_OPEN_TREE, SYS_MOVE_MOUNT = 428, 429
+# linux/mount.h, linux/fcntl.h
+MS_NOSUID, MS_NODEV, MS_BIND, MS_REC, MS_SLAVE, MNT_DETACH = 2, 4, 0x1000, 0x4000, 0x80000, 2
+OPEN_TREE_CLONE, MOVE_MOUNT_F_EMPTY_PATH = 1, 4
+AT_FDCWD, AT_EMPTY_PATH, AT_RECURSIVE = -100, 0x1000, 0x8000
 # linux/ptrace.h, linux/wait.h
 PTRACE_CONT, PTRACE_DETACH, PTRACE_GETEVENTMSG, PTRACE_SEIZE = 7, 17, 0x4201, 0x4206
 PTRACE_EVENT_EXIT = 6
@@ -74,10 +78,30 @@ def setns(path: str, kind: int) -> None:
         os.close(fd)
 
 
-def mount(target: str, *, file_system: str = "", flags: int = 0) -> None:
+def mount(target: str, *, file_system: str = "", flags: int = 0, options: str = "") -> None:
     """mount(2) without a device. Raises OSError."""
-    answer = _libc.mount(b"none", os.fsencode(target), file_system.encode(), ctypes.c_ulong(flags), None)
-    _check(answer, f"mount {target}")
+    arguments = (b"labctl", os.fsencode(target), file_system.encode(), ctypes.c_ulong(flags))
+    _check(_libc.mount(*arguments, options.encode() or None), f"mount {target}")
+
+
+def bind(source: str, target: str) -> None:
+    """Mount a file or directory, with the mounts below it, at a second place. Raises OSError."""
+    flags = ctypes.c_ulong(MS_BIND | MS_REC)
+    _check(_libc.mount(os.fsencode(source), os.fsencode(target), None, flags, None), f"mount {target}")
+
+
+def clone_mounts(file: int) -> int:
+    """Return a descriptor of unattached copies of the mounts at and below an open file (open_tree(2))."""
+    flags = OPEN_TREE_CLONE | AT_EMPTY_PATH | AT_RECURSIVE | os.O_CLOEXEC
+    descriptor: int = _libc.syscall(ctypes.c_long(SYS_OPEN_TREE), file, b"", flags)
+    _check(descriptor, "open_tree")
+    return descriptor
+
+
+def attach_mounts(tree: int, target: str) -> None:
+    """Mount the result of clone_mounts(), in any namespace (move_mount(2)). Raises OSError."""
+    arguments = (tree, b"", AT_FDCWD, os.fsencode(target), MOVE_MOUNT_F_EMPTY_PATH)
+    _check(_libc.syscall(ctypes.c_long(SYS_MOVE_MOUNT), *arguments), f"mount {target}")
 
 
 def detach_mount(target: str) -> None:
@@ -85,9 +109,17 @@ def detach_mount(target: str) -> None:
     _check(_libc.umount2(os.fsencode(target), MNT_DETACH), f"umount {target}")
 
 
-def pivot_root(new_root: str, put_old: str) -> None:
-    """pivot_root(2). Raises OSError."""
-    _check(_libc.pivot_root(os.fsencode(new_root), os.fsencode(put_old)), "pivot_root")
+def replace_root() -> None:
+    """Replace all mounts of this thread's namespace by an empty tmpfs. Raises OSError.
+
+    pivot_root(2) moves the root directory of every thread; its manual describes the two equal arguments.
+    """
+    mount("/", flags=MS_REC | MS_SLAVE)  # or the unmounts would reach the host
+    mount("/proc", file_system="tmpfs", options="mode=0755,size=256m")
+    os.chdir("/proc")
+    _check(_libc.pivot_root(b".", b"."), "pivot_root")
+    detach_mount(".")
+    os.chdir("/")
 
 
 def drop_capabilities() -> None:

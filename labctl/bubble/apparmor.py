@@ -116,7 +116,7 @@ def _with_securityfs(action: Callable[[], T]) -> T:
 
     def mount_and_act() -> T:
         syscalls.unshare(syscalls.CLONE_NEWNS)
-        syscalls.mount("/sys", flags=syscalls.MS_REC | syscalls.MS_PRIVATE)
+        syscalls.mount("/sys", flags=syscalls.MS_REC | syscalls.MS_SLAVE)
         syscalls.mount(str(APPARMOR.parent), file_system="securityfs")
         return action()
 

@@ -46,6 +46,23 @@ fi
 COPY_SECONDS = 60
 
 
+def host_paths() -> list[str]:
+    """The paths of the host that this labctl and its Python run from."""
+    return [
+        str(PACKAGE),
+        str(data_file("images").parent),
+        sys.prefix,
+        sys.base_prefix,
+        sys.executable,
+        *_libraries(),
+    ]
+
+
+def _libraries() -> list[str]:
+    """Python's search path, without the working directory and the script's."""
+    return sys.path if sys.flags.safe_path else sys.path[1:]
+
+
 def install(enter: Sequence[str] = ()) -> None:
     """Copy the running labctl into the lab's private /run, and bind-mount its virtual environment there.
 

@@ -20,7 +20,7 @@ from labctl.base.wait import wait_until
 from labctl.bubble import code, start
 from labctl.bubble.listeners import listen
 from labctl.bubble.settings import BubbleSettings, restart_required
-from labctl.host import processes
+from labctl.host import processes, shared_paths
 
 MODULE = "labctl.bubble.labd"
 SECONDS = 30.0  # the daemon's imports take a second or more, and longer on a busy host
@@ -97,6 +97,7 @@ def _restart_lock(paths: LabPaths, bubble: start.Bubble) -> Iterator[None]:
 
 def _restart(paths: LabPaths, bubble: start.Bubble) -> None:
     """Update the lab's copy of labctl, make the daemon execute that, and wait until it is ready."""
+    shared_paths.share(bubble.root, code.host_paths())
     code.install(bubble.enter("--mount", "--pid"))
     path = paths.conf / "bubble.json"
     previous_start = files.read_object(paths.ready).get("since")  # the daemon writes it when it is ready

@@ -15,13 +15,23 @@ from labctl.base.run import python_module
 from labctl.host.namespaces import OWN_MOUNTS, unshare
 from labctl.host.packages import find_program
 
-# pasta may not open /proc/1/ns, so the bubble's network namespace is bound to a file, as by ip-netns(8).
+# The bubble's PID 1 replaces this by the number of a descriptor of its network namespace.
+LAB_NETWORK = "{network}"
+NETWORK_FILE = f"/proc/self/fd/{LAB_NETWORK}"
+# pasta closes inherited descriptors, so the namespace is bound to a file, as by ip-netns(8).
 # AppArmor's profile for pasta lets it open files in /tmp. pasta gets a private /tmp, and no other process
 # does, because the labctl that starts it may be installed in the host's.
 NETNS = "/tmp/netns"  # noqa: S108 (a private /tmp)
-WITH_NETNS = f'mount -t tmpfs labctl /tmp && : >{NETNS} && mount --bind /proc/1/ns/net {NETNS} && exec "$@"'
+WITH_NETNS = f'mount -t tmpfs labctl /tmp && : >{NETNS} && mount -c --bind "$0" {NETNS} && exec "$@"'
 # slirp4netns(1). It reads /etc/resolv.conf again when that changes.
-SLIRP4NETNS = ("--configure", "--mtu=65520", "--disable-host-loopback", "1", "tap0")
+SLIRP4NETNS = (
+    "--configure",
+    "--mtu=65520",
+    "--disable-host-loopback",
+    "--netns-type=path",
+    NETWORK_FILE,
+    "tap0",
+)
 # passt(1). It gets the addresses that slirp4netns uses; by default it would copy the host's, and forward
 # every open port.
 PASTA = (
@@ -49,8 +59,7 @@ def command() -> list[str]:
         # SELinux does not let the packaged pasta enter the lab's namespace, so a copy of it is run.
         enforcing = files.read(SELINUX_ENFORCE) == "1"
         pasta = [*(AS_COPY if enforcing else ()), str(program), *PASTA]
-        # pasta may not open /proc/1/ns, so the lab's network namespace is first bound to a file.
-        with_netns = [*unshare(*OWN_MOUNTS), "sh", "-c", WITH_NETNS, "sh"]
+        with_netns = [*unshare(*OWN_MOUNTS), "sh", "-c", WITH_NETNS, NETWORK_FILE]
         # This wrapper restarts pasta when the host changes networks.
-        return python_module("labctl.bubble.pasta", *with_netns, *pasta)
+        return python_module("labctl.bubble.pasta", LAB_NETWORK, *with_netns, *pasta)
     return []

@@ -57,6 +57,8 @@ class BubbleSettings:
     callers: the UIDs of the host's users who may use the forwarded ports.
     ssh: the listener for each node's ssh server.
     memory_limits: MiB for each container node that has a limit; None if there is no such node.
+    host_paths: the state and the programs of the host that the bubble's root directory gets.
+    fixed_paths: further mount points in the bubble, each with the one of host_paths that it shows.
     """
 
     lab: str
@@ -80,6 +82,8 @@ class BubbleSettings:
     callers: list[int] = field(default_factory=lambda: [0])
     ssh: dict[str, BubbleForward] = field(default_factory=dict)
     memory_limits: dict[str, int] | None = None
+    host_paths: list[str] = field(default_factory=list)
+    fixed_paths: dict[str, str] = field(default_factory=dict)
 
     @property
     def listeners(self) -> list[BubbleForward]:

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import contextlib
 import logging
-import os
 from pathlib import Path
 
 from labctl.base import syscalls
@@ -44,13 +43,8 @@ def _holds_stale_mounts(process: Path) -> bool:
 def _unmount_all(namespace: str) -> None:
     """Enter a mount namespace, and replace all its mounts by an empty tmpfs. Raises OSError.
 
-    Unmounting alone would not do, because the parked thread has its root directory there. pivot_root(2)
-    moves that of every thread; its manual also describes the call with two equal arguments.
+    Unmounting alone would not do, because the parked thread has its root directory there.
     """
     syscalls.unshare(syscalls.CLONE_FS)
     syscalls.setns(namespace, syscalls.CLONE_NEWNS)
-    syscalls.mount("/", flags=syscalls.MS_REC | syscalls.MS_PRIVATE)
-    syscalls.mount("/proc", file_system="tmpfs")
-    os.chdir("/proc")
-    syscalls.pivot_root(".", ".")
-    syscalls.detach_mount(".")
+    syscalls.replace_root()

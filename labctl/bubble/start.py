@@ -26,7 +26,7 @@ from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes, wsl
 from labctl.host.cgroups import cgroup2_mounts, move
-from labctl.host.namespaces import PRIVATE, unshare
+from labctl.host.namespaces import OWN_PROCESSES, unshare
 
 MODULE = "labctl.bubble.init"
 LOG_TAIL = 2000  # the number of characters of a log that an error shows
@@ -137,7 +137,7 @@ def start(
     podman_log_start = podman_log.stat().st_size if podman_log.exists() else 0
     die_with_parent = [] if lasting else ["setpriv", "--pdeathsig", "KILL"]
     process = spawn(
-        [*die_with_parent, *unshare(*PRIVATE), *python_module(MODULE, str(settings_file))],
+        [*die_with_parent, *unshare(*OWN_PROCESSES), *python_module(MODULE, str(settings_file))],
         log_file=log_file,
         env=settings.environment,
     )

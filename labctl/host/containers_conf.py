@@ -30,6 +30,11 @@ HOST_FILES = (
 )
 # Name more such files. podman reads the second one in addition to ours, so it has to be emptied.
 NAMED_BY = ("CONTAINERS_CONF", "CONTAINERS_CONF_OVERRIDE")
+# The environment of a podman that needs no settings, so that it does not fail on faulty ones of the host.
+WITHOUT_SETTINGS = {
+    **dict.fromkeys(NAMED_BY, os.devnull),
+    "CONTAINERS_STORAGE_CONF": str(Path(__file__).with_name("storage.conf")),
+}
 LAB_TMP_DIR = Path("/run/libpod")  # tmp_dir of a lab's podman, in the lab's own /run
 # runc refuses a node's mounts below /proc/sys (checkProcMount() in its libcontainer/rootfs_linux.go).
 RUNTIME = "crun"
@@ -97,9 +102,19 @@ def host_engine(root: Path = Path("/")) -> dict[str, Any]:
     return engine
 
 
-def environment(file: Path) -> dict[str, str]:
-    """What makes podman read this file and no other."""
-    return {"CONTAINERS_CONF": str(file), "CONTAINERS_CONF_OVERRIDE": ""}
+def environment(directory: Path) -> dict[str, str]:
+    """The variables that make podman read only the containers.conf and storage.conf in this directory."""
+    return {
+        "CONTAINERS_CONF": str(directory / "containers.conf"),
+        "CONTAINERS_CONF_OVERRIDE": "",
+        "CONTAINERS_STORAGE_CONF": str(directory / "storage.conf"),
+    }
+
+
+def storage_conf(graph_root: Path, run_root: Path) -> str:
+    """The text of containers-storage.conf(5); tables below [storage] may follow it."""
+    values = {"driver": "overlay", "runroot": str(run_root), "graphroot": str(graph_root)}
+    return "".join(_table("storage", values))
 
 
 def candidates(name: str, named: Iterable[str] = ()) -> list[Path]:
@@ -146,6 +161,7 @@ def containers_conf(
         "cgroup_manager": "cgroupfs",
         "events_logger": events,
         "runtime": RUNTIME,
+        "image_copy_tmp_dir": "storage",  # /var/tmp is small in labctl's own root directories
         "tmp_dir": str(tmp),
         "helper_binaries_dir": list(chosen.helpers),
         "env": [f"{name}={value}" for name, value in (env or {}).items()],

@@ -29,7 +29,7 @@ NAMESPACES = 0x00020000 | 0x04000000 | 0x08000000 | 0x20000000 | 0x40000000
 USER_NAMESPACE = 0x10000000
 SYS_MOUNT_SETATTR, AT_RECURSIVE, ENOSYS = 442, 0x8000, 38
 MS_RDONLY, MS_NOSUID, MS_NODEV, MS_NOEXEC = 1, 2, 4, 8
-MS_BIND, MS_MOVE, MS_REC, MS_SLAVE = 0x1000, 0x2000, 0x4000, 0x80000
+MS_BIND, MS_REC, MS_SLAVE, MNT_DETACH = 0x1000, 0x4000, 0x80000, 2
 PR_SET_PDEATHSIG, PR_SET_NO_NEW_PRIVS = 1, 38
 SIGKILL, SIGPIPE = 9, 13  # the module signal is slow to import
 
@@ -104,8 +104,9 @@ def _enter(directory: str, layers: str) -> None:
     for name in ("null", "zero", "urandom"):
         os.close(os.open(f"dev/{name}", os.O_CREAT))
         _mount(f"/dev/{name}", f"dev/{name}", "", MS_BIND)
-    _mount(".", "/", "", MS_MOVE)
-    os.chroot(".")
+    # Unlike chroot(2), this releases the host's file systems. pivot_root(2) describes the equal arguments.
+    _check(_libc.pivot_root(b".", b"."), "pivot_root")
+    _check(_libc.umount2(b".", MNT_DETACH), "umount")
     os.chdir(ENVIRONMENT["HOME"])
 
 

@@ -10,8 +10,9 @@ APPARMOR = Path("/sys/module/apparmor/parameters/enabled")
 # A mount namespace that follows the host's unmounts (mount_namespaces(7)). With unshare's default
 # propagation, it would keep a disk mounted that the user has unmounted, and is about to unplug.
 OWN_MOUNTS = ("--mount", "--propagation", "slave")
-# All that a command starts and mounts in these ends with it.
-PRIVATE = (*OWN_MOUNTS, "--pid", "--fork", "--kill-child", "--mount-proc")
+# All that a command starts in this ends with it.
+OWN_PROCESSES = ("--pid", "--fork", "--kill-child")
+PRIVATE = (*OWN_MOUNTS, *OWN_PROCESSES, "--mount-proc")
 
 
 def unshare(*options: str) -> list[str]:

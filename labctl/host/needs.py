@@ -15,7 +15,7 @@ from labctl.base.errors import FREE_DISK_SPACE, HostLacks
 from labctl.base.result_model import Message, Result, internal
 from labctl.base.run import run
 from labctl.base.text import Text
-from labctl.host.containers_conf import parse_version
+from labctl.host.containers_conf import WITHOUT_SETTINGS, parse_version
 
 MIB = 1024**2
 GIB = 1024**3
@@ -87,12 +87,16 @@ class Cgroups(StrEnum):
     LEGACY = "v1"
 
 
+def _no_version(output: str) -> HostFinding:
+    problem = Text("podman does not report its version: {output!r}.", output=output.strip())
+    return HostFinding.of("podman-version", False, problem, Text("reinstall podman"))
+
+
 def judge_podman(output: str) -> HostFinding:
     """Check the version in the output of `podman --version`."""
     version = parse_version(output)
     if version is None:
-        problem = Text("podman does not report its version: {output!r}.", output=output.strip())
-        return HostFinding.of("podman-version", False, problem, Text("reinstall podman"))
+        return _no_version(output)
     shown = ".".join(map(str, version))
     if version < PODMAN_AT_LEAST:
         least = ".".join(map(str, PODMAN_AT_LEAST))
@@ -195,8 +199,14 @@ def judge_trial(
     return HostFinding.of(finding_id, False if required else None, said, fix, required=required)
 
 
+def podman_finding() -> HostFinding:
+    """Run `podman --version`, and check its answer. Raises HostLacks if there is no podman, TimedOut."""
+    answer = run(["podman", "--version"], timeout=VERSION_SECONDS, check=False, env=WITHOUT_SETTINGS)
+    return judge_podman(answer.stdout) if answer.ok else _no_version(answer.stderr or answer.stdout)
+
+
 def require_podman() -> None:
     """Raises HostLacks when podman is missing or too old."""
-    found = judge_podman(run(["podman", "--version"], timeout=VERSION_SECONDS, check=False).stdout)
+    found = podman_finding()
     if not found.ok:
         raise HostLacks(found.message, fix=found.mend, code="host.podman_unsupported")

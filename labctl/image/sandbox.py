@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from labctl.base import run
+from labctl.base.caller import caller_environment
 from labctl.base.errors import HostLacks, TimedOut
 from labctl.base.text import Text
 from labctl.host import jail
@@ -94,7 +95,8 @@ def host_sandbox() -> Sandbox | None:
         return None
     prefix = Path(program).resolve().parent.parent
     variables = {"PATH": path, "PCMK_schema_directory": str(prefix / "share/pacemaker")}
-    variables |= {name: os.environ[name] for name in HOST_VARIABLES if os.environ.get(name)}
+    caller = caller_environment(os.environ)
+    variables |= {name: caller[name] for name in HOST_VARIABLES if caller.get(name)}
     # The host may itself be a cluster node. This keeps the tools from using its live CIB.
     variables["CIB_file"] = "/nonexistent"
     assignments = tuple(f"{name}={value}" for name, value in variables.items())

@@ -5,19 +5,21 @@ from __future__ import annotations
 import json
 import shlex
 import shutil
+import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Literal
 
+import labctl
 from labctl.base import files, run
 from labctl.base.errors import FREE_DISK_SPACE, HostLacks, NotPermitted
 from labctl.base.text import ProgressCallback, Text
 from labctl.host.cgroups import private_cgroup2_prefix
-from labctl.host.containers_conf import containers_conf, environment, programs
-from labctl.host.namespaces import PRIVATE, unshare
+from labctl.host.containers_conf import containers_conf, environment, programs, storage_conf
+from labctl.host.namespaces import OWN_PROCESSES, unshare
 from labctl.image import host_access, watchdog
 from labctl.image.run_root import TMP_DIR, discard_earlier_boot
 
@@ -31,13 +33,19 @@ HALF_COPIED = ("storage[0-9]*", "container_images_*")
 IMAGE_UNKNOWN = "image not known"
 # With SELinux a RUN step would be container_t, which may not write to mounted directories of the host.
 NO_LABELS = ("--security-opt", "label=disable")
+# Without the module site, Python starts in half the time. The first argument is labctl's location.
+_ISOLATED = "import sys; sys.path.append(sys.argv.pop(1)); from labctl.image.isolated import main; main()"
 
 
 @dataclass(frozen=True)
 class ImageStore:
-    """A directory with images. Each lab uses its graph_root as an additional image store."""
+    """A directory with images. Each lab uses its graph_root as an additional image store.
+
+    before_change: called before each build or transfer, which it may prevent by raising LabError.
+    """
 
     root: Path
+    before_change: Callable[[], None] = field(default=lambda: None, compare=False, repr=False)
 
     @property
     def graph_root(self) -> Path:
@@ -54,14 +62,18 @@ class ImageStore:
     def prepare(self) -> None:
         """Make the store usable: create its directories, or clean up after a reboot. Raises NotPermitted."""
         try:
-            self.run_root.mkdir(parents=True, exist_ok=True, mode=0o700)
+            files.make_plain_directory(self.root)
+            self.run_root.mkdir(exist_ok=True, mode=0o700)
             discard_earlier_boot(self.run_root, self._build_lock)
-            conf = self.root / "containers.conf"
-            text = containers_conf(
+            engine = containers_conf(
                 programs(), networks=self.root / "networks", tmp=self.run_root / TMP_DIR, events="none"
             )
-            if not conf.is_file() or conf.read_text() != text:
-                files.write(conf, text)
+            storage = storage_conf(self.graph_root.resolve(), self.run_root.resolve())
+            if files.read(self.root / "storage.conf") not in ("", storage.strip()):
+                self._forget_location()
+            for name, text in (("containers.conf", engine), ("storage.conf", storage)):
+                if files.read(self.root / name) != text.strip():
+                    files.write(self.root / name, text)
         except PermissionError as error:
             raise NotPermitted(
                 Text("The image store {path} cannot be written.", path=self.root),
@@ -70,13 +82,20 @@ class ImageStore:
                 code="image.store_not_writable",
             ) from None
 
+    def _forget_location(self) -> None:
+        """Delete podman's database after the store has moved. It has the old paths, but nothing on images."""
+        shutil.rmtree(self.graph_root / "libpod", ignore_errors=True)
+        (self.graph_root / "db.sql").unlink(missing_ok=True)
+
     def isolated(self, *words: str) -> list[str]:
         """Wrap a command so that its processes and mounts disappear when it exits.
 
-        The command runs in its own PID and mount namespaces, so an interrupted or killed build leaves only
-        layers behind. setpriv(1) ends it when labctl ends, even by kill -9.
+        It runs in its own PID namespace and root directory (labctl.image.isolated), so an interrupted or
+        killed build leaves only layers behind. setpriv(1) ends it when labctl ends, even by kill -9.
         """
-        return ["setpriv", "--pdeathsig", "KILL", *unshare(*PRIVATE), *private_cgroup2_prefix(), *words]
+        own_root = [sys.executable, "-I", "-S", "-c", _ISOLATED, str(Path(labctl.__path__[0]).parent)]
+        namespaces = [*unshare(*OWN_PROCESSES), *own_root, *private_cgroup2_prefix()]
+        return ["setpriv", "--pdeathsig", "KILL", *namespaces, *words]
 
     def podman_argv(self, *words: str) -> list[str]:
         """The argv of podman for this store, to be wrapped by isolated()."""
@@ -87,7 +106,7 @@ class ImageStore:
 
     @property
     def environment(self) -> dict[str, str]:
-        configuration = environment(self.root / "containers.conf")
+        configuration = environment(self.root)
         return {**host_access.proxy_environment(), **configuration, "TMPDIR": str(self.run_root)}
 
     def podman(self, *words: str, timeout: float, check: bool = True) -> run.RunResult:
@@ -205,6 +224,7 @@ class ImageStore:
 
     def locked(self, on_line: ProgressCallback, timeout: float = LOCK_WAIT) -> AbstractContextManager[object]:
         """Take the lock for builds and transfers, and report any wait through on_line. Raises TimedOut."""
+        self.before_change()
         self.prepare()
         return files.locked(
             self._build_lock,

@@ -11,11 +11,12 @@ import labctl
 from labctl.base import files
 from labctl.base.callers import callers
 from labctl.base.deadline import scaled
-from labctl.base.paths import LabPaths
+from labctl.base.paths import LabPaths, state_root, vm_images
 from labctl.base.resolver import RESOLVER
 from labctl.bubble import outside
 from labctl.bubble.bmc.spec import BmcSpec
 from labctl.bubble.settings import Bridge, BubbleForward, BubbleSettings
+from labctl.host import own_root, packages
 from labctl.host.containers_conf import (
     LAB_TMP_DIR,
     NETAVARK_WITH_NFTABLES,
@@ -23,28 +24,31 @@ from labctl.host.containers_conf import (
     containers_conf,
     environment,
     programs,
+    storage_conf,
 )
 from labctl.lab.up import vms
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.container import bridge_name, mac, network_name, of_network
 from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.storage.base import LIO
+from labctl.nodes.storage.lio_session import RECORD_ROOTS
 
 SSH_PORT = 22
 # This range lies below the kernel's ephemeral ports (ip(7), ip_local_port_range).
 SSH_PORTS = (20000, 32767)
 
+# podman's database records the path of its storage, so it gets paths that stay the same if the state moves.
+FIXED_STORAGE, FIXED_IMAGES = Path("/labctl/storage"), Path("/labctl/images")
+AT_FIXED_PATH = "labctl-fixed-path-1"  # a file in a storage whose database has FIXED_STORAGE
 # Relative to /run inside the bubble, which is empty at every start: run-time state must not
 # outlive the processes that it describes.
+RUN_ROOT = Path("/run/containers/storage")
 # A node's disk and its image are different file systems. Without xino, the overlay's files would have other
 # device numbers than its directories, and `du -x` would skip them (Linux's filesystems/overlayfs.rst).
-STORAGE_CONF = """\
-[storage]
-driver = "overlay"
-runroot = "/run/containers/storage"
-graphroot = "{graphroot}"
+STORAGE_OPTIONS = f"""\
 [storage.options]
-additionalimagestores = ["{images}"]
+additionalimagestores = ["{FIXED_IMAGES}"]
 [storage.options.overlay]
 mountopt = "xino=on"
 """
@@ -86,7 +90,7 @@ def prepare(
     timeout_factor: multiplies timeouts on a slow host. A lab with VMs runs with `hardware.pace` instead.
     Raises HostLacks if VMs are needed and libvirtd is not installed.
     """
-    _write_podman_configuration(lab, paths, images, timeout_factor)
+    _write_podman_configuration(lab, paths, timeout_factor)
     memory_limits = {node.name: node.memory_limit_mib for node in lab.nodes if node.memory_limit_mib}
     return BubbleSettings(
         lab=lab.name,
@@ -94,13 +98,12 @@ def prepare(
         socket=str(paths.socket),
         podman=["env", f"PATH={podman_environment(paths)['PATH']}", "podman"],
         environment={
-            **_config_file_variables(paths),
-            # Use the bubble's /run. The user's TMPDIR may be missing, be hidden by that mount, or be deleted
-            # when a CI job ends.
-            "TMPDIR": "/run",
+            **environment(paths.conf),
             # The bubble's Python processes must import this copy of labctl, wherever it was started from.
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },
+        host_paths=_host_paths(lab, images),
+        fixed_paths={str(FIXED_STORAGE): str(paths.storage), str(FIXED_IMAGES): str(images)},
         callers=callers(),  # the UIDs of the host users who may connect to the bubble's ports
         # The command that connects the bubble to external networks.
         outside=[] if lab.isolated else outside.command(),
@@ -119,19 +122,36 @@ def prepare(
     )
 
 
-def _write_podman_configuration(lab: LabSpec, paths: LabPaths, images: Path, timeout_factor: float) -> None:
-    """Create the lab's directories, and write its storage.conf, containers.conf and podman networks.
+def _host_paths(lab: LabSpec, images: Path) -> list[str]:
+    """The state and programs that the bubble needs. The engine adds a node's volumes when it starts."""
+    state = [state_root(), images, vm_images()]  # the last two may be links to other disks
+    groups = ["up", *(["vm"] if lab.has_vms else []), *(["iscsi"] if lab.storage.driver == LIO else [])]
+    names = [name for need in packages.table() if need.group in groups for name in need.programs]
+    chosen = programs()
+    podman_parts = [str(path) for path in (chosen.runtime, chosen.conmon, chosen.netavark) if path]
+    iscsi_records = RECORD_ROOTS if "iscsi" in groups else ()
+    needed = [*state, *iscsi_records, *own_root.installations([*names, *podman_parts])]
+    return list(dict.fromkeys(map(str, needed)))
 
-    images: the graph root of the image store that all labs share.
-    """
-    paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
+
+def _write_podman_configuration(lab: LabSpec, paths: LabPaths, timeout_factor: float) -> None:
+    """Create the lab's directories, and write its storage.conf, containers.conf and podman networks."""
+    files.make_plain_directory(paths.root, mode=0o700)
     for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
         folder.mkdir(mode=0o700, exist_ok=True)
     storage, containers = paths.conf / "storage.conf", paths.conf / "containers.conf"
-    storage.write_text(STORAGE_CONF.format(graphroot=paths.storage, images=images))
+    storage.write_text(storage_conf(_graph_root(paths), RUN_ROOT) + STORAGE_OPTIONS)
     containers.write_text(_containers_conf(paths, timeout_factor, isolated=lab.isolated))
     if lab.has_containers:
         _write_networks(lab, paths)
+
+
+def _graph_root(paths: LabPaths) -> Path:
+    """The path of the lab's storage for its podman. A storage from 0.7.1 or earlier keeps the host's."""
+    marker = paths.storage / AT_FIXED_PATH
+    if not any(paths.storage.iterdir()):
+        marker.touch()
+    return FIXED_STORAGE if marker.exists() else paths.storage
 
 
 def _published_ports(lab: LabSpec) -> list[BubbleForward]:
@@ -238,22 +258,14 @@ def publishing_environment(paths: LabPaths) -> dict[str, str]:
     """
     netavark_version = programs().netavark_version()
     firewall = "nftables" if netavark_version and netavark_version >= NETAVARK_WITH_NFTABLES else "iptables"
-    return {**_config_file_variables(paths), "PATH": _search_path(), "NETAVARK_FW": firewall}
+    return {**environment(paths.conf), "PATH": _search_path(), "NETAVARK_FW": firewall}
 
 
 def podman_environment(paths: LabPaths) -> dict[str, str]:
     """The environment that makes the podman command use the lab's storage and networks."""
     return {
-        **_config_file_variables(paths),
+        **environment(paths.conf),
         "PATH": os.pathsep.join([str(_stub_directory(paths)), _search_path()]),
-    }
-
-
-def _config_file_variables(paths: LabPaths) -> dict[str, str]:
-    """Return the environment variables that point podman to the lab's configuration files."""
-    return {
-        **environment(paths.conf / "containers.conf"),
-        "CONTAINERS_STORAGE_CONF": str(paths.conf / "storage.conf"),
     }
 
 

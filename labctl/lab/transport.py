@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from labctl.base import run
 from labctl.base.errors import TimedOut
 from labctl.base.paths import LabPaths
+from labctl.base.ssh_config import ssh_path
 from labctl.guest import scripts
 from labctl.nodes.engine import container_command
 
@@ -55,14 +56,14 @@ def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
         # Ignore the user's configuration. It may share connections by address, and all labs have the same
         # addresses.
         "-F", "none",
-        "-i", str(ssh_key_file(paths.secrets)),
+        "-o", f"IdentityFile={ssh_path(ssh_key_file(paths.secrets))}",
         "-o", "IdentitiesOnly=yes",
         "-o", "ConnectTimeout=10",
     ]  # fmt: skip
     for name, value in UNKNOWN_HOSTS.items():
         options += ["-o", f"{name}={value}"]
     if shared:
-        path = f"ControlPath={paths.ssh_socket('%h')}"
+        path = f"ControlPath={ssh_path(paths.ssh_socket(''), tokens='%h')}"
         options += ["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-o", path]
         # Detect a shared connection that has died because its node was cut off.
         options += ["-o", "ServerAliveInterval=15", "-o", "ServerAliveCountMax=4", "-o", "BatchMode=yes"]
@@ -82,7 +83,20 @@ def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
 
 def podman_client(paths: LabPaths, *arguments: str) -> list[str]:
     """The host's podman as a client of the lab's service."""
-    return ["podman", "--remote", "--url", f"unix://{paths.socket}", *arguments]
+    from urllib.parse import quote
+
+    from labctl.host.containers_conf import WITHOUT_SETTINGS
+
+    variables = [f"{name}={value}" for name, value in WITHOUT_SETTINGS.items()]
+    return [
+        "env",
+        *variables,
+        "podman",
+        "--remote",
+        "--url",
+        f"unix://{quote(str(paths.socket))}",
+        *arguments,
+    ]
 
 
 def in_container(bubble: Bubble, name: str, argv: Sequence[str], *, stdin: bool = True) -> list[str]:

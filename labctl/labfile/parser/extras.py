@@ -18,6 +18,7 @@ from labctl.labfile.parser.mounts import EnvFileForm, VolumeForm
 NODE_IMAGE: Final = "localhost/labctl/node"
 # Host directories that cannot be mounted: the lab has its own.
 UNMOUNTABLE: Final = ("/dev", "/proc", "/run", "/sys")
+REMOVABLE_DISKS: Final = "/run/media"  # udisks(8)
 NODE_CONTAINERFILE: Final = "Containerfile.node"  # in labctl's own compose.yaml, for other Compose tools
 DOCKERFILES: Final = ("Containerfile", "Dockerfile")
 
@@ -98,13 +99,14 @@ class Project:
                         **values,
                     )
                 )
-            if any(path.is_relative_to(directory) for directory in UNMOUNTABLE):
+            is_the_labs_own = path == Path("/") or any(map(path.is_relative_to, UNMOUNTABLE))
+            if is_the_labs_own and not path.is_relative_to(REMOVABLE_DISKS):
                 raise BadFile(
                     Text(
                         "services.{node}.volumes: the host path {path} cannot be mounted into a node.",
                         **values,
                     ),
-                    fix=Text("use a path outside {folders}", folders=", ".join(UNMOUNTABLE)),
+                    fix=Text("use a subdirectory of / outside {folders}", folders=", ".join(UNMOUNTABLE)),
                     code="lab_file.invalid_volume",
                 )
         return Volume(type=volume.type, source=source, target=volume.target, read_only=volume.read_only)

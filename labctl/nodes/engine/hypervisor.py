@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any
+from urllib.parse import quote
 
 from labctl.base import internal_failures
 from labctl.base.errors import ActionFailed
@@ -48,7 +49,7 @@ class Hypervisor:
     @property
     def address(self) -> str:
         """The URI for libvirt clients."""
-        return f"qemu+unix:///system?socket={self.paths.libvirt_socket}"
+        return f"qemu+unix:///system?socket={quote(str(self.paths.libvirt_socket))}"
 
     # -- before VMs are created ------------------------------------------------------------
 

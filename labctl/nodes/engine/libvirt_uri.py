@@ -8,6 +8,7 @@ from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
 from labctl.base.errors import HostLacks, UsageError
+from labctl.base.ssh_config import ssh_path
 from labctl.base.text import Text
 
 RUN = Path("/run/libvirt")
@@ -45,15 +46,10 @@ class RemoteUri:
         if self.port:
             arguments += ["-o", f"Port={self.port}"]
         if self.keyfile:
-            arguments += ["-o", f"IdentityFile={quoted(self.keyfile)}", "-o", "IdentitiesOnly=yes"]
+            arguments += ["-o", f"IdentityFile={ssh_path(self.keyfile)}", "-o", "IdentitiesOnly=yes"]
         if self.known_hosts:
-            arguments += ["-o", f"UserKnownHostsFile={quoted(self.known_hosts)}"]
+            arguments += ["-o", f"UserKnownHostsFile={ssh_path(self.known_hosts)}"]
         return arguments
-
-
-def quoted(value: str) -> str:
-    """Quote a value for `ssh -o`, which would split it at spaces."""
-    return f'"{value}"' if " " in value else value
 
 
 def require_usable(uri: str) -> None:

@@ -23,6 +23,7 @@ from labctl.base.context import Cancellation, current
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut
 from labctl.base.text import Text
+from labctl.host import shared_paths
 from labctl.host.limits import out_of_reach
 from labctl.nodes.engine import container, container_command, node_disk
 from labctl.nodes.engine.archive import first_file, pack
@@ -38,6 +39,7 @@ if TYPE_CHECKING:
     from labctl.labfile.model import LabSpec, NodeSpec
 
 MODULE_OF_PID1 = "labctl.bubble.init"
+IN_BUBBLE = ("/proc/", f"{node_disk.MOUNTS}/")  # bind mounts that do not come from the host
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
 # The suffix of a container's name until it has its files. It is invalid in a host name.
 INCOMPLETE_SUFFIX = "_making"
@@ -168,22 +170,27 @@ class PodmanEngine:
         """
         name = str(document["name"])
         temporary_name = f"{name}{INCOMPLETE_SUFFIX}"
+        self._share([mount["source"] for mount in document["mounts"] if mount["type"] == "bind"])
         with self._creation_lock:
             self.remove(temporary_name)
             self._api.call("POST", "/containers/create", document={**document, "name": temporary_name})
             # Move the container's writable overlay layer to the node's own disk.
             if disk:
                 layer = self._layer_directories(temporary_name)
-                disk.take_over(Path(layer["UpperDir"]), Path(layer["WorkDir"]))
+                disk.take_over(layer["UpperDir"], layer["WorkDir"])
             if files:
                 self.put(temporary_name, files)
             self._api.call("POST", f"/containers/{temporary_name}/rename", params={"name": name})
 
     def start(self, name: str) -> None:
         """Start a container, or resume a paused one. It is not an error if it is already running."""
-        if self._state(name) == "paused":
+        inspected = self._inspect(name)
+        if inspected and inspected["State"]["Status"] == "paused":
             self.thaw(name)
             return
+        if inspected:
+            mounts = inspected.get("Mounts") or ()
+            self._share([mount["Source"] for mount in mounts if mount["Type"] == "bind"])
         # If a node that is off has its own disk, mount it. `init` then mounts the container's overlay, which
         # needs the disk's reserved space in case the disk is full.
         if disk := self._mount_disk_if_off(name):
@@ -201,6 +208,11 @@ class PodmanEngine:
                     code="node.start_refused",
                 )
             )
+
+    def _share(self, sources: Sequence[str]) -> None:
+        """Make the sources of a container's bind mounts visible in the bubble, as the host has them now."""
+        if on_host := [source for source in sources if not source.startswith(IN_BUBBLE)]:
+            shared_paths.share(self._root(), on_host)
 
     def _resource_limit_error(self, name: str) -> LabError | None:
         """Return an error if the container has a resource limit that the host can no longer grant."""
@@ -466,12 +478,12 @@ class PodmanEngine:
     def writable_layer(self, name: str) -> Path | None:
         if disk := self._mount_disk_if_off(name) or self._disk(name):
             return disk.layer
-        upper = self._layer_directories(name).get("UpperDir")
-        return Path(upper) if upper else None
+        return self._layer_directories(name).get("UpperDir")
 
-    def _layer_directories(self, name: str) -> Mapping[str, str]:
-        """Return GraphDriver.Data of podman-container-inspect(1), which only the overlay driver has."""
-        return self._api.call("GET", f"/containers/{name}/json").json()["GraphDriver"]["Data"] or {}
+    def _layer_directories(self, name: str) -> Mapping[str, Path]:
+        """Return GraphDriver.Data of podman-container-inspect(1), as this process sees the paths."""
+        paths = self._api.call("GET", f"/containers/{name}/json").json()["GraphDriver"]["Data"] or {}
+        return {key: self._root() / path.lstrip("/") for key, path in paths.items()}
 
     def console(self, name: str) -> str:
         """Return the last 30 lines of a container's output; empty if the container does not exist."""

@@ -12,6 +12,7 @@ import threading
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
+from urllib.parse import quote
 
 from labctl.base import internal_failures
 from labctl.base.deadline import scaled
@@ -40,7 +41,7 @@ class Api:
         if client is None:
             from podman.api import APIClient
 
-            client = APIClient(base_url=f"unix://{self._socket}", version="4.0.0")
+            client = APIClient(base_url=f"http+unix://{quote(str(self._socket), safe='')}", version="4.0.0")
             self._local.client = client
         return cast("APIClient", client)
 

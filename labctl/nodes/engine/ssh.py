@@ -14,13 +14,15 @@ import tempfile
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path, PurePosixPath
+from urllib.parse import quote
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import CommandFailed, HostLacks, LabError, TimedOut
 from labctl.base.run import Process, RunResult, kill_group, run, spawn
+from labctl.base.ssh_config import ssh_path
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.nodes.engine.libvirt_uri import RUN, SOCKETS, parse, quoted
+from labctl.nodes.engine.libvirt_uri import RUN, SOCKETS, parse
 
 CONNECT_SECONDS = 20
 SHELL_SECONDS = 30.0
@@ -66,11 +68,11 @@ class SshConnection:
     @property
     def libvirt_address(self) -> str:
         """The libvirt URI of the forwarded socket."""
-        return f"qemu+unix:///{self.at.kind}?socket={self.libvirt}"
+        return f"qemu+unix:///{self.at.kind}?socket={quote(str(self.libvirt))}"
 
     @property
     def _control_path(self) -> str:
-        return quoted(str(self.folder / "ssh").replace("%", "%%"))
+        return ssh_path(self.folder / "ssh")
 
     @property
     def _multiplex_options(self) -> list[str]:

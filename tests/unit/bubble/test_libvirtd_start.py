@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -10,40 +9,19 @@ import pytest
 
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import LabPaths
-from labctl.base.run import run
-from labctl.bubble.settings import BubbleSettings
-from labctl.host.namespaces import PRIVATE, unshare
 from labctl.nodes.engine import hypervisor
+from tests.rig.bubble_root import in_bubble_root
 from tests.rig.errors import raises_code
 from tests.rig.markers import needs_root
-
-# Mounts hugetlbfs as a host with systemd does, then sets up the bubble's mounts and prints them.
-BUBBLE = """
-import sys
-from pathlib import Path
-from labctl.bubble import init
-from labctl.base.run import run
-settings = init.BubbleSettings.load(Path(sys.argv[1]))
-init.private_dev(init.DEVICES)
-for directory in ("/dev/hugepages", f"{settings.root}/gigantic"):
-    Path(directory).mkdir()
-    run(["mount", "-t", "hugetlbfs", "hugetlbfs", directory], timeout=30)
-init.enter_mount_namespace()
-init.private_run_and_dev(settings)
-print(Path("/proc/mounts").read_text())
-"""
 
 
 @needs_root
 @pytest.mark.skipif("hugetlbfs" not in Path("/proc/filesystems").read_text(), reason="no hugetlbfs")
-def test_libvirtd_sees_no_hugetlbfs_of_the_host(tmp_path: Path) -> None:
-    (tmp_path / "conf").mkdir()
-    settings = BubbleSettings(
-        "x", str(tmp_path), "", [], {}, [], [], [], {}, "none", [], libvirtd=["libvirtd"]
-    )
-    settings.save(tmp_path / "settings.json")
-    mounts = run([*unshare(*PRIVATE), sys.executable, "-c", BUBBLE, tmp_path / "settings.json"], timeout=60)
-    types = {line.split()[2] for line in mounts.stdout.splitlines() if line}
+def test_libvirtd_sees_no_hugetlbfs_of_the_host(tmp_path):
+    """It exits if /proc/mounts lists one that it cannot reach (virFileFindHugeTLBFS() in virfile.c)."""
+    host = "mount -t tmpfs etc /mnt && mkdir /mnt/huge && mount -t hugetlbfs hugetlbfs /mnt/huge"
+    mounts = in_bubble_root(tmp_path, "cat /proc/mounts", host=host)
+    types = {line.split()[2] for line in mounts.splitlines()}
     assert "devpts" in types
     assert "hugetlbfs" not in types
 

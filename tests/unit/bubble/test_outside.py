@@ -13,7 +13,7 @@ import pytest
 from labctl.base.run import run
 from labctl.bubble import outside
 from labctl.bubble.settings import BubbleSettings
-from labctl.host.namespaces import PRIVATE, unshare
+from labctl.host.namespaces import OWN_PROCESSES, unshare
 from labctl.host.packages import find_program
 from tests.rig.markers import needs_root
 
@@ -23,8 +23,7 @@ import os, sys
 from pathlib import Path
 from labctl.bubble import init
 settings = init.BubbleSettings.load(Path(sys.argv[1]))
-mounts = init.enter_mount_namespace()
-init.private_run(settings)
+mounts = init.BubbleRoot(settings).host_namespace
 network = os.open("/proc/self/ns/net", os.O_RDONLY)
 print(Path("/etc/resolv.conf").read_text(), end="")
 init.Services(settings, Path(sys.argv[1]), [], init.HostHandles(network, mounts, 0))._start("outside")
@@ -39,7 +38,9 @@ def test_outbound_dns_uses_the_hosts_resolver(tmp_path: Path) -> None:
     show = ["cat", "/etc/resolv.conf"]
     settings = BubbleSettings("x", str(tmp_path), "", [], {}, show, [], [], {}, "none", [])
     settings.save(tmp_path / "settings.json")
-    inside = run([*unshare(*PRIVATE), sys.executable, "-c", FIRST, tmp_path / "settings.json"], timeout=30)
+    inside = run(
+        [*unshare(*OWN_PROCESSES), sys.executable, "-c", FIRST, tmp_path / "settings.json"], timeout=30
+    )
     assert inside.stdout == "nameserver 10.0.2.3\n"
     assert (tmp_path / "log/outside.log").read_text() == Path("/etc/resolv.conf").read_text()
 
@@ -100,7 +101,7 @@ from pathlib import Path
 from labctl.bubble import init, network
 from labctl.base.wait import wait_until
 settings = init.BubbleSettings.load(Path(sys.argv[1]))
-mounts = init.enter_mount_namespace()
+mounts = init.BubbleRoot(settings).host_namespace
 host = os.open("/proc/self/ns/net", os.O_RDONLY)
 network.enter_network_namespace([])
 init.Services(settings, Path(sys.argv[1]), [], init.HostHandles(host, mounts, 0))._start("outside")
@@ -153,7 +154,7 @@ def test_a_lab_reaches_what_the_host_reaches_but_not_the_hosts_own(
     (tmp_path / "log").mkdir()
     settings = BubbleSettings("x", str(tmp_path), "", [], {}, outside.command(), [], [], {}, "none", [])
     settings.save(tmp_path / "settings.json")
-    bubble = [*unshare(*PRIVATE), sys.executable, "-c", SECOND, str(tmp_path / "settings.json")]
+    bubble = [*unshare(*OWN_PROCESSES), sys.executable, "-c", SECOND, str(tmp_path / "settings.json")]
     host = ["unshare", "--net", "--mount", "--propagation", "private", "--", sys.executable, "-c", HOST]
     result = run([*host, resolver, *bubble], timeout=60, check=False, cwd=tmp_path,
                  env={"PYTHONPATH": str(Path(__file__).parents[3])})  # fmt: skip

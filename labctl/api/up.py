@@ -14,10 +14,9 @@ from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import Check, ForwardedPort, Message, Result, Stage, internal, stages
 from labctl.base.context import Interrupted
 from labctl.base.errors import ActionFailed, BadFile, LabError, UsageError
-from labctl.base.paths import image_store, state_root
+from labctl.base.paths import state_root
 from labctl.base.text import Text
-from labctl.host import packages, wsl_needs
-from labctl.image.store import ImageStore
+from labctl.host import doctor, packages, wsl_needs
 from labctl.lab import down, resolved, storage
 from labctl.lab.progress import UpProgress
 from labctl.lab.up import defaults, vms
@@ -256,20 +255,7 @@ def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
         from labctl.host.libvirt_build import provide_binding
 
         provide_binding()  # libvirt's Python module
-    if not request.dry_run:
-        _check_state_before_first_build()
-
-
-def _check_state_before_first_build() -> None:
-    """Raise an error if no image is stored yet, and the state directory is unusable.
-
-    Without this test, the first image build would fail only at its end.
-    """
-    if not ImageStore(image_store()).records("images"):
-        from labctl.host.doctor import unusable_state
-
-        if error := unusable_state(state_root()):
-            raise error
+    doctor.require_usable_path(state_root())
 
 
 def _result(outcome: UpOutcome, progress: UpProgress, exercise: str, *, in_exam: bool) -> UpResult:

@@ -29,7 +29,8 @@ from labctl.host.namespaces import PRIVATE, unshare
 from labctl.host.needs import Cgroups, HostFinding
 
 TRIAL_SECONDS = 15.0
-RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/reference/stability.md
+# Separators and quotes in overlayfs's mount options and in storage.conf, where podman also expands variables.
+NOT_IN_STATE_PATH = ',:"\\$\n'
 TEST_GROUPS = ("test", "browser")  # `./lab test` installs these
 # A Python that was compiled without their libraries' headers lacks these. No lab starts without the first.
 # The others serve `why`, `audit`, virtual machines and the page's terminal.
@@ -73,13 +74,10 @@ def examine(state: Path, *, nodes: int = 4) -> list[HostFinding]:
     programs = {finding.id: finding for finding in _programs()}
     findings = [_root(), _python(), *programs.values(), *_podman()]
     if os.geteuid() == 0:
-        findings += [_blame_missing_program(trial, programs) for trial in _kernel(state)]
+        findings += [_blame_missing_program(trial, programs) for trial in kernel_findings(state)]
     findings += _resources(state, nodes)
     findings += _surroundings()
     findings.append(filesystems.finding())
-    findings += [
-        HostFinding.of(name, True, Text("this check is no longer needed"), required=False) for name in RETIRED
-    ]
     return wsl_needs.advise(findings, state, packaged.data_file("images"))
 
 
@@ -171,9 +169,9 @@ def _python() -> HostFinding:
 
 
 def unlisted_ids() -> set[str]:
-    """The findings that only the JSON has: retired ones, and tools that their commands install."""
+    """The findings that only the JSON has: tools that their commands install."""
     groups = (*TEST_GROUPS, "incus")
-    return {*RETIRED, *(_program_id(need) for need in packages.table() if need.group in groups)}
+    return {_program_id(need) for need in packages.table() if need.group in groups}
 
 
 def _program_id(need: packages.Need) -> str:
@@ -215,14 +213,15 @@ def _programs() -> Iterator[HostFinding]:
 def _podman() -> Iterator[HostFinding]:
     if packages.find_program("podman"):
         try:
-            yield needs.judge_podman(run(["podman", "--version"], timeout=needs.VERSION_SECONDS).stdout)
+            yield needs.podman_finding()
         except LabError as error:
             yield HostFinding.of(
                 "podman-version", False, error.message, Text("run podman --version for details")
             )
 
 
-def _kernel(state: Path) -> Iterator[HostFinding]:
+def kernel_findings(state: Path) -> Iterator[HostFinding]:
+    """Try the kernel's features. Needs root."""
     alone = try_out(["true"])
     yield needs.judge_trial(
         "namespaces",
@@ -282,6 +281,9 @@ def _blame_missing_program(trial: HostFinding, programs: Mapping[str, HostFindin
 
 def _state_file_system(state: Path) -> Iterator[HostFinding]:
     directory = existing(state)
+    if unusable := _unusable_characters(state):
+        yield unusable
+        return
     with tempfile.TemporaryDirectory(prefix=".labctl-trial-", dir=directory) as folder:
         failure = try_out(["sh", "-c", _OVERLAY, "sh", folder])
     yield needs.judge_trial(
@@ -298,17 +300,40 @@ def _state_file_system(state: Path) -> Iterator[HostFinding]:
     )
 
 
+def _unusable_characters(state: Path) -> HostFinding | None:
+    path = str(state.resolve())
+    found = next((character for character in f"{state}{path}" if character in NOT_IN_STATE_PATH), None)
+    if found is None:
+        return None
+    return HostFinding.of(
+        "overlay",
+        False,
+        Text("podman cannot use the character {character!r} in {path}.", character=found, path=path),
+        Text("rename the directory or the disk, or use another one: LABCTL_STATE=/other/directory labctl …"),
+    )
+
+
+def require_usable_path(state: Path) -> None:
+    """Raise HostLacks if no lab can run in a state directory with this path. It starts no program."""
+    if finding := _unusable_characters(state):
+        raise _unusable(state, finding)
+
+
 def unusable_state(state: Path) -> HostLacks | None:
     """The error for a state directory whose file system cannot hold images and nodes."""
     for finding in _state_file_system(state):
         if finding.blocks and try_out(["true"]) is None:  # without namespaces, every trial fails
-            return HostLacks(
-                Text("The state directory {path} is on an unsuitable file system.", path=state),
-                details=finding.message,
-                fix=finding.mend,
-                code="host.state_unsupported",
-            )
+            return _unusable(state, finding)
     return None
+
+
+def _unusable(state: Path, finding: HostFinding) -> HostLacks:
+    return HostLacks(
+        Text("The state directory {path} cannot hold a lab.", path=state),
+        details=finding.message,
+        fix=finding.mend,
+        code="host.state_unsupported",
+    )
 
 
 def _try_rules(ruleset: str) -> str | None:

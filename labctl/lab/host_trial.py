@@ -1,9 +1,14 @@
-"""Tries for `doctor` what `up` needs, with the same code: a container, a node's disk, and labd's work."""
+"""Tries what a lab needs, with the lab's own code: a container, a node's disk, and labd's work.
+
+`doctor` reports every trial. `up` tries the container before it spends minutes on an image.
+"""
 
 from __future__ import annotations
 
+import contextlib
 import os
 import tempfile
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
@@ -12,11 +17,13 @@ from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
 from labctl.base.run import python_module, run
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
+from labctl.host import doctor
 from labctl.host.needs import HostFinding, judge_trial
 from labctl.lab import podman_check
 from labctl.lab.bubble import prepare
 from labctl.lab.engine import DEFAULT_DISK
 from labctl.labfile.load import load_lab
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine import node_disk
 
 SELF_TEST_SECONDS = 60.0
@@ -28,26 +35,47 @@ def findings(state: Path) -> list[HostFinding]:
     return [*_in_bubble(state), *_system_calls(), _bmc()]
 
 
-def _in_bubble(state: Path) -> list[HostFinding]:
-    """Try a container and a disk in a temporary bubble, a lab's set of Linux namespaces.
+def require_nodes_run(state: Path) -> None:
+    """Raise HostLacks with the cause if this host cannot start a container node in this state directory."""
+    try:
+        with _temporary_bubble(doctor.existing(state)) as (paths, lab, _):
+            trial = podman_check.try_container(paths, lab)
+        if trial.said:
+            raise trial.error()
+    except LabError:
+        # A missing feature of the kernel also makes podman's programs fail, so it is reported first.
+        if lack := next((finding for finding in doctor.kernel_findings(state) if finding.blocks), None):
+            raise HostLacks(lack.message, fix=lack.mend, code=podman_check.START_FAILED) from None
+        raise
+
+
+@contextlib.contextmanager
+def _temporary_bubble(state: Path) -> Iterator[tuple[LabPaths, LabSpec, bubble.Bubble]]:
+    """Start the namespaces of the built-in lab, without its nodes. Raises LabError.
 
     If the path of podman's socket would be too long in `state`, the system's temporary directory is used.
     """
     socket_path_fits = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
     with tempfile.TemporaryDirectory(prefix=".try-", dir=state if socket_path_fits else None) as folder:
         paths = LabPaths("trial", Path(folder, "x"))
-        lab = load_lab(paths.lab)  # the built-in lab
+        lab = load_lab(paths.lab)
         images = Path(folder, "images")  # podman requires the additional image store to exist
         images.mkdir()
         without_listeners = replace(prepare(lab, paths, images), forwards=[], ssh={}, bmcs=[])
         try:
-            running = bubble.start(paths, without_listeners, lasting=False)
-            disk = node_disk.NodeDisk(node_disk.image_of(paths.root, lab.nodes[0].name), running.root)
-            return [podman_check.finding(paths, lab), _node_disk(disk)]
-        except LabError as error:
-            return [podman_check.failed_finding(summary(error), error.fix)]
+            yield paths, lab, bubble.start(paths, without_listeners, lasting=False)
         finally:
             bubble.stop(paths)
+
+
+def _in_bubble(state: Path) -> list[HostFinding]:
+    """Try a container and a node's disk."""
+    try:
+        with _temporary_bubble(state) as (paths, lab, running):
+            disk = node_disk.NodeDisk(node_disk.image_of(paths.root, lab.nodes[0].name), running.root)
+            return [podman_check.finding(paths, lab), _node_disk(disk)]
+    except LabError as error:
+        return [podman_check.failed_finding(summary(error), error.fix)]
 
 
 def _node_disk(disk: node_disk.NodeDisk) -> HostFinding:

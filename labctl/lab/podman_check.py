@@ -28,6 +28,7 @@ from labctl.nodes.engine import container
 from labctl.nodes.engine.podman_api import Api, reason_of
 
 ID = "container"
+START_FAILED = "host.container_start_failed"
 NAME = "labctl_trial"  # cannot be a node's name, because host names have no underscore
 PROGRAM = "/usr/bin/true"
 SECONDS = 20.0
@@ -67,9 +68,7 @@ class ContainerTrialResult:
         unknown.
         """
         if not self.at_fault:
-            return HostLacks(
-                self.said, fix=Text("run podman info for details"), code="host.container_start_failed"
-            )
+            return HostLacks(self.said, fix=Text("run podman info for details"), code=START_FAILED)
         return HostLacks(
             Text(
                 "{program} is not compatible with {podman}.",
@@ -78,7 +77,7 @@ class ContainerTrialResult:
             ),
             details=self.said,
             fix=packages.install_hint(self._packages_at_fault(), packages.manager()),
-            code="host.container_start_failed",
+            code=START_FAILED,
         )
 
     def finding(self) -> HostFinding:
@@ -107,11 +106,16 @@ def failed_finding(reason: str, mend: str, **more: Any) -> HostFinding:
     )
 
 
+def try_container(paths: LabPaths, lab: LabSpec) -> ContainerTrialResult:
+    """Run a test container in a running bubble, modelled on the lab's first node. Raises LabError."""
+    node = container.of_node(paths.lab, lab, lab.nodes[0], image="", limits=container_limits())
+    return _run_trial(paths, node)
+
+
 def finding(paths: LabPaths, lab: LabSpec) -> HostFinding:
-    """Run a test container in a running bubble, modelled on the lab's first node, for `doctor`."""
+    """The result of try_container(), for `doctor`."""
     try:
-        node = container.of_node(paths.lab, lab, lab.nodes[0], image="", limits=container_limits())
-        return _run_trial(paths, node).finding()
+        return try_container(paths, lab).finding()
     except LabError as error:
         return failed_finding(summary(error), error.fix)
 
@@ -288,7 +292,7 @@ def _programs_involved(api: Api, netavark: Program) -> dict[str, Program]:
         raise HostLacks(
             Text("podman cannot run its container runtime or conmon."),
             fix=Text("run podman info for details"),
-            code="host.container_start_failed",
+            code=START_FAILED,
         )
     network = host.get("networkBackendInfo") or {}
     if network.get("path"):

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from labctl.base import crashes
 from labctl.base.errors import LabError
-from labctl.base.paths import LabPaths, image_store, lab_flag, lab_paths
+from labctl.base.paths import LabPaths, lab_flag, lab_paths
 from labctl.base.text import Text
 from labctl.bubble import daemon, freeze, memory_limits
 from labctl.bubble import start as bubble
@@ -30,7 +30,7 @@ from labctl.lab.snapshots import before_up, capture, undo
 from labctl.lab.up import amend, apply, remotes, vms
 from labctl.lab.up.converge import converge
 from labctl.lab.up.heal import heal, repairs, unrepaired
-from labctl.lab.up.node_images import NodeImages
+from labctl.lab.up.node_images import NodeImages, store_for
 from labctl.lab.up.observe import ObservedLab, ObservedStorage, observe
 from labctl.lab.up.options import settled
 from labctl.lab.up.plan import BOOTING, Do, PlanAction, Until, limited_to_boot, plan
@@ -143,7 +143,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     """
     request, asked, before = prepared.request, prepared.asked, prepared.before
     paths, hypervisor = lab_paths(request.lab), prepared.hypervisor
-    store = ImageStore(image_store())
+    store = store_for(asked.lab)
     if request.dry_run:
         return _dry_run_outcome(prepared, store, progress)
 

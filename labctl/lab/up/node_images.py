@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from labctl.base.paths import image_store, state_root
 from labctl.base.text import Text
+from labctl.host.doctor import unusable_state
 from labctl.image.build import BuiltImage, build, find_image, stored_image
 from labctl.image.custom import CustomImageSpec, custom_image
 from labctl.image.plain import plain_image, stored_plain_image
@@ -16,6 +19,21 @@ from labctl.labfile.model import LabSpec, NodeSpec
 
 if TYPE_CHECKING:
     from labctl.lab.progress import UpProgress
+
+
+def store_for(lab: LabSpec) -> ImageStore:
+    """The image store. Before it builds or pulls an image, it tests once that the host can run this lab."""
+
+    @functools.cache
+    def require_working_host() -> None:
+        from labctl.lab.host_trial import require_nodes_run  # slow to import, and rarely needed
+
+        if error := unusable_state(state_root()):
+            raise error
+        if lab.has_containers:
+            require_nodes_run(state_root())
+
+    return ImageStore(image_store(), before_change=require_working_host)
 
 
 def published_image(family: str, store: ImageStore, progress: UpProgress) -> BuiltImage | None:

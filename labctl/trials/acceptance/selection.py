@@ -9,17 +9,16 @@ from itertools import takewhile
 
 from labctl.base import crashes, internal_failures
 from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut, UsageError, add_details
-from labctl.base.paths import image_store, lab_paths
+from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, Text
 from labctl.image import auto_order
 from labctl.image.build import BuiltImage, attempt_notice, find_image
 from labctl.image.custom import required_family
-from labctl.image.store import ImageStore
 from labctl.image.vm import find_vm_image, has_layer
-from labctl.lab import storage, verdicts
+from labctl.lab import podman_check, storage, verdicts
 from labctl.lab.progress import UpProgress
 from labctl.lab.up import vms
-from labctl.lab.up.node_images import node_image, published_image
+from labctl.lab.up.node_images import node_image, published_image, store_for
 from labctl.lab.up.options import LabOptions, settled
 from labctl.lab.up.request import UpRequest, mode_of
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
@@ -121,7 +120,7 @@ class Selection:
         self, lab: LabSpec, request: UpRequest, progress: UpProgress, *, retest: bool = False
     ) -> None:
         self._lab, self._request, self._progress, self._retest = lab, request, progress, retest
-        self._store = ImageStore(image_store())
+        self._store = store_for(lab)
         self._images: dict[str, BuiltImage | None] = {}
         self._drivers = storage.candidates(lab)
         self.rejections: list[Rejection] = []
@@ -196,6 +195,8 @@ class Selection:
         """Obtain images and test them until one passes. Raises LabError if none does."""
         waiting = self.candidates()
         preferred = waiting[0].family
+        if not waiting[0].image:  # fail now, because the error of a build would lead to the next family
+            self._store.before_change()
         # A family is not published if its image has failed its tests, and a local build would be no better.
         asks_for_any = len(self._images) > 1 and not any(self._images.values()) and not self._retest
         if asks_for_any and published_image(AUTO, self._store, self._progress):
@@ -277,6 +278,8 @@ class Selection:
         temporary_lab.save_logs(candidate.logs, str(error))
         if error.code == crashes.CODE:  # it says nothing about this image, and no other would help
             error.fix = "labctl doctor"
+            raise error
+        if error.code == podman_check.START_FAILED:  # the same holds for a fault of the host
             raise error
         if vms.uses_kvm(lab_paths(temporary_lab.NAME)):  # KVM may be the cause, and not the image
             vms.suggest_emulation(error)

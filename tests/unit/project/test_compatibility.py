@@ -100,9 +100,3 @@ def test_ids_of_exercises_and_their_checks():
 @pytest.mark.needs("up")
 def test_finding_ids(tmp_path):
     assert released_ids("finding") - {finding.id for finding in doctor.examine(tmp_path)} == set()
-
-
-def test_findings_that_are_no_longer_needed_keep_their_ids(tmp_path):
-    findings = {finding.id: finding for finding in doctor.examine(tmp_path)}
-    for name in ("iptables", "program-iptables"):
-        assert (findings[name].ok, findings[name].required) == (True, False)

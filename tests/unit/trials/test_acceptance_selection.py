@@ -50,6 +50,7 @@ def stored(tmp_path, monkeypatch, failures, attempts):
     monkeypatch.setattr(build, "_find", lambda family, _: images.get(family.name))
     monkeypatch.setattr(ImageStore, "require_free_space", lambda _: None)
     monkeypatch.setattr(storage, "candidates", lambda _: ["userspace"])
+    monkeypatch.setattr(selection, "store_for", lambda _: ImageStore(tmp_path / "images"))
     return images
 
 

@@ -2,7 +2,7 @@
 # The journey: what a user does on a host in two days.
 
 lab() { # VERB …: bounded, and patient with a slow machine
-    env "$mark" timeout --kill-after=30 "${seconds:-600}" "$program" "$@"
+    env "$mark" "${user_variables[@]}" timeout --kill-after=30 "${seconds:-600}" "$program" "$@"
 }
 
 as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
@@ -93,6 +93,7 @@ reboot_host() {
     done
     if [ -n "$entered" ]; then
         as_root mount -t tmpfs -o mode=755 tmpfs /run && as_root mount -t tmpfs tmpfs /tmp || return
+        [ "$entered" != used-laptop ] || mount_at_boot || return
     fi
     as_root find "$labctl_state/images" "$labctl_state/labs/$name" -name storage -prune -o -type f -size -1024k \
         -exec grep -lIZF "$(cat "$boot_id")" {} + \
@@ -171,6 +172,7 @@ journey() { # CASE
     if step "$1" up up \
         && versions "$1" \
         && { [ "$1" = here ] || step "$1" row is_as_listed; } \
+        && { [ "$1" != used-laptop ] || step "$1" unharmed is_unharmed; } \
         && step "$1" doctor lab doctor \
         && step "$1" status as_expected \
         && step "$1" validate validate \

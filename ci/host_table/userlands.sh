@@ -55,7 +55,7 @@ provide_land() { # FOLDER for the row's user land
         packages=sudo-rs,rust-coreutils
         echo use_new_tools >>"$script"
     fi
-    make_land "${userland%-next}" "$1" --include="passwd,$packages" --customize-hook="chroot \"\$1\" bash <$script"
+    make_land "${userland%-*}" "$1" --include="passwd,$packages" --customize-hook="chroot \"\$1\" bash <$script"
 }
 
 conda_prefix() { echo "$conda/$1-${2#conda:}"; } # PACKAGE conda:VERSION
@@ -134,6 +134,7 @@ set_up() { # CASE: in its user land
         step "$1" podman use_conda_podman || return
     fi
     [ "$1" != old-crun ] || step "$1" github like_github "$old_crun" || return
+    [ "$1" != used-laptop ] || step "$1" years use_for_years || return
     step "$1" install install_labctl || return
     [ ! -e "$saved_image" ] || seconds=3000 step "$1" image lab image load "$saved_image"
 }

@@ -229,7 +229,7 @@ def test_options_of_one_call_are_not_stored():
     options = UpOptions.checked(nodes=3, until="nodes", snapshot=False, lock_timeout=5)
     assert asked_for(UpRequest("x", options), None, None).options.model_dump(exclude={"variables"}) == {
         "file": None, "scenario": None, "nodes": 3, "family": None, "storage": None, "mode": None,
-        "overrides": (),
+        "vm_memory": None, "overrides": (),
     }  # fmt: skip
 
 

@@ -27,11 +27,11 @@ def test_a_lab_keeps_the_timeout_factor_that_it_was_created_with(paths, monkeypa
         assert known.lab.cluster.token_ms == 10_000
 
 
-def test_without_it_the_record_has_no_further_key(paths, monkeypatch) -> None:
+def test_without_it_the_factor_is_one(paths, monkeypatch) -> None:
     monkeypatch.setenv("LABCTL_TIMEOUT_FACTOR", "")
     known = asked_for(UpRequest("slow"), None, hypervisor_of(paths))
     assert (known.timeout_factor, known.lab) == (1, known.described)
-    assert "container_pace" not in known.model_dump()
+    assert known.container_pace == 1
 
 
 @pytest.mark.parametrize("given", ["0", "0.5", "-3", "21", "nan", "inf", "slow", "2,5"])

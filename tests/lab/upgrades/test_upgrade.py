@@ -240,6 +240,17 @@ def up_heals_the_fault_and_restarts_nothing(left):
     assert_healthy(left.lab)
 
 
+def a_new_port_is_forwarded_without_a_reboot(left):
+    started, port = [left.lab.started(node) for node in NODES], free_port()
+    override = left.directory / "port.yaml"
+    override.write_text(json.dumps({"services": {"node1": {"ports": [f"{port}:22"]}}}))
+    assert left.lab.json("up", "--override", str(override))["held"] == []
+    with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
+        assert connection.recv(4) == b"SSH-"
+    assert [left.lab.started(node) for node in NODES] == started
+    assert marks(left.lab) == ("later", "later")
+
+
 def the_class_goes_on(left):
     if not left.links:
         return
@@ -326,6 +337,7 @@ STEPS = (
     the_daemon_is_replaced_or_a_restart_is_asked_for,
     up_heals_the_fault_and_restarts_nothing,
     the_class_goes_on,
+    a_new_port_is_forwarded_without_a_reboot,
     the_cluster_fences,
     a_killed_daemon_is_started_again,
     the_lab_restarts,

@@ -2,7 +2,7 @@
 
 podman expects a reboot to empty its run root and tmp_dir. Since 5.1 it refuses to run if the file `alive`
 names another boot (checkBootID in libpod/runtime_linux.go). The store cannot move them to /run: podman's
-database records both paths, earlier releases pass the same ones, and builds keep large files there.
+database records both paths, and builds keep large files there.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import shutil
 from pathlib import Path
 
 from labctl.base import files
-from labctl.base.errors import TimedOut, is_full
+from labctl.base.errors import is_full
 from labctl.base.text import Text
 from labctl.host.boot import boot_id
 
@@ -20,7 +20,7 @@ JOURNAL = "transfer.json"  # describes changes of the store, so it must survive 
 DISCARD_SECONDS = 300.0
 
 
-def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
+def discard_earlier_boot(run_root: Path) -> None:
     """Empty podman's run-time directory if the host rebooted since its last use. Raises OSError, TimedOut.
 
     labctl keeps its own record of the boot id. LXC mounts a container's own boot id over the kernel's, while
@@ -36,11 +36,7 @@ def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
         recorded_boots = {files.read(boot_id_file), files.read(run_root / TMP_DIR / "alive")} - {""}
         has_rebooted = bool(recorded_boots) and current_boot not in recorded_boots
         if has_rebooted:
-            try:
-                with files.locked(build_lock, what, timeout=0):
-                    _empty(run_root)
-            except TimedOut:  # an earlier release is building there
-                return
+            _empty(run_root)
         try:
             files.write(boot_id_file, f"{current_boot}\n")
         except OSError as error:

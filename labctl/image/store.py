@@ -55,16 +55,12 @@ class ImageStore:
     def run_root(self) -> Path:
         return self.root / "run"
 
-    @property
-    def _build_lock(self) -> Path:
-        return self.root / "build.lock"
-
     def prepare(self) -> None:
         """Make the store usable: create its directories, or clean up after a reboot. Raises NotPermitted."""
         try:
             files.make_plain_directory(self.root)
             self.run_root.mkdir(exist_ok=True, mode=0o700)
-            discard_earlier_boot(self.run_root, self._build_lock)
+            discard_earlier_boot(self.run_root)
             engine = containers_conf(
                 programs(), networks=self.root / "networks", tmp=self.run_root / TMP_DIR, events="none"
             )
@@ -227,7 +223,7 @@ class ImageStore:
         self.before_change()
         self.prepare()
         return files.locked(
-            self._build_lock,
+            self.root / "build.lock",
             Text("another image build in {path} to finish", path=self.root),
             timeout=timeout,
             on_wait=lambda: on_line(

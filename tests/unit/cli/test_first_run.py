@@ -5,7 +5,7 @@ from labctl.cli.main import run
 
 
 def test_doctor_lists_problems_first_and_nothing_that_only_tests_need(monkeypatch, capsys):
-    statuses = {"root": "ok", "iptables": "ok", "lio": "warning", "program-tmux": "warning", "disk": "failed"}
+    statuses = {"root": "ok", "lio": "warning", "program-tmux": "warning", "disk": "failed"}
     findings = [
         doctor.HostFinding(id=name, status=status, message="", mend="", fix=None, required=True)
         for name, status in statuses.items()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.base import files
 from labctl.base.errors import HostLacks
 from labctl.host import boot
 from labctl.image.store import ImageStore
@@ -63,18 +62,6 @@ def test_podman_may_see_another_boot_id_than_a_container_has(store, boot_as):
     mounts = use(store, "of the kernel\n")
     store.prepare()
     assert mounts.exists()
-
-
-def test_a_running_build_of_an_earlier_release_keeps_its_files(store, boot_as):
-    boot_as("monday")
-    store.prepare()
-    boot_as("tuesday")
-    mounts = use(store, "")
-    with files.locked(store.root / "build.lock", "the test", timeout=0):
-        store.prepare()
-    assert mounts.exists()
-    store.prepare()
-    assert not mounts.exists()
 
 
 @needs_root

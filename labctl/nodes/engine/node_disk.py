@@ -148,18 +148,21 @@ class NodeDisk:
             shutil.rmtree(directory)
             directory.symlink_to(self.mount_point / name)
 
-    def provide(self) -> None:
+    def provide(self, *, timeout: float = SECONDS) -> None:
         """Make the disk of a node that is off usable. After a power loss, this replays its journal.
 
-        Raises ActionFailed.
+        Raises ActionFailed; TimedOut if its last mount is still in use after `timeout` seconds.
         """
+        self._directory.parent.mkdir(parents=True, exist_ok=True)
+        lock = self._directory.with_name(f".{self.image.stem}.lock")  # per disk: a busy one delays no other
+        awaited = Text("the disk of {node} to be mounted", node=self.image.stem)
         try:
-            with files.locked(self.image.parent, Text("the nodes' disks to be mounted"), timeout=SECONDS):
+            with files.locked(lock, awaited, timeout=timeout):
                 # A simulated power loss leaves the file system mounted but shut down, so it is mounted again.
                 if not self.is_writable():
                     has_failed = files.is_mount_point(self._directory)
                     self._unmount()
-                    self.mount()
+                    self.mount(timeout=timeout)
                     if has_failed:
                         self._release_lost_blocks()
         except (CommandFailed, loop_devices.NoLoopDevice) as error:
@@ -175,14 +178,14 @@ class NodeDisk:
         with contextlib.suppress(OSError):  # the host's file system may not support holes
             self._ioctl(FITRIM, WHOLE_FILE_SYSTEM)
 
-    def mount(self) -> None:
+    def mount(self, *, timeout: float = SECONDS) -> None:
         """Mount the image, once no loop device uses it any more.
 
         The loop device keeps the open file, and with it the lock (flock(2)), until it is detached.
         """
         self._directory.mkdir(parents=True, exist_ok=True)
         with contextlib.ExitStack() as stack:
-            image_fd = stack.enter_context(_lock_once_detached(self.image))
+            image_fd = stack.enter_context(_lock_once_detached(self.image, timeout))
             loop_number, loop_fd = loop_devices.attach(
                 image_fd, str(self.image), loop_devices.AUTOCLEAR, self._directory
             )
@@ -353,12 +356,12 @@ def fallback_warning(error: HostLacks) -> Text:
 
 
 @contextlib.contextmanager
-def _lock_once_detached(image: Path) -> Iterator[int]:
+def _lock_once_detached(image: Path, timeout: float = SECONDS) -> Iterator[int]:
     """Wait until no loop device has the image locked, and yield its descriptor. Raises TimedOut, OSError."""
     image.stat()  # files.locked() would create it
     awaited = Text("the disk of {node} to be unmounted", node=image.stem)
     fix = Text("end the programs on the host that have files of this node open, and repeat the command")
-    with files.locked(image, awaited, timeout=SECONDS, fix=fix) as file:
+    with files.locked(image, awaited, timeout=timeout, fix=fix) as file:
         yield file
 
 

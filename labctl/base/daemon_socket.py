@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 
 def serve(path: Path, answer: Callable[[str], str]) -> None:
-    """Answer each line for as long as the process lives."""
+    """Listen on the socket, and answer each line in the background for as long as the process lives."""
 
     class Request(StreamRequestHandler):
         def handle(self) -> None:
@@ -35,8 +35,7 @@ def serve(path: Path, answer: Callable[[str], str]) -> None:
             threading.excepthook(threading.ExceptHookArgs([*sys.exc_info(), threading.current_thread()]))
 
     path.unlink(missing_ok=True)
-    with Server(str(path), Request) as server:
-        server.serve_forever()
+    threading.Thread(target=Server(str(path), Request).serve_forever, daemon=True).start()
 
 
 def ask(

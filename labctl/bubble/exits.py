@@ -25,7 +25,8 @@ def exits(
 ) -> Iterator[tuple[str, int]]:
     """Yield the name and exit code of each container that is off, and then of each one that exits.
 
-    The iteration ends when podman rotates the log; call this again then. Raises LabError, OSError.
+    The iteration ends when podman rotates the log. The next call then repeats exits that were reported.
+    Raises LabError, OSError.
     on_start: receives the name of each container that is on, and then of each one that starts.
     """
     with log.open("rb") as file:

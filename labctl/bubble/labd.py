@@ -29,20 +29,21 @@ from labctl.bubble.exits import exits
 from labctl.bubble.faults.base import DaemonAccess
 from labctl.bubble.faults.server import FaultServer
 from labctl.bubble.forward import start_forwarding
+from labctl.bubble.hardware import PowerHardware
 from labctl.bubble.listeners import fitting
 from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.resets import ResetTracer
 from labctl.bubble.settings import BubbleForward, BubbleSettings
+from labctl.bubble.write_saver import WriteSaver
 from labctl.host.peers import PeerUidFilter
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman import PodmanEngine
 from labctl.nodes.engine.running_container import CGROUPS
-from labctl.nodes.storage.base import LIO
+from labctl.nodes.storage.base import LIO, TARGET
 from labctl.nodes.storage.cut import cut, cut_at_vm_target
 
 log = logging.getLogger("labctl.labd")
 
-EXIT_REBOOT = 128 + signal.SIGHUP
 APPLIANCE_STARTS_PER_MINUTE = 5
 
 
@@ -74,24 +75,26 @@ def main() -> int:
         threading.Thread(target=iscsi_sessions.watch, args=(stop,), daemon=True).start()
 
     abort_disk_io = partial(_cut_everywhere, engine) if has_vms else cut
-    # The BMCs and the reboot watcher share one PowerSupply, so a BMC's power-off cancels a pending reboot.
-    power_supply = PowerSupply(settings, engine, iscsi_sessions, abort_disk_io, containers.running_container)
+    hardware = PowerHardware(settings, engine, iscsi_sessions, abort_disk_io, containers)
+    write_saver = WriteSaver(paths, engine, containers.running_container, settings.machines, settings.pace)
+    power_supply = PowerSupply(hardware, write_saver, containers.running_container)
     fault_server = FaultServer(paths, DaemonAccess(engine, power_supply, iscsi_sessions))
-    power_supply.around_boot = fault_server.booting
+    hardware.around_boot = fault_server.booting
+    power_supply.resume(settings.addresses)
     # The tracer disconnects a container that resets itself, as if it had lost power.
     reset_tracer = ResetTracer(containers, power_supply, settings.addresses)
     on_start = partial(_on_container_start, containers, reset_tracer, settings.memory_limits or {})
     threading.Thread(
-        target=watch_resets,
+        target=watch_containers,
         args=(containers, Path(settings.socket), power_supply, on_start, stop),
         daemon=True,
     ).start()
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(paths, settings, power_supply, stop), daemon=True).start()
-    # These threads serve `labctl power` and `labctl fault`, and heal the faults that expire.
-    threading.Thread(target=switch.serve, args=(paths.power, power_supply), daemon=True).start()
-    threading.Thread(target=fault_server.serve, daemon=True).start()
-    threading.Thread(target=fault_server.watch, args=(stop,), daemon=True).start()
+    threading.Thread(target=fault_server.watch, args=(stop,), daemon=True).start()  # heals expired faults
+    # The sockets of `labctl power` and `labctl fault` must listen before ready.json is written.
+    switch.serve(paths.power, power_supply)
+    fault_server.serve()
 
     peer_filter = PeerUidFilter(connections_fd, frozenset(settings.callers))
     forwards = list(zip(settings.listeners, listeners, strict=True))
@@ -183,32 +186,36 @@ def _on_container_start(
         log.warning("cannot set the memory limit of %s: %s", name, error)
 
 
-def watch_resets(
+def watch_containers(
     engine: PodmanEngine,
     podman_socket: Path,
     supply: PowerSupply,
     on_start: Callable[[str], None],
     stop: threading.Event,
 ) -> None:
-    """Restart nodes that have rebooted themselves, as real servers do, and appliances that have failed.
+    """Tell the power supply of each node that starts or exits, and restart appliances that have failed.
 
     An appliance is a helper container, such as the iSCSI target. on_start: receives the name of each
     container that is running or starts.
-    reboot(2) in a PID namespace ends its init with SIGHUP for a restart and SIGINT for a
-    power-off (pid_namespaces(7)), so the exit code distinguishes them.
     """
     starts: dict[str, list[float]] = {}
+
+    def started(name: str) -> None:
+        on_start(name)
+        if name != TARGET:
+            supply.notice_start(name)
+
     while not stop.is_set():
         try:
-            for name, code in exits(engine, stop, on_start):
+            for name, code in exits(engine, stop, started):
                 log.info("%s went down with exit code %d", name, code)
                 stale_mounts.release(podman_socket)
                 if name in engine.appliances():
                     # An appliance that was stopped on purpose exits with 0, and stays off.
                     if code != 0 and _may_restart(starts.setdefault(name, [])):
                         engine.start(name)
-                elif code == EXIT_REBOOT:
-                    supply.power_on(name)
+                else:
+                    supply.notice_exit(name)
         except (LabError, OSError) as error:
             log.warning("watching the nodes: %s", error)
             stop.wait(0.5)

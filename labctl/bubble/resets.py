@@ -63,8 +63,6 @@ class ResetTracer:
             pass
         except OSError as error:
             log.warning("%s will close its connections if it resets itself: %s", name, error)
-        except LabError as error:
-            log.warning("%s may still have writes pending: %s", name, error)
         finally:
             self._traced.discard(container)
 
@@ -74,10 +72,9 @@ class ResetTracer:
         with contextlib.ExitStack() as descriptors, container.mounts_kept():
             init_pidfd = syscalls.pidfd_open(container.pid)
             descriptors.callback(os.close, init_pidfd)
-            # The BMC reports the node as on until its pending disk I/O has been aborted.
-            with self._supply.losing_power(name, container):
-                container.cut_power()
-                syscalls.ptrace(syscalls.PTRACE_DETACH, container.pid)  # lets the init finish its exit
+            self._supply.save_writes_at_reset(name, container)
+            container.cut_power()  # the supply aborts its pending disk I/O once it has exited
+            syscalls.ptrace(syscalls.PTRACE_DETACH, container.pid)  # lets the init finish its exit
             # A pidfd becomes readable when its process has exited.
             poller = select.poll()
             poller.register(init_pidfd, select.POLLIN)

@@ -6,6 +6,7 @@ A request is a line "off node1", "on node1" or "cycle node1"; the answer is DONE
 from __future__ import annotations
 
 import logging
+from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -24,17 +25,20 @@ DONE: Final = "done"
 
 
 def serve(path: Path, supply: PowerSupply) -> None:
-    """Serve power requests until the process exits."""
+    """Serve power requests in the background until the process exits."""
+
+    actions: dict[str, Callable[[str], None]] = {
+        "on": supply.power_on,
+        "off": supply.power_off,
+        "cycle": supply.cycle,
+    }
 
     def handle(line: str) -> str:
         """Execute the request "on NODE", "off NODE" or "cycle NODE". Return DONE, or the error message."""
         action, _, name = line.strip().partition(" ")
         log.info("power %s of %s", action, name)
         try:
-            if action != "on":  # "off" or "cycle"
-                supply.power_off(name)
-            if action != "off":  # "on" or "cycle"
-                supply.power_on(name)
+            actions[action](name)
         except LabError as error:
             return str(error)
         return DONE

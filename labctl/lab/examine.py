@@ -23,10 +23,11 @@ from labctl.diagnose.checks.roster import Roster, rosters
 from labctl.diagnose.diagnosis import Diagnostician
 from labctl.diagnose.gather import gather, why_no_outside
 from labctl.lab import storage, verdicts
+from labctl.lab.boot_delays import boot_delays
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.model import LabSpec
-from labctl.nodes.engine.base import Engine, ObservedMachine
-from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, StorageFacts
+from labctl.nodes.engine.base import Engine, ObservedMachine, State
+from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure, StorageFacts
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.log_events import LogEvent, history
 
@@ -168,6 +169,7 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         if not is_known_online and not outbound_skip_reason:
             facts = probe(outside=True)
         storage_facts = storage_query.result()
+    facts = _with_boot_delays(facts, paths, machines)
     tolerated_units = _tolerated_units(known.image, facts)
     clusters = rosters(lab, facts)  # a roster lists one cluster's nodes
     intended = intent.load(paths)  # the nodes that are meant to be in standby or maintenance
@@ -192,6 +194,15 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     )
     events = _events(lab, facts) if since else ()
     return Examined(machines, facts, storage_facts, tuple(results), events, causes)
+
+
+def _with_boot_delays(facts: Facts, paths: LabPaths, machines: Mapping[str, ObservedMachine]) -> Facts:
+    """For each node that waits to boot, give that as the reason why it has no facts."""
+    delays = boot_delays(paths, machines)
+    return {
+        name: ProbeFailure(name, State.OFF.value, delays[name]) if name in delays else answer
+        for name, answer in facts.items()
+    }
 
 
 def _tolerated_units(image: str, facts: Facts) -> Collection[str]:

@@ -49,6 +49,16 @@ class Membership:
             return tuple(NodelistEntry(name, id_, addresses) for id_, (name, addresses) in running)
         return parse_corosync_conf(self.conf).nodelist
 
+    def addresses_of(self, node: str) -> frozenset[str]:
+        """The addresses of the node that Pacemaker calls so, as far as the nodelist and /etc/hosts tell."""
+        name = node.lower()
+        ids = {known.id for known in self.view.nodes if known.name.lower() == name} if self.view else set()
+        addresses = {self.hosts[name]} if name in self.hosts else set()
+        for entry in self.nodelist:
+            if entry.node_name.lower() == name or str(entry.id) in ids:
+                addresses.update(self.hosts.get(address.lower(), address) for address in entry.addresses)
+        return frozenset(addresses)
+
 
 def parse_hosts(text: str) -> dict[str, str]:
     """Each name's first address, which is the one that the resolver returns first."""

@@ -111,6 +111,11 @@ class FakeEngine:
             if self._machine(name).state is State.OFF:
                 self._set(name, State.ON)
 
+    def exit(self, name: str, code: int) -> None:
+        """The node's init ends by itself."""
+        with self._lock:
+            self._machines[name] = replace(self._machines[name], state=State.OFF, ended=code)
+
     def freeze(self, name: str) -> None:
         with self._call("freeze", name):
             self._need_on(name)
@@ -167,7 +172,10 @@ class FakeEngine:
             raise ActionFailed(f"The machine {name} is {state}.", fix="labctl up")
 
     def _set(self, name: str, state: State) -> None:
-        self._machines[name] = replace(self._machines[name], state=state)
+        machine = self._machines[name]
+        if machine.state is State.OFF:
+            machine = replace(machine, started=f"boot {len(self.calls)}", ended=0)
+        self._machines[name] = replace(machine, state=state)
 
 
 class FakeNode:

@@ -10,13 +10,15 @@ from tests.fakes.engine import FakeEngine
 
 
 class Peer:
-    """is_member: it counts the owner of the address in.  is_fencing: a fence action is pending.
+    """is_member: it counts the owner of the address in.
 
+    is_fencing: a fence action against `target` is pending.  conf: its corosync.conf.
     token_ms: its token timeout, if it is an emulated VM whose corosync waits for the head start.
     """
 
     def __init__(self, engine: FakeEngine, name: str, address: str) -> None:
         self.is_member = self.is_fencing = False
+        self.target, self.conf = "node1", ""
         self.dc_state = "S_IDLE"
         self.token_ms: int | None = None
         self._address = address
@@ -27,7 +29,9 @@ class Peer:
         engine.script(
             ["sh", "-c", DC_STATE], lambda argv, _: RunResult(argv, 0, self.dc_state, ""), node=name
         )
-        engine.script(recorded.PROBE, lambda *_: recorded.answer(crm_mon=self._status()), node=name)
+        engine.script(
+            recorded.PROBE, lambda *_: recorded.answer(crm_mon=self._status(), conf=self.conf), node=name
+        )
 
     def _timeouts(self, argv: tuple[str, ...]) -> RunResult:
         if self.token_ms is None:
@@ -46,7 +50,8 @@ class Peer:
         )
 
     def _status(self) -> str:
-        event = '<fence_event action="reboot" target="node1" status="pending"/>' if self.is_fencing else ""
+        pending = f'<fence_event action="reboot" target="{self.target}" status="pending"/>'
+        event = pending if self.is_fencing else ""
         return (
             '<pacemaker-result><summary><current_dc present="true" name="node2"/></summary>'
             f"<nodes/><resources/><fence_history>{event}</fence_history></pacemaker-result>\n"

@@ -6,7 +6,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from labctl.api.common.result import Message, Result
+from labctl.api.common.result import Message, Result, optional
 from labctl.api.faults import FaultInfo
 from labctl.bubble.faults.base import BrokenPart
 from labctl.diagnose.checks.duplicates import Duplicate
@@ -29,6 +29,7 @@ class LiveNode(Result):
     mode: str
     role: str
     power: Power
+    boot_delay: Message | None = optional(description="Why it is still off, if it should be on.")
     responding: bool
     addresses: dict[str, str] = Field(description="By network, as the lab file assigns them.")
     cluster: str | None

@@ -7,6 +7,7 @@ from ipaddress import ip_address
 from typing import Literal
 
 from labctl.api.watching import live_result as results
+from labctl.base.text import Text
 from labctl.bubble.faults.record import ActiveFault
 from labctl.bubble.faults.registry import KINDS
 from labctl.diagnose.checks.duplicates import duplicates
@@ -73,6 +74,11 @@ def _power_state(node: NodeSpec, seen: WatchedLab) -> State:
     return machine_state(seen.machines, node.name) if seen.running else State.OFF
 
 
+def _boot_delay(node: NodeSpec, seen: WatchedLab) -> Text | None:
+    reason = seen.boot_delays.get(node.name)
+    return Text("{node} is not running: {reason}.", node=node.name, reason=reason) if reason else None
+
+
 def _live_node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
     """Return a machine's current state: its power, its place in a cluster, and which daemons respond."""
     roster = next((cluster for cluster, _ in seen.clusters if cluster.entry(node.name)), None)
@@ -84,6 +90,7 @@ def _live_node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
         mode=node.mode,
         role=node.role,
         power=_power_state(node, seen).value,
+        boot_delay=_boot_delay(node, seen),
         responding=report is not None,
         addresses={nic.network: str(nic.address) for nic in node.interfaces},
         cluster=_cluster_name(roster, seen) if roster else None,

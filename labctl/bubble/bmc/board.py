@@ -247,8 +247,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
             # The other actions (off, soft, cycle, reset) all begin with a power-off.
             if name != "on":
                 self._power.power_off(self._node)
-            is_restart = name in ("cycle", "reset")
-            if is_restart or (name == "on" and not self._power.is_on(self._node)):
+            if name in ("on", "cycle", "reset"):
                 self._power.power_on(self._node)
         except Exception as error:  # noqa: BLE001 - it goes to on_event and the client
             failure = error

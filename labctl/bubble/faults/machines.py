@@ -39,13 +39,10 @@ class Crash(FaultType):
     lasts = False
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        lab.power.power_off(*fault.fault.nodes)
-        for node in fault.fault.nodes:
-            lab.power.power_on(node)
+        lab.power.crash(*fault.fault.nodes)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        for node in fault.fault.nodes:
-            lab.power.power_on(node)
+        """Do nothing: the nodes boot by themselves, even after a failed injection."""
 
 
 class Freeze(FaultType):

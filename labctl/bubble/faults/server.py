@@ -46,7 +46,7 @@ class FaultServer:
         self._boot = Path("/proc/1/stat").read_text().rpartition(")")[2].split()[19]
 
     def serve(self) -> None:
-        """Serve requests until the process exits."""
+        """Serve requests in the background until the process exits."""
         daemon_socket.serve(self._paths.fault_socket, self._answer)
 
     def _answer(self, line: str) -> str:

@@ -28,7 +28,7 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.lab.up.plan import ClusterSetup, Do, PlanAction, Until
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.profile import Service
-from labctl.nodes.cluster.boot_gate import BootGate
+from labctl.nodes.cluster.boot_gate import BootGate, poll_seconds
 from labctl.nodes.cluster.files import PCSD_DIRECTORY, QNETD, SHARED, base_files, cluster_files, other_files
 from labctl.nodes.cluster.mixed_versions import older_members_first
 from labctl.nodes.cluster.secrets import Secrets
@@ -351,7 +351,7 @@ def _perform_on_storage(action: PlanAction, context: UpContext) -> None:
 def _await_rejoin_allowed(context: UpContext, name: str, peers: Collection[str]) -> None:
     """Wait until a node whose corosync has stopped may rejoin its cluster.
 
-    The cluster must first notice the loss and finish fencing. BootGate.delay() returns 0 once it has.
+    The cluster must first notice the loss and finish fencing it. BootGate.delay() returns None once it has.
     peers: the only nodes to ask about it.
     """
     node = context.lab.node(name)
@@ -365,7 +365,7 @@ def _await_rejoin_allowed(context: UpContext, name: str, peers: Collection[str])
         peers=peers,
     )
     while delay := gate.delay():
-        cancellation().sleep(host_seconds(delay))
+        cancellation().sleep(host_seconds(poll_seconds(delay)))
 
 
 def _systemctl_start(context: UpContext, name: str, *units: str) -> None:

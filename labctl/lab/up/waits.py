@@ -15,6 +15,7 @@ from labctl.base.errors import ActionFailed, LabError, TimedOut, add_details
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.roster import ClusterMember, Roster, roster_of, rosters_from
+from labctl.lab.boot_delays import boot_delays
 from labctl.lab.up.apply import UpContext, together
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import state
@@ -323,12 +324,16 @@ def _fail_if_node_stays_off(context: UpContext, restarts: dict[str, Deadline]) -
 
     restarts: the deadline of each node that is off, which the caller keeps between calls.
     """
-    for name, machine in context.engine.observe().items():
+    machines = context.engine.observe()
+    for name, machine in machines.items():
         if machine.state is not State.OFF:
             restarts.pop(name, None)
         elif restarts.setdefault(name, Deadline(OFF_SECONDS, context)).expired:
+            message = Text("{node} went down while the cluster was forming and has not restarted.", node=name)
+            if reason := boot_delays(context.paths, machines).get(name):
+                message = Text("{node} is not running: {reason}.", node=name, reason=reason)
             raise ActionFailed(
-                Text("{node} went down while the cluster was forming and has not restarted.", node=name),
+                message,
                 details=recent_log(context.engine, name),
                 fix=Text(
                     "check labctl logs {name} --lab {lab}, then run labctl up",

@@ -24,6 +24,7 @@ from labctl.diagnose.checks.roster import Roster, rosters_from
 from labctl.diagnose.incidents.recoveries import KnownResources, Recovery
 from labctl.host import processes
 from labctl.lab import lock, resolved
+from labctl.lab.boot_delays import boot_delays
 from labctl.lab.engine import engine_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import snapshot
@@ -62,6 +63,7 @@ class WatchedLab:
     known: None if the lab has no record yet.  reports: the facts of the nodes that respond.
     clusters: each cluster with its partitions.  events: from the journals and from the host, oldest first.
     recoveries: the incidents in the journals.  failure_causes: those of failed actions, by cluster name.
+    boot_delays: why each node that should be on is still off.
     """
 
     exists: bool = False
@@ -72,6 +74,7 @@ class WatchedLab:
     snapshots: tuple[str, ...] = ()
     faults: tuple[record.ActiveFault, ...] = ()
     machines: Mapping[str, ObservedMachine] = field(default_factory=dict)
+    boot_delays: Mapping[str, str] = field(default_factory=dict)
     target: State = State.MISSING
     reports: Mapping[str, NodeFacts] = field(default_factory=dict)
     clusters: tuple[tuple[Roster, tuple[Partition, ...]], ...] = ()
@@ -209,6 +212,7 @@ class _LiveWatch:
         resources = KnownResources.of(side.view for _, sides in clusters for side in sides)
         self._previous = replace(
             state,
+            boot_delays=boot_delays(self._transport.paths, state.machines, self._transport.bubble),
             reports=reports,
             clusters=clusters,
             events=events,

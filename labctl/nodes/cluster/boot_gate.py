@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-import logging
 import math
 from collections.abc import Collection, Iterable, Sequence
 
 from labctl.base.deadline import Deadline, monotonic, scaled
 from labctl.base.errors import LabError
+from labctl.nodes.boot_delay import BootDelay, DelayCause
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, NodeAccess, State
 from labctl.nodes.engine.emulated_boot import HEAD_START_DROP_IN, HEAD_START_SECONDS
 from labctl.pacemaker.corosync_status import loss_detection_seconds, member_states
 from labctl.pacemaker.idle import dc_is_busy
-
-log = logging.getLogger(__name__)
 
 # These are multiplied by the lab's timeout factor. After them the node starts, whatever the cluster's state.
 FENCING_SECONDS = 60.0
@@ -30,7 +28,7 @@ class BootGate:
 
     - dropped it from the membership: otherwise it learns of its own fencing and leaves the cluster for good;
     - recovered its resources, because a node that joins interrupts the transition;
-    - finished fencing, because a fence agent fails if the node is on before the agent has seen it off.
+    - finished fencing it, because a fence agent fails if the node is on before the agent has seen it off.
 
     An emulated VM that its BMC powers on may boot during that time, if its corosync cannot start too early.
     """
@@ -59,43 +57,50 @@ class BootGate:
         self._fencing_deadline = Deadline(FENCING_SECONDS, timeout_factor)
         self._recovery_seconds = 0.0 if is_vm else RECOVERY_SECONDS
         self._recovery_deadline: Deadline | None = None
-        self._last_error = ""
         self._cycled_at = cycled_at if is_vm else None
         self._earliest_start: float | None = None
 
-    def delay(self) -> float:
-        """Return the seconds to wait before asking again, or 0 if the stopped node may start.
+    def delay(self) -> BootDelay | None:
+        """Return why the stopped node must wait, or None if it may start. Ask again after poll_seconds().
 
         The node waits until its cluster has dropped it from the corosync membership, recovered its resources
-        and finished fencing. Each wait has a deadline. If the other nodes cannot be listed, it waits until
-        the deadline.
+        and finished fencing it. Each wait has a deadline. If the other nodes cannot be listed, it waits
+        until the deadline.
         """
         is_overdue = self._fencing_deadline.expired
         try:
             running = [name for name, machine in self._engine.observe().items() if machine.state is State.ON]
         except LabError as error:
-            if str(error) != self._last_error:
-                log.warning("%s: cannot list the other nodes before starting it: %s", self._name, error)
-            self._last_error = str(error)
-            return 0 if is_overdue else POLL_SECONDS
+            return None if is_overdue else BootDelay.of_error(error)
         peer, is_member = _peer_to_ask(self._peers_among(running), self._addresses)
         # No other node runs corosync, so there is no cluster to wait for.
         if peer is None:
-            return 0
+            return None
         if is_member and self._is_within_head_start(peer):
-            return 0
+            return None
         # Corosync still lists the stopped node. If it returned now, it would learn of its own fencing.
         if is_member and not is_overdue and not self._runs_corosync(running):
-            return SHORT_POLL_SECONDS
+            return BootDelay(DelayCause.MEMBERSHIP)
         # The cluster's leader (the DC) is busy while it recovers resources, which a joining node interrupts.
         if self._recovery_deadline is None:
             self._recovery_deadline = Deadline(self._recovery_seconds, self._timeout_factor)
         if not self._recovery_deadline.expired and dc_is_busy(peer):
-            return SHORT_POLL_SECONDS
+            return BootDelay(DelayCause.RECOVERY)
         # A fence agent fails if the node is on again before the agent has seen it off.
-        if not is_overdue and _is_fencing(peer):
-            return POLL_SECONDS
-        return 0
+        return None if is_overdue else self._own_fencing(peer)
+
+    def _own_fencing(self, peer: NodeAccess) -> BootDelay | None:
+        """Return a delay if a fence action against this node may be pending."""
+        known = state.membership(peer)
+        if known is None:  # it answered a moment ago; the next poll asks it again, or another peer
+            return BootDelay(DelayCause.SILENT_PEER, peer.name)
+        # The name of a Pacemaker Remote node need not resolve. Such a target may be any unlisted node.
+        is_listed = any(self._addresses & known.addresses_of(entry.node_name) for entry in known.nodelist)
+        for target in known.view.being_fenced if known.view else ():
+            addresses = known.addresses_of(target)
+            if self._addresses & addresses or not (addresses or is_listed):
+                return BootDelay(DelayCause.FENCING)
+        return None
 
     def _is_within_head_start(self, peer: NodeAccess) -> bool:
         """Whether the cluster will have dropped the node before its corosync starts, if it boots now."""
@@ -116,6 +121,11 @@ class BootGate:
     def _peers_among(self, running: Iterable[str]) -> list[NodeAccess]:
         others = [name for name in running if name != self._name]
         return [self._engine.node(name) for name in others if self._peers is None or name in self._peers]
+
+
+def poll_seconds(delay: BootDelay) -> float:
+    """Return the pause before the gate is asked again. It is short if the query is cheap."""
+    return SHORT_POLL_SECONDS if delay.cause in (DelayCause.MEMBERSHIP, DelayCause.RECOVERY) else POLL_SECONDS
 
 
 def _member_states(node: NodeAccess) -> dict[str, bool] | None:
@@ -152,10 +162,3 @@ def _loss_detection_seconds(peer: NodeAccess) -> float:
     except LabError:
         return math.inf
     return loss_detection_seconds(result.stdout) or math.inf
-
-
-def _is_fencing(peer: NodeAccess) -> bool:
-    known = state.membership(peer)
-    if known is None:  # it answered a moment ago; the next poll asks it again, or another peer
-        return True
-    return bool(known.view and known.view.being_fenced)

@@ -139,8 +139,9 @@ def test_a_soft_shutdown_cuts_the_power(bmcs: Bmcs, engine: FakeEngine) -> None:
 
 @needs_ipmi_clients
 def test_on_leaves_a_running_node_alone(bmcs: Bmcs, engine: FakeEngine) -> None:
+    before = engine.observe()
     assert bmcs.ask("power", "on").ok
-    assert engine.called(*SWITCHES) == []
+    assert (engine.observe(), engine.called("power_off")) == (before, [])
 
 
 @needs_ipmi_clients

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import threading
+from types import SimpleNamespace
 
 import pytest
 
@@ -18,7 +19,12 @@ from tests.rig.errors import refuses
 
 @pytest.fixture
 def engine(paths, running_lab):
-    threading.Thread(target=switch.serve, args=(paths.power, running_lab), daemon=True).start()
+    def cycle(name):
+        running_lab.power_off(name)
+        running_lab.power_on(name)
+
+    supply = SimpleNamespace(power_off=running_lab.power_off, power_on=running_lab.power_on, cycle=cycle)
+    threading.Thread(target=switch.serve, args=(paths.power, supply), daemon=True).start()
     wait_until("the switch", paths.power.exists, timeout=20)
     return running_lab
 

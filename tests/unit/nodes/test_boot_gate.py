@@ -8,7 +8,8 @@ import pytest
 
 from labctl.base.errors import ActionFailed
 from labctl.base.run import RunResult
-from labctl.nodes.cluster.boot_gate import BootGate
+from labctl.nodes.boot_delay import BootDelay, DelayCause
+from labctl.nodes.cluster.boot_gate import BootGate, poll_seconds
 from tests.fakes.engine import FakeEngine
 from tests.fakes.peer import Peer
 
@@ -22,7 +23,7 @@ def seconds_closed(engine, *, timeout_factor=1.0, is_vm=False, **options):
         patch.setattr("labctl.base.deadline.time", SimpleNamespace(monotonic=lambda: now))
         gate = BootGate(engine, "node1", [ADDRESS], timeout_factor=timeout_factor, is_vm=is_vm, **options)
         while (delay := gate.delay()) and now < 1000:
-            now += delay
+            now += poll_seconds(delay)
     return int(now)
 
 
@@ -95,7 +96,46 @@ def test_only_the_given_peers_are_asked(engine):
     assert seconds_closed(engine, peers=()) == 0
 
 
-def test_an_engine_that_fails_keeps_the_gate_closed_until_the_limit(engine, caplog):
+def test_an_engine_that_fails_keeps_the_gate_closed_until_the_limit(engine):
     engine.failures["observe"] = ActionFailed("podman is restarting")
     assert seconds_closed(engine) == 60
-    assert [entry.levelname for entry in caplog.records] == ["WARNING"]
+    assert first_delay(engine) == BootDelay(DelayCause.ERROR, "podman is restarting")
+
+
+def first_delay(engine):
+    return BootGate(engine, "node1", [ADDRESS], timeout_factor=1, is_vm=False).delay()
+
+
+@pytest.mark.parametrize(
+    ("state", "cause"),
+    [
+        ({"is_member": True}, DelayCause.MEMBERSHIP),
+        ({"dc_state": "S_POLICY_ENGINE"}, DelayCause.RECOVERY),
+        ({"is_fencing": True}, DelayCause.FENCING),
+    ],
+)
+def test_the_gate_says_what_the_node_waits_for(engine, state, cause):
+    vars(Peer(engine, "node2", ADDRESS)).update(state)
+    assert first_delay(engine).cause is cause
+
+
+def nodelist(**addresses):
+    nodes = "".join(f"node {{\nname: {name}\nring0_addr: {at}\n}}\n" for name, at in addresses.items())
+    return f"nodelist {{\n{nodes}}}\n"
+
+
+@pytest.mark.parametrize(
+    ("own_entry", "target", "seconds"),
+    [
+        ({"alpha": ADDRESS}, "alpha", 60),
+        ({"alpha": ADDRESS}, "ALPHA", 60),
+        ({"alpha": ADDRESS}, "node1", 0),  # a user's cluster calls another machine so
+        ({"alpha": ADDRESS}, "remote", 0),
+        ({}, "node1", 0),
+        ({}, "remote", 60),  # the node is not in the nodelist, so this may be its name
+    ],
+)
+def test_only_fencing_that_concerns_the_node_delays_it(engine, own_entry, target, seconds):
+    conf = nodelist(node1="192.168.90.130", **own_entry)
+    vars(Peer(engine, "node2", ADDRESS)).update(is_fencing=True, target=target, conf=conf)
+    assert seconds_closed(engine) == seconds

@@ -56,7 +56,7 @@ function Node({ name, live }) {
   const cluster = live.clusters.find((candidate) => candidate.nodes.includes(name));
   const side = cluster?.sides.find((candidate) => candidate.observers.includes(name)) ?? cluster?.sides[0];
   const look = nodeLook(node, side);
-  const explained = asked || look.state !== "online";
+  const explained = asked || (look.state !== "online" && !node.boot_delay);
   const here =
     side?.resources.filter((resource) => resource.nodes.includes(name)).map((resource) => resource.id) ?? [];
   const unreachable = (link) =>
@@ -74,6 +74,10 @@ function Node({ name, live }) {
         <${Badge} tone="info" icon="crown">DC<//>
       `}
     </div>
+    ${node.boot_delay &&
+    html`
+      <p data-boot-delay>${node.boot_delay}</p>
+    `}
     <div class="row wrap">
       <${PowerButtons} node=${node} />
       <${Button} icon="terminal" onClick=${() => showTerminal(name)}>${t("Terminal")}<//>
@@ -205,15 +209,12 @@ function Cluster({ name, live }) {
         ...cluster.links.map((link) => [t("Link {number}", link), link.network]),
       ]}
     />
-    ${listed(
-      t("Failed actions"),
-      [
-        ...new Set(side.failures.flatMap((failure) => failure.cause ?? [])),
-        ...side.failures.map(
-          (failure) => `${failure.resource} (${failure.task}), ${failure.node}: ${failure.reason}`,
-        ),
-      ],
-    )}
+    ${listed(t("Failed actions"), [
+      ...new Set(side.failures.flatMap((failure) => failure.cause ?? [])),
+      ...side.failures.map(
+        (failure) => `${failure.resource} (${failure.task}), ${failure.node}: ${failure.reason}`,
+      ),
+    ])}
     ${listed(
       t("Fencing history"),
       side.fencing.map(

@@ -24,6 +24,7 @@ from labctl.lab.up.bring_up import UpOutcome, carry_out, locked, prepare
 from labctl.lab.up.options import BasicLabOptions, LabOptions, UntilName, UpKeywords, UpOptions
 from labctl.lab.up.plan import Until
 from labctl.lab.up.request import UpRequest, asked_for
+from labctl.lab.up.still_off import ensure_all_on
 from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec
 from labctl.labfile.profile import Service
@@ -182,7 +183,7 @@ def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
     lab = prepared.asked.lab  # as requested; its family and storage driver may still be "auto"
     is_new_lab = prepared.before is None
     if not is_new_lab or lab.is_plain:  # plain nodes have no cluster software to test
-        return carry_out(prepared, progress)
+        return ensure_all_on(carry_out(prepared, progress), request, progress)
     from labctl.trials.acceptance.selection import complete, select  # slow to import
 
     if lab.has_vms and not request.dry_run:
@@ -190,7 +191,7 @@ def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
     with_selection = prepared.asked.model_copy(update={"lab": select(lab, request, progress)})
     outcome = carry_out(replace(prepared, asked=with_selection), progress)
     complete(request, progress)  # select() may have postponed the test, to run it in the new lab itself
-    return outcome
+    return ensure_all_on(outcome, request, progress)
 
 
 def active_exercise(lab: LabHandle) -> str:

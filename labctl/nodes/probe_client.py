@@ -134,7 +134,7 @@ def run_script(node: NodeAccess, argv: Sequence[str], timeout: float, stdin: str
 
 
 class MonitorRunner:
-    """Runs short read-only commands through a node's monitor, which is cheaper than a podman exec.
+    """Runs short read-only commands through a node's monitor, which is cheaper than entering the node.
 
     A command runs directly if the node has no monitor, or if the monitor returns no result.
     """

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 LABEL_LAB = "labctl.lab"
 LABEL_SPEC = "labctl.spec"
 LABEL_APPLIANCE = "labctl.appliance"
-# Containers inherit the image's labels, and podman writes them to its event log twice for every command.
+# Containers inherit the image's labels, and podman writes them to its event log with every event.
 _EMPTIED_IMAGE_LABELS = {"labctl.packages": "", "labctl.empty_cib": ""}
 JOURNAL = "/var/log/journal"
 SIGTERM = 15
@@ -69,7 +69,7 @@ def of_node(
         "sysctl": dict(extras.sysctls),
         "networks": nics,
         "mounts": [*_binds(journal_directories), *_mounts(extras.volumes)],
-        # podman would log the image's long labels for every command.
+        # podman would log the image's long labels with every event.
         "labels": {**_EMPTIED_IMAGE_LABELS, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
         "systemd": "always",
         "volumes": volumes,
@@ -91,7 +91,7 @@ def of_appliance(name: str, appliance: Appliance, image: str, limits: Limits) ->
         "networks": {network_name(appliance.network): nic},
         "mounts": _binds(appliance.mounts),
         "labels": {
-            # podman would log the image's long labels for every command.
+            # podman would log the image's long labels with every event.
             **_EMPTIED_IMAGE_LABELS,
             LABEL_LAB: name,
             LABEL_SPEC: appliance.spec_hash(image),

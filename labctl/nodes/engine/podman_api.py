@@ -7,7 +7,6 @@ use libpod's JSON documents directly (https://docs.podman.io/en/latest/_static/a
 from __future__ import annotations
 
 import json
-import shlex
 import threading
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -55,12 +54,10 @@ class Api:
         data: bytes | None = None,
         timeout: float = CALL_TIMEOUT,
         accept: Sequence[int] = (),
-        what: Sequence[str] = (),
     ) -> Any:
         """Send a request and return the response. Raises TimedOut, ActionFailed.
 
         accept: the HTTP error statuses that are returned instead of raised.
-        what: the command that the request runs in a node, if any.
         """
         import requests
 
@@ -77,12 +74,8 @@ class Api:
             is_timeout = any(isinstance(cause, TimeoutError) for cause in causes)
             if not is_timeout:
                 raise self.unreachable(repr(causes[-1]), f"{method} {path}") from None
-            timeout_error = timed_out(method, path, timeout, what)
-            # A command may hang because of its node; any other request depends only on podman.
-            if what:
-                raise timeout_error from None
             # noted() records this as labctl's own failure, even if a caller catches the error.
-            raise internal_failures.noted(timeout_error) from None
+            raise internal_failures.noted(_timed_out(method, path, timeout)) from None
         status = answer.status_code
         if status >= 400 and status not in accept:
             raise self.refused(method, path, reason_of(answer))
@@ -112,8 +105,7 @@ class Api:
             self._local.client = None
 
 
-def timed_out(method: str, path: str, seconds: float, what: Sequence[str]) -> TimedOut:
-    """Return the error for a request that podman has not answered in time. what: the command that it runs."""
+def _timed_out(method: str, path: str, seconds: float) -> TimedOut:
     return TimedOut(
         Text(
             "podman did not answer the API request {method} {path} within {seconds:.0f} s.",
@@ -121,7 +113,6 @@ def timed_out(method: str, path: str, seconds: float, what: Sequence[str]) -> Ti
             path=path,
             seconds=seconds,
         ),
-        details=shlex.join(what),
         code="podman.timeout",
     )
 

@@ -63,10 +63,9 @@ def podman():
 
 
 @pytest.mark.parametrize("path", ["/silent", "/silent-body"])
-def test_a_service_that_stays_silent_is_a_timeout_that_names_the_command(podman, path):
-    with closing(Api("x", podman.socket_path)) as api, raises_code("podman.timeout") as caught:
-        api.call("POST", path, timeout=0.2, what=["pcs", "status"])
-    assert caught.value.details == "pcs status"
+def test_a_service_that_stays_silent_is_a_timeout(podman, path):
+    with closing(Api("x", podman.socket_path)) as api, raises_code("podman.timeout"):
+        api.call("POST", path, timeout=0.2)
 
 
 def test_a_service_that_hangs_up_is_no_timeout(podman):

@@ -46,7 +46,7 @@ def _run(command: list[str]) -> int:
     own_root.keep_environment(VARIABLES)
     # PATH may name any disk, so only the installations of the programs that are used count.
     values = [value for name, value in os.environ.items() if name != "PATH"]
-    programs = own_root.installations(["podman", "mmdebstrap", "timeout"])
+    programs = own_root.installations(["podman", "mmdebstrap", "timeout", *_credential_helpers()])
     named = own_root.paths_named_in([*command, *values, *_configured_strings()])
     devices = own_root.HostPath("/dev")
     own_root.enter([*PATHS, sys.prefix, sys.base_prefix, *programs, *named], devices=devices)
@@ -55,6 +55,13 @@ def _run(command: list[str]) -> int:
         pass
     code = os.waitstatus_to_exitcode(ended[1])
     return code if code >= 0 else 128 - code
+
+
+def _credential_helpers() -> Iterator[str]:
+    """The programs on PATH that podman may ask for a login (containers-auth.json(5))."""
+    for directory in os.get_exec_path():
+        with contextlib.suppress(OSError):
+            yield from (name for name in os.listdir(directory) if name.startswith("docker-credential-"))
 
 
 def _configured_strings() -> Iterator[str]:

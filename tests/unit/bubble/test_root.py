@@ -107,6 +107,12 @@ def test_the_store_keeps_the_proxy_and_logins_but_no_other_variable(tmp_path):
     assert said.split() == ["thesis", kept["https_proxy"]]
 
 
+def test_the_store_has_the_users_credential_helpers(tmp_path):
+    helper = f"{DISK}/data/docker-credential-cloud"
+    host = f"{WITH_DISK}\ncp /bin/echo '{helper}'\nPATH=$PATH:'{DISK}/data'"
+    assert in_store(tmp_path, "docker-credential-cloud", "login", host=host) == "login\n"
+
+
 @pytest.mark.needs("up")
 def test_a_store_can_be_moved(tmp_path):
     ImageStore(tmp_path / "first").podman("images", timeout=120)

@@ -13,6 +13,7 @@ from labctl.base import callers
 from labctl.base.errors import NotPermitted
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
+from labctl.bubble.settings import BubbleSettings
 from labctl.lab import lent_key
 from labctl.lab.transport import UNKNOWN_HOSTS
 from labctl.labfile.model import LabSpec
@@ -132,7 +133,10 @@ def ssh_config(lab: LabHandle) -> SshConfig:
         if node.name in port_by_node
     ]
     key_file = str(lent_key.lend(lab.paths, caller_uid))  # a key file that this user can read
-    return SshConfig(lab=lab.name, user="root", identity_file=key_file, options=OPTIONS, hosts=hosts)
+    listeners = BubbleSettings.load(lab.paths.conf / "bubble.json").ssh.values()
+    source = next((listener.source for listener in listeners), None)  # the same for all nodes
+    options = OPTIONS | ({"BindAddress": source, "PreferredAuthentications": "publickey"} if source else {})
+    return SshConfig(lab=lab.name, user="root", identity_file=key_file, options=options, hosts=hosts)
 
 
 @operation

@@ -17,6 +17,7 @@ import threading
 import time
 import traceback
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -153,7 +154,9 @@ async def serve_forwards(
     argv = python_module("labctl.bubble.labd", *sys.argv[1:])
     asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, os.execv, argv[0], argv)
     servers = [
-        await start_forwarding(listener, forward.address, forward.port, peer_filter)
+        await start_forwarding(
+            listener, forward.address, forward.port, replace(peer_filter, source=forward.source)
+        )
         for forward, listener in forwards
     ]
     await asyncio.Event().wait()  # forever; `servers` keeps them referenced

@@ -17,12 +17,16 @@ from labctl.bubble.bmc.spec import BmcSpec
 
 @dataclass(frozen=True)
 class BubbleForward:
-    """Forwards the first free port from `first` to `last` on the host's 127.0.0.1 to address:port."""
+    """Forwards the first free port from `first` to `last` on the host's 127.0.0.1 to address:port.
+
+    source: the only address from which it accepts connections, if any.
+    """
 
     first: int
     last: int
     address: str
     port: int
+    source: str | None = None
 
 
 @dataclass(frozen=True)

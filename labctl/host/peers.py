@@ -22,13 +22,17 @@ class PeerUidFilter:
     """Lets connections over 127.0.0.1 in by the user at their other end.
 
     connections: an open CONNECTIONS of the host's network.  users: their ids.
+    source: the only address that they may connect from, if any.
     """
 
     connections: int
     users: frozenset[int]
+    source: str | None = None
 
     def lets_in(self, ours: tuple[str, int], theirs: tuple[str, int]) -> bool:
         """Whether the connection between these two ends is of one of the users."""
+        if self.source not in (None, theirs[0]):
+            return False
         wanted = [_written(theirs), _written(ours)]
         for fields in self._sockets():
             # Without an inode the other end is closed already, and the kernel calls its user 0.

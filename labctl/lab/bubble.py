@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
 import os
 from pathlib import Path
@@ -15,7 +14,7 @@ from labctl.base.paths import LabPaths, state_root, vm_images
 from labctl.base.resolver import RESOLVER
 from labctl.bubble import outside
 from labctl.bubble.bmc.spec import BmcSpec
-from labctl.bubble.settings import Bridge, BubbleForward, BubbleSettings
+from labctl.bubble.settings import Bridge, BubbleSettings
 from labctl.host import own_root, packages
 from labctl.host.containers_conf import (
     LAB_TMP_DIR,
@@ -26,6 +25,7 @@ from labctl.host.containers_conf import (
     programs,
     storage_conf,
 )
+from labctl.lab import host_ports
 from labctl.lab.up import vms
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.container import bridge_name, mac, network_name, of_network
@@ -33,10 +33,6 @@ from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.storage.base import LIO
 from labctl.nodes.storage.lio_session import RECORD_ROOTS
-
-SSH_PORT = 22
-# This range lies below the kernel's ephemeral ports (ip(7), ip_local_port_range).
-SSH_PORTS = (20000, 32767)
 
 # podman's database records the path of its storage, so it gets paths that stay the same if the state moves.
 FIXED_STORAGE, FIXED_IMAGES = Path("/labctl/storage"), Path("/labctl/images")
@@ -107,8 +103,8 @@ def prepare(
         callers=callers(),  # the UIDs of the host users who may connect to the bubble's ports
         # The command that connects the bubble to external networks.
         outside=[] if lab.isolated else outside.command(),
-        forwards=_published_ports(lab),
-        ssh=_ssh_listeners(lab, paths),
+        forwards=host_ports.published(lab),
+        ssh=host_ports.for_ssh(lab, paths),
         bmcs=_bmcs(lab),
         addresses={node.name: [str(nic.address) for nic in node.interfaces] for node in lab.nodes},
         storage=lab.storage.driver,
@@ -154,41 +150,12 @@ def _graph_root(paths: LabPaths) -> Path:
     return FIXED_STORAGE if marker.exists() else paths.storage
 
 
-def _published_ports(lab: LabSpec) -> list[BubbleForward]:
-    """Return a forwarding rule from the host for each port that the lab file publishes."""
-    forwards = []
-    for node in lab.nodes:
-        for published in node.ports:
-            first_host_port, last_host_port = published.host_ports  # the first free one is used
-            address = str(node.address(lab.cluster.links[0]))
-            forwards.append(BubbleForward(first_host_port, last_host_port, address, published.port))
-    return forwards
-
-
 def _bmcs(lab: LabSpec) -> list[BmcSpec]:
     """Describe each node's emulated BMC. They share an address and credentials, and differ in their port."""
     return [
         BmcSpec(node.name, str(lab.bmc_address), node.bmc_port, lab.fencing.user, lab.fencing.password)
         for node in lab.nodes
     ]
-
-
-def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
-    """Choose the host port that is forwarded to each node's sshd.
-
-    The ports are derived from a hash of the lab's cgroup path, so they usually stay the same after a restart:
-    the user may have written them down. If a node's port is taken, it gets the next free one up to `highest`.
-    """
-    lowest, highest = SSH_PORTS
-    ports_per_lab = lab.scale.max  # the most nodes that the lab can have
-    block_count = (highest + 1 - lowest) // ports_per_lab
-    block = int(hashlib.sha256(bytes(paths.cgroup)).hexdigest(), 16) % block_count
-    first = lowest + block * ports_per_lab
-    link = lab.cluster.links[0]
-    return {
-        node.name: BubbleForward(first + number, highest, str(node.address(link)), SSH_PORT)
-        for number, node in enumerate(lab.nodes)
-    }
 
 
 def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) -> str:

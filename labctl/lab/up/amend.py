@@ -8,6 +8,7 @@ from typing import Final
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import daemon
 from labctl.lab.bubble import prepare
+from labctl.lab.host_ports import could_strangers_log_in
 from labctl.lab.up import lab_file_cib
 from labctl.lab.up.apply import UpContext, together
 from labctl.lab.up.changes import OF_CLUSTER, LabChanges, keys_of
@@ -106,6 +107,8 @@ def _update_passwords(context: UpContext, before: LabSpec) -> None:
         set_passwords(context.engine.node(node.name), changed)
 
     together(context.lab.nodes, change)
+    if could_strangers_log_in(before) != could_strangers_log_in(context.lab):
+        _update_daemon(context, before)  # opens or closes the forwarded ports
 
 
 def _update_time_server(context: UpContext, _: LabSpec) -> None:

@@ -20,7 +20,7 @@ from labctl.diagnose.checks.roster import rosters
 from labctl.host.needs import require_podman
 from labctl.image.build import BuiltImage, find_image
 from labctl.image.store import ImageStore
-from labctl.lab import lock, resolved, space_reserve, storage
+from labctl.lab import host_ports, lock, resolved, space_reserve, storage
 from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import Examined, examine
@@ -168,6 +168,8 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     apply.together(lab.nodes, lambda node: host_network.update(node, context.engine))
     actions = [*_apply_changed_settings(context, before, progress), *actions]
     _report_ignored_memory_limits(lab, paths, progress)
+    if before is None or before.lab != lab:
+        progress.notes += host_ports.notes(lab)
     before_up.conclude(paths, earlier_snapshots, progress.notes.append)
 
     if not request.boot_only:  # connect the Pacemaker Remote nodes

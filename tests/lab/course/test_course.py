@@ -46,7 +46,9 @@ def test_a_learner_who_fills_the_disk_comes_back_to_the_start(image: str, tmp_pa
         lab.up("--until", "nodes")
         lab("exercise", "day1/snapshot")
         lab.on("node1", "dd", "if=/dev/zero", "of=/root/filler", "bs=1M", check=False)
-        refused(lab.snapshot("restore", "fresh-nodes", check=False), HOST_LACKS, fix="snapshot delete")
+        refused(
+            lab.snapshot("restore", "fresh-nodes", check=False), HOST_LACKS, "/root/filler", fix="--no-save"
+        )
         # podman needs room for every command in a node, and there is none; that is told.
         told = lab("check", "--quick", check=False)
         assert told.rc == FAILED

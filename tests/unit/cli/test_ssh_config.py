@@ -17,7 +17,7 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import run as start
 from labctl.bubble.settings import BubbleForward, BubbleSettings
 from labctl.cli.main import run
-from labctl.lab import bubble, lent_key
+from labctl.lab import host_ports, lent_key
 from labctl.labfile.load import load_lab
 
 KEY = "a key\n"
@@ -120,7 +120,7 @@ def test_the_inventory_is_what_ansible_asks_for(capsys: pytest.CaptureFixture[st
 def test_a_lab_has_the_same_ports_after_every_start_and_others_have_others(tmp_path: Path) -> None:
     def asked(name: str) -> list[BubbleForward]:
         found = load_lab(name, environment={})
-        return list(bubble._ssh_listeners(found, LabPaths(name, tmp_path / name)).values())
+        return list(host_ports.for_ssh(found, LabPaths(name, tmp_path / name)).values())
 
     first = asked("one")
     assert first == asked("one")

@@ -49,13 +49,17 @@ READ = """cat /root/records; echo SHARED
 dd if=/dev/sdd bs=4096 skip="$0" count="$1" iflag=direct status=none | tr -d '\\0'"""
 
 
+def disable(lab, *units):
+    script = 'systemctl disable --now "$@" && sync --file-system /etc'
+    in_parallel(lambda node: lab.on(node, "sh", "-c", script, "sh", *units), NODES)
+
+
 @pytest.fixture(scope="module")
 def lab(image):
     driver = Driver("t-rounds")
     try:
         driver.up("--nodes=3", "--no-snapshot")
-        for node in NODES:  # its start is the most expensive part of a boot
-            driver.on(node, "sh", "-c", "systemctl disable --now pcsd && sync --file-system /etc")
+        disable(driver, "pcsd")  # its start is the most expensive part of a boot
         yield driver
     finally:
         driver.down()
@@ -72,13 +76,13 @@ class Records:
         self.synced = set()
 
     def write_until(self, stop):
-        while not stop.wait(0.1):
+        pause = 0
+        while not stop.wait(pause):
             record, block = f"<{self._prefix}{self._sent}>", self._first_block + self._sent
             self._sent += 1
-            if (
-                "synced"
-                in self._lab.on(self._node, "sh", "-c", WRITE, record, str(block), check=False).stdout
-            ):
+            written = self._lab.on(self._node, "sh", "-c", WRITE, record, str(block), check=False)
+            pause = 0.1 if "synced" in written.stdout else 0.5  # a failure is expensive
+            if "synced" in written.stdout:
                 self.synced.add(record)
 
     def check(self):
@@ -90,7 +94,7 @@ class Records:
 
 
 class Round:
-    """For each node, one thread makes requests, and another causes accidents, which must not change them.
+    """For each victim, one thread makes requests, and another causes accidents, which must not change them.
 
     A cluster also makes requests. They are taken from what the BMCs log.
     """
@@ -100,11 +104,13 @@ class Round:
         dice = random.Random(f"{SEED}/{number}")  # noqa: S311
         accidents = ["crash", "reset", *(["stonith"] if has_cluster else [])]
 
+        victims = dice.sample(NODES, k=dice.choice([1, 2, 2, 2, 3]))
+
         def script(events):
-            chosen = dice.choices(events, k=dice.choice([0, 1, 1, 2, 3]))
+            chosen = dice.choices(events, k=dice.choice([1, 1, 2]))
             return [(dice.uniform(0, LONGEST_PAUSE), event) for event in chosen]
 
-        self.scripts = [(node, script(events)) for node in NODES for events in (list(REQUESTS), accidents)]
+        self.scripts = [(node, script(events)) for node in victims for events in (list(REQUESTS), accidents)]
         self.restarts_daemon_after = dice.uniform(0, 2 * LONGEST_PAUSE) if dice.random() < 0.2 else None
         self._should_run = dict.fromkeys(NODES, True)
         self._log_before_request = dict.fromkeys(NODES, len(power_control.daemon_log(lab)))
@@ -231,8 +237,7 @@ class Round:
 def test_every_node_returns_none_boots_unasked_and_no_synced_write_is_lost(lab, has_cluster):
     """Without Pacemaker, a round is short, and only the test's requests can explain a boot."""
     if not has_cluster:
-        disable = "systemctl disable --now pacemaker corosync && sync --file-system /etc"
-        in_parallel(lambda node: lab.on(node, "sh", "-c", disable), NODES)
+        disable(lab, "pacemaker", "corosync")
     all_records, happened = [Records(lab, node) for node in NODES], Counter()
     for number in range(ROUNDS):
         round_, stop = Round(lab, number, has_cluster=has_cluster), threading.Event()
@@ -240,7 +245,6 @@ def test_every_node_returns_none_boots_unasked_and_no_synced_write_is_lost(lab, 
             with ThreadPool(len(NODES)) as pool:
                 writers = [pool.submit(records.write_until, stop) for records in all_records]
                 try:
-                    time.sleep(0.5)
                     round_.disturb()
                 finally:
                     stop.set()

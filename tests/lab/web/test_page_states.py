@@ -89,6 +89,16 @@ def test_the_details_can_take_the_full_height(server, tab):
     tab.assert_accessible()
 
 
+def test_the_details_say_why_a_node_has_not_booted(server, tab):
+    state, reason = states.lab(others=["node1", "node2"], off=["node2"]), "it waits for its disk"
+    nodes = [state.nodes[0], state.nodes[1].model_copy(update={"boot_delay": reason})]
+    show(tab, server, state.model_copy(update={"nodes": nodes}))
+    tab.select_node("node2")
+    expect(tab.see(**{"boot-delay": True})).to_have_text(reason)
+    tab.select_node("node1")
+    expect(tab.find(**{"boot-delay": True})).to_have_count(0)
+
+
 def test_sites_have_their_own_resources(server, tab):
     show(tab, server, states.two_sites())
     expect(tab.see(frame="siteA")).to_contain_text("web-ticket")

@@ -66,6 +66,31 @@ def test_the_members_of_the_reference_exist(heading):
             inspect.signature(getattr(owner, name)).bind_partial(**dict.fromkeys(keywords))
 
 
+@pytest.mark.parametrize("heading", OWNERS)
+def test_a_call_can_be_written_as_the_reference_shows_it(heading):
+    """Each parameter before a `*` can be passed by position, and the defaults are those of the code."""
+    calls = [call for row in API.section(heading).rows() for call in CALL.findall(row[0]) if call[1]]
+    wrong = []
+    for path, arguments in calls:
+        name = path.rpartition(".")[2]
+        function = next(getattr(owner, name) for owner in OWNERS[heading]() if name in dir(owner))
+        parameters = inspect.signature(function).parameters
+        # Most methods of Lab are functions of a module, whose first parameter is the lab.
+        real = {key.lstrip("_"): value for key, value in parameters.items() if key not in ("self", "lab")}
+        namespace = {}
+        exec(f"def shown({arguments.removesuffix(', ...')}): pass", namespace)  # noqa: S102
+        for position, shown in enumerate(inspect.signature(namespace["shown"]).parameters.values()):
+            parameter = real.get(shown.name)
+            is_positional = shown.kind is shown.POSITIONAL_OR_KEYWORD
+            if is_positional and not (
+                parameter and parameter.kind <= shown.kind and list(real)[position] == shown.name
+            ):
+                wrong.append(f"{name}: {shown.name} is not positional parameter {position}")
+            elif parameter and shown.default not in (shown.empty, parameter.default):
+                wrong.append(f"{name}: {shown.name} has the default {parameter.default!r}")
+    assert wrong == []
+
+
 def test_no_table_of_the_reference_is_left_out():
     headings = re.findall(r"^## (.+)$", API.markdown, re.MULTILINE)
     assert {heading for heading in headings if API.section(heading).rows()} == OWNERS.keys()

@@ -31,7 +31,9 @@ CLUSTER_UNITS = frozenset({"corosync", "pacemaker", QDEVICE, REMOTE})
 def check_daemons(
     node: NodeSpec, facts: Facts, answer: NodeFacts, roster: Roster | None, *, set_up: bool
 ) -> CheckResult:
-    """daemons: the services that the machine needs are active or starting, and enabled at boot.
+    """daemons: the services that the machine needs are active or starting.
+
+    They must also be enabled at boot, except for the cluster's own daemons.
 
     answer: the facts of `node`.
     roster: the machine's cluster, if it is in one.
@@ -46,6 +48,7 @@ def check_daemons(
     services: list[tuple[str, ...]] = [SSH, CHRONY] if Service.TIME in node.services else [SSH]
     services += [(name,) for name in _units_of_role(node, answer, roster, set_up=set_up)]
     is_set_up_by_labctl = set_up and (roster is None or roster.is_as_described)
+    started_by_hand = _may_be_started_by_hand(answer) if is_set_up_by_labctl else CLUSTER_UNITS
     stopped_cluster: frozenset[Part] = frozenset()  # empty unless the whole cluster was stopped
     if roster and _is_member(node, roster) and _is_stopped(roster, facts):
         stopped_cluster = of_cluster(roster.name, "stopped")
@@ -56,8 +59,7 @@ def check_daemons(
     units_by_verb: dict[str, list[str]] = {"unmask": [], "enable --now": [], "start": []}
     for names in services:
         unit = answer.unit(*names)
-        # In a user's own cluster, the cluster's daemons may be started by hand.
-        must_start_at_boot = is_set_up_by_labctl or names[0] not in CLUSTER_UNITS
+        must_start_at_boot = names[0] not in started_by_hand
         if unit and answer.is_starting(unit.name):
             starting.append(unit.name)
         elif text := _unit_trouble(names[0], unit, at_boot=must_start_at_boot):
@@ -71,11 +73,7 @@ def check_daemons(
         return skipped(CHECK, node.name, too_early)
 
     service_names = ", ".join(names[0] for names in services)
-    good = (
-        Text("These services are active and enabled: {units}.", units=service_names)
-        if is_set_up_by_labctl
-        else Text("These services are active: {units}.", units=service_names)
-    )
+    good = Text("These services are active: {units}.", units=service_names)
     hint = _systemctl_hint(node, units_by_verb, set_up=set_up)
     is_only_cluster_stopped = bool(problems) and all(
         problem.explained_by & stopped_cluster for problem in problems
@@ -83,6 +81,16 @@ def check_daemons(
     if roster and is_only_cluster_stopped:
         hint = _cluster_start_hint(node, answer, roster) or hint
     return judged(CHECK, node.name, problems, good=good, hint=hint)
+
+
+def _may_be_started_by_hand(answer: NodeFacts) -> frozenset[str]:
+    """Return the units that need not be enabled in a cluster that labctl has set up.
+
+    A corosync that starts at boot needs its quorum device.
+    """
+    corosync = answer.unit("corosync")
+    starts_at_boot = corosync is not None and corosync.enabled in ENABLED
+    return CLUSTER_UNITS - ({REMOTE, QDEVICE} if starts_at_boot else {REMOTE})
 
 
 def _cluster_start_hint(node: NodeSpec, node_facts: NodeFacts, roster: Roster) -> str:

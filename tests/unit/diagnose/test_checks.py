@@ -169,7 +169,7 @@ SERVES = added(primitive("web", N3, agent="ocf:heartbeat:apache"))
 BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
     ("node.units", "node2", lambda answer: replace(answer, failed_units=("httpd.service",)), ("node2",)),
     ("daemons", "node2", with_unit(Unit("pcsd", "inactive", "enabled")), ("node2",)),
-    ("daemons", "node2", with_unit(Unit("pacemaker", "active", "disabled")), ("node2",)),
+    ("daemons", "node2", with_unit(Unit("pcsd", "active", "disabled")), ("node2",)),
     ("daemons", "node2", lambda answer: replace(answer, units={}), ("node2",)),
     ("daemons", "node2", with_device("inactive"), ("node2",)),
     ("names.hostname", "node1", lambda answer: replace(answer, hostname="localhost"), ("node1",)),

@@ -20,7 +20,6 @@ from pathlib import Path
 # The installation that has started the labs, if the main action has put one on PATH.
 LABCTL = shutil.which("labctl") or str(Path(__file__).resolve().parents[2] / "lab")
 COMMAND_SECONDS = 600
-STORED_LINES = 100_000  # the maximum of `logs --lines`
 SHOWN_LINES = 200
 SECTION_CHARACTERS = 20_000
 SUMMARY_BYTES = 1024 * 1024  # GitHub drops a larger summary
@@ -52,28 +51,21 @@ def labctl(*arguments: str) -> Output:
     return Output(done.returncode, done.stdout, (done.stdout + errors).decode(errors="replace").rstrip())
 
 
-def read_logs(lab: str) -> dict[str, str]:
-    """The logs of the nodes and of the lab's daemons, by file name."""
-    result = labctl("logs", f"--lab={lab}", f"--lines={STORED_LINES}", "--json")
+def save_evidence(lab: str, directory: Path) -> None:
+    """Save the lab's logs and cluster files in a subdirectory, and print the end of each node's journal."""
+    result = labctl("logs", f"--lab={lab}", f"--save={directory}", "--json")
     if result.code:
-        return {"error.log": result.text}
-    logs = {}
-    for log in json.loads(result.stdout)["logs"]:
-        name = log["name"]
-        if log["source"] == "file":
-            logs[f"labctl/{name}"] = log["text"]
-        else:
-            logs[f"{name}.log"] = "\n".join(filter(None, (log.get("error"), log["text"])))
-    return logs
+        store(directory / "error.log", result.text)
+        return
+    saved = Path(json.loads(result.stdout)["directory"])
+    for file in sorted([*saved.glob("*/var/log/journal.log"), *saved.glob("*/console.txt")]):
+        lines = file.read_text(errors="replace").splitlines()
+        print_group(f"{lab}: end of {file.relative_to(saved)}", "\n".join(lines[-SHOWN_LINES:]))
 
 
 def report_lab(lab: str, directory: Path) -> list[str]:
     """Store and print one lab's state. Returns its sections of the summary."""
-    # The logs come first, because the other commands add lines to them.
-    for name, text in read_logs(lab).items():
-        store(directory / "logs" / name, text)
-        if not name.startswith("labctl/"):
-            print_group(f"{lab}: end of {name}", "\n".join(text.splitlines()[-SHOWN_LINES:]))
+    save_evidence(lab, directory)  # first, because the other commands add lines to the logs
     sections = []
     for command in COMMANDS:
         result = labctl(command, f"--lab={lab}")
@@ -103,6 +95,11 @@ def report_host(file: Path, only_lab: str | None) -> str:
     kept = {key: report[key] for key in HOST_KEYS} | {"findings": findings, "labs": labs}
     store(file, json.dumps(kept, indent=1, ensure_ascii=False))
     return "\n".join("{status:8} {id:16} {message}".format_map(finding) for finding in findings)
+
+
+def links_in(directory: str, names: list[str]) -> list[str]:
+    """The upload would follow them."""
+    return [name for name in names if Path(directory, name).is_symlink()]
 
 
 def store(path: Path, text: str) -> None:
@@ -147,10 +144,15 @@ def main() -> None:
     for lab in labs:
         sections += report_lab(lab, directory / "labs" / lab)
 
+    # Failed drills and tests have saved the state of their labs, which may be gone by now.
+    earlier = Path(os.environ.get("INPUT_EVIDENCE") or "labctl-evidence")
+    if earlier.is_dir():
+        shutil.copytree(earlier, directory / "evidence", ignore=links_in)
+
     host = report_host(directory / "doctor.json", wanted)
     store(directory / "doctor.txt", host)
     print_group("labctl doctor", host)
-    if not labs:
+    if not labs and not earlier.is_dir():
         print("::warning::labctl found no lab to report on. Either up failed, or the lab was removed.")
         sections.append(summary_section("No lab was found: labctl doctor", host))
     write_summary(artifact, sections)

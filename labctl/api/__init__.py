@@ -12,6 +12,7 @@ if TYPE_CHECKING:
         agents,
         argument_types,
         down,
+        evidence,
         families,
         faults,
         forward,
@@ -30,8 +31,8 @@ if TYPE_CHECKING:
 
 # The modules that Lab and the command line reach as attributes, e.g. api.logs.
 __all__ = [
-    "agents", "argument_types", "down", "families", "faults", "forward", "logs", "node", "power",
-    "snapshots", "ssh_access", "status", "terminal", "validate", "wait_attempts", "waits", "why",
+    "agents", "argument_types", "down", "evidence", "families", "faults", "forward", "logs", "node",
+    "power", "snapshots", "ssh_access", "status", "terminal", "validate", "wait_attempts", "waits", "why",
 ]  # fmt: skip
 
 if not TYPE_CHECKING:  # or a type checker would accept every misspelt name

@@ -42,6 +42,14 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         integer,
         default=100,
     )
+    parser.addini(
+        "lab_evidence",
+        "Directory for the logs and cluster files of each failed test; empty for none.",
+        default="labctl-evidence",
+    )
+    parser.addini(
+        "lab_collect", "Further files of the nodes for that directory, as absolute paths.", "linelist"
+    )
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -114,9 +122,10 @@ def _is_last_lab_test(item: pytest.Item) -> bool:
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     report = yield
     if report.failed and LAB_OF_TEST in item.stash:
-        from labctl.pytest_plugin.report import journals
+        from labctl.pytest_plugin.report import attach_evidence, journals
 
         report.sections += journals(item.stash[LAB_OF_TEST], int(item.config.getini("lab_journal_lines")))
+        attach_evidence(item.stash[LAB_OF_TEST], item, report)
     return report
 
 

@@ -1,4 +1,4 @@
-"""labctl's errors and the nodes' journals in pytest's reports."""
+"""labctl's errors, the nodes' journals and the evidence of a failure in pytest's reports."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from contextlib import contextmanager
 import pytest
 
 from labctl.api.common.handle import ROOT_REQUIRED
+from labctl.api.evidence import save_evidence
 from labctl.api.lab import Lab
 from labctl.base.errors import LabError
 
@@ -40,3 +41,20 @@ def journals(lab: Lab, lines: int) -> list[tuple[str, str]]:
         for log in logs
         if log.source != "file"
     ]
+
+
+def attach_evidence(lab: Lab, item: pytest.Item, report: pytest.TestReport) -> None:
+    """Save the evidence of a failed test, and name its directory in the report and in JUnit's properties."""
+    parent = item.config.getini("lab_evidence")
+    if not parent or not lab.exists:
+        return
+    try:
+        collect = item.config.getini("lab_collect")
+        saved = save_evidence(lab, item.config.rootpath / parent, name=item.name, collect=collect)
+    except LabError as error:
+        report.sections.append(("Evidence", f"It could not be saved: {error}"))
+        return
+    report.sections.append(("Evidence", saved.directory))
+    # pytest takes JUnit's properties from the teardown's report, which copies them from the item.
+    for properties in (item.user_properties, report.user_properties):
+        properties.append(("evidence", saved.directory))

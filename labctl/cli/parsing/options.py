@@ -60,6 +60,12 @@ JsonOption = Annotated[bool, typer.Option("--json", help="Print the result as JS
 JunitOption = Annotated[
     Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
 ]
+CollectOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--collect", metavar="PATH", help="Add this file, directory or glob of the nodes to the evidence."
+    ),
+]
 FileOption = Annotated[
     Path | None,
     typer.Option("--file", "-f", metavar="FILE", help="Use this lab file instead of the built-in one."),

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from xml.etree import ElementTree as ET
 
 from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import xml_or_none
 
 REMOVED = "REMOVED"
 MIN_MASKED_LENGTH = 4
@@ -80,6 +82,18 @@ def masker(configuration: CibConfiguration) -> Callable[[str], str]:
     ]
     known = re.compile("|".join(patterns) or "$^")  # "$^" matches no text
     return lambda text: text and without_passwords(known.sub(REMOVED, text))
+
+
+def mask_parameters(cib: str) -> str:
+    """Mask the passwords of a CIB's resources and alerts. Raises ValueError if it is not XML."""
+    root = xml_or_none(cib)
+    if root is None:
+        raise ValueError("not XML")
+    for section in ("resources", "alerts"):
+        for pair in root.iterfind(f"configuration/{section}//nvpair[@value]"):
+            is_secret = SECRET_NAME.search(pair.get("name", ""))
+            pair.set("value", REMOVED if is_secret else without_passwords(pair.get("value", "")))
+    return ET.tostring(root, encoding="unicode")
 
 
 def without_passwords(text: str) -> str:

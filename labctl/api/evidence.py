@@ -1,0 +1,165 @@
+"""Saves the evidence of a failure in a directory that `why --report`, `audit` and `import` read.
+
+Failed drills, the pytest plugin and `labctl logs --save` all use it (docs/how-to/evidence.md).
+"""
+
+from __future__ import annotations
+
+import base64
+import bz2
+import contextlib
+import json
+import os
+import re
+import tempfile
+import time
+import zlib
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path, PurePosixPath
+
+from pydantic import Field
+
+from labctl.api import logs
+from labctl.api.common.handle import LabHandle, operation
+from labctl.api.common.result import Result
+from labctl.base import files, output_file
+from labctl.base.callers import caller_account
+from labctl.base.errors import LabError, UsageError
+from labctl.base.text import Text
+from labctl.base.threads import in_parallel
+from labctl.guest import scripts
+from labctl.guest.scripts.collect_files import CIB, INPUTS
+from labctl.labfile.twin.passwords import mask_parameters
+from labctl.nodes import fault_history
+
+DEFAULT_DIRECTORY = "labctl-evidence"
+PART_BYTES = 4 << 20  # of each node's journal, of its Pacemaker files, and of the files that the user names
+OWN_LOG_BYTES = 1 << 20  # of each of labctl's logs
+COLLECT_SECONDS = 90.0
+STORED_JOURNAL_LINES = 100_000
+JOURNAL = "var/log/journal.log"
+
+
+class SavedEvidence(Result):
+    """A new directory with a lab's logs and configuration."""
+
+    lab: str
+    directory: str
+    incomplete: list[str] = Field(
+        description="The files that are missing or shortened, as in incomplete.txt."
+    )
+
+
+def require_absolute(patterns: Sequence[str]) -> None:
+    """Raises UsageError."""
+    if isinstance(patterns, str):
+        raise TypeError("collect must be a list of paths")
+    for pattern in patterns:
+        if not pattern.startswith("/"):
+            message = Text("{path} is not an absolute path in the nodes.", path=pattern)
+            raise UsageError(message, code="evidence.relative_path")
+
+
+@operation
+def save_evidence(
+    lab: LabHandle, parent: Path | str = DEFAULT_DIRECTORY, *, name: str = "", collect: Sequence[str] = ()
+) -> SavedEvidence:
+    """Create a private directory in `parent`, with a subdirectory for each node. Raises LabError.
+
+    name: the start of the directory's name; by default the lab's name.
+    collect: further files, directories or globs in the nodes.
+    """
+    require_absolute(collect)
+    nodes = [node.name for node in lab.description().nodes]
+    directory = _new_directory(Path(parent).absolute(), name or lab.name)
+    notes = in_parallel(lambda node: _save_node(lab, node, collect, directory / node), nodes)
+    incomplete = [f"{node}: {note}" for node, of_node in zip(nodes, notes, strict=True) for note in of_node]
+    own_files = {"faults.jsonl": files.tail(lab.paths.fault_history, fault_history.MAX_BYTES).lstrip()}
+    own_files |= {
+        f"labctl/{log.name}": files.tail(log, OWN_LOG_BYTES) for log in lab.paths.logs.glob("*.log")
+    }
+    own_files["incomplete.txt"] = "".join(f"{note}\n" for note in incomplete)
+    add_files(directory, {path: text.encode(errors="replace") for path, text in own_files.items() if text})
+    return SavedEvidence(lab=lab.name, directory=str(directory), incomplete=incomplete)
+
+
+def add_files(directory: Path, contents: Mapping[str, bytes]) -> None:
+    """Write files by their relative paths, for the user who called sudo only. Raises LabError."""
+    for name, content in contents.items():
+        with _writing(path := directory / name):
+            _make_directories(path.parent, 0o700)
+        output_file.write(path, content, private=True)
+
+
+def _new_directory(parent: Path, name: str) -> Path:
+    prefix = re.sub(r"[^\w.-]+", "-", name).strip("-.")[:60] + time.strftime("-%Y%m%d-%H%M%S-")
+    with _writing(parent):
+        is_new = not parent.exists()
+        _make_directories(parent, 0o777)
+        directory = Path(tempfile.mkdtemp(prefix=prefix, dir=parent))
+        _give_to_caller(directory)
+    if is_new:  # the parent is often in a repository
+        output_file.write(parent / ".gitignore", "*\n")
+    return directory
+
+
+@contextlib.contextmanager
+def _writing(path: Path) -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        raise output_file.cannot_write(path, error) from None
+
+
+def _make_directories(path: Path, mode: int) -> None:
+    for directory in reversed([ancestor for ancestor in (path, *path.parents) if not ancestor.exists()]):
+        directory.mkdir(mode, exist_ok=True)
+        _give_to_caller(directory)
+
+
+def _give_to_caller(path: Path) -> None:
+    if user := caller_account():
+        with contextlib.suppress(PermissionError):  # FAT has no owners
+            os.chown(path, user.pw_uid, user.pw_gid, follow_symlinks=False)
+
+
+def _save_node(lab: LabHandle, node: str, collect: Sequence[str], directory: Path) -> list[str]:
+    """Save a node's files, and return notes on those that are incomplete."""
+    command = ["python3", "-IS", "-c", scripts.source("collect_files.py"), str(PART_BYTES), *collect]
+    try:
+        with lab.engine() as engine:
+            contents, notes = unpack_files(engine.node(node).run(command, timeout=COLLECT_SECONDS).stdout)
+    except LabError as error:
+        [log] = logs.logs(lab, node, lines=STORED_JOURNAL_LINES).logs
+        name = JOURNAL if log.source == "journal" else "console.txt"
+        contents = {name: f"{log.text}\n".encode(errors="replace")[-PART_BYTES:]} if log.text else {}
+        notes = [f"only its stored journal or its console could be read: {error.message}"]
+    add_files(directory, contents)
+    return notes
+
+
+def unpack_files(output: str) -> tuple[dict[str, bytes], list[str]]:
+    """Parse the output of collect_files.py into contents by relative path, and notes on incomplete files."""
+    contents, notes = {}, []
+    for line in output.splitlines():
+        try:
+            entry = json.loads(line)
+            path = PurePosixPath(entry["path"])
+            if "missing" in entry or ".." in path.parts:
+                notes.append(f"{path}: {entry.get('missing', 'invalid path')}")
+                continue
+            content = zlib.decompress(base64.b64decode(entry["data"]))
+            contents[str(path).lstrip("/")] = _without_passwords(path, content)
+        except (ValueError, OSError, zlib.error):  # e.g. a scheduler input that a power loss has cut short
+            notes.append(f"a damaged file was left out: {line[:100]}")
+            continue
+        if entry["cut"]:
+            notes.append(f"{path}: only its end was kept")
+    return contents, notes
+
+
+def _without_passwords(path: PurePosixPath, content: bytes) -> bytes:
+    """Evidence is often uploaded from CI, and the fence devices in a CIB have passwords."""
+    if str(path.parent) == INPUTS and path.suffix == ".bz2":
+        return bz2.compress(mask_parameters(bz2.decompress(content).decode()).encode(), 1)
+    return mask_parameters(content.decode()).encode() if str(path) == CIB else content

@@ -13,6 +13,7 @@
     ci/bench.py course [--rounds N] [--json FILE]
     ci/bench.py proofs [--commit COMMIT] [--rounds N] [--parts EXERCISE,…] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
+    ci/bench.py drill [--rounds N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py report [--rounds N] [--json FILE]
 
@@ -29,10 +30,11 @@ snapshot  `snapshot create` and `restore` with 100 MB changed
 pause     a snapshot's pause with up to 2 GiB at rest
 course    the start and `check --quick` of each container exercise
 failover  each phase after a power loss as a client sees it, with and without `--scenario fast-failover`
+drill     a drill's client in an outage of known length, and the check of a long history; needs no lab
 image     a first start with a build, a saved image and a published one; the acceptance test
 report    `why --report`; needs 2 GB in /var/tmp
 
-Needs root and, except for `first`, `image` and `report`, the node image (`labctl build`).
+Needs root and, except for `first`, `drill`, `image` and `report`, the node image (`labctl build`).
 Its labs are called bench-… and are always taken down. `compare` builds the other commit's node image in
 /var/tmp/labctl-commits and keeps it for the next run.
 """
@@ -58,6 +60,7 @@ from ci.benchmarks import (
     bench_audit,
     bench_compare,
     bench_course,
+    bench_drill,
     bench_failover,
     bench_first,
     bench_gfs2,
@@ -93,6 +96,7 @@ BENCHES = (
     "course",
     "proofs",
     "failover",
+    "drill",
     "image",
     "report",
 )
@@ -125,6 +129,7 @@ def main() -> int:
             "course": _bench_course,
             "proofs": _bench_proofs,
             "failover": _bench_failover,
+            "drill": _bench_drill,
             "image": _bench_image,
             "report": _bench_report,
         }[arguments.what](arguments)
@@ -406,6 +411,12 @@ def _bench_start(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_snapshot(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, bench_snapshot.measure, bench_snapshot.table)
+
+
+def _bench_drill(arguments: argparse.Namespace) -> dict[str, Any]:
+    figures = bench_drill.measure(arguments.rounds)
+    print(bench_drill.tables(figures))
+    return {"host": _host(), "figures": figures}
 
 
 def _bench_pause(arguments: argparse.Namespace) -> dict[str, Any]:

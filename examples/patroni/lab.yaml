@@ -1,8 +1,9 @@
-# etcd runs on all three nodes, PostgreSQL on the first two, and the client on the third.
+# etcd runs on three nodes, PostgreSQL on the first two, and the drill's client on the fourth.
 services:
   db1:
   db2:
-  app:
+  witness:
+  app: {x-lab: {role: client}}
 
 x-lab:
   family: debian

@@ -1,7 +1,7 @@
 # The same on every node. The node's name and addresses come from /etc/patroni_env.conf.
 scope: shop
 etcd3:
-  hosts: db1:2379,db2:2379,app:2379
+  hosts: db1:2379,db2:2379,witness:2379
 restapi:
   listen: 0.0.0.0:8008
 

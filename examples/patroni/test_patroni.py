@@ -1,21 +1,23 @@
-"""Patroni with etcd: the leader loses power while a client writes."""
+"""Patroni with etcd: the leader loses power, or is cut off, while a client writes."""
 
-import json
-import time
 from pathlib import Path
 
 import pytest
 
 HERE = Path(__file__).parent
 CONFIG = "/etc/patroni/config.yml"
-ACKNOWLEDGED = "/root/acknowledged"
+PSQL = "psql -At 'postgresql://postgres:example@db1,db2/?target_session_attrs=read-write&connect_timeout=2'"
+WRITE = f'{PSQL} -c "INSERT INTO writes VALUES ($NUMBER)"'  # noqa: S608
+READ = f"{PSQL} -c 'SELECT number FROM writes'"  # noqa: S608
+LEADER = "for node in db1 db2; do curl -sf -m 1 -o /dev/null $node:8008/leader && echo $node; done"
+REJOIN = "timeout 180 sh -c 'until curl -sf localhost:8008/sync; do sleep 1; done'"
 ETCD = """\
 ETCD_NAME={name}
 ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380
 ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379
 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://{name}:2380
 ETCD_ADVERTISE_CLIENT_URLS=http://{name}:2379
-ETCD_INITIAL_CLUSTER=db1=http://db1:2380,db2=http://db2:2380,app=http://app:2380
+ETCD_INITIAL_CLUSTER=db1=http://db1:2380,db2=http://db2:2380,witness=http://witness:2380
 """
 PATRONI = """\
 PATRONI_NAME={name}
@@ -25,56 +27,29 @@ PATRONI_POSTGRESQL_CONNECT_ADDRESS={name}:5432
 
 
 def install(lab):
-    for node in lab.nodes:
+    for node in map(lab.node, ("db1", "db2", "witness")):
         node.run("tee", "/etc/default/etcd", stdin=ETCD.format(name=node.name))
         node.run("systemctl", "enable", "--now", "--no-block", "etcd")  # it waits for its peers
-        node.put(HERE / "patroni.yml", CONFIG)
     for name in ("db1", "db2"):
+        lab.node(name).put(HERE / "patroni.yml", CONFIG)
         lab.node(name).run("tee", "/etc/patroni_env.conf", stdin=PATRONI.format(name=name))
         lab.node(name).run("systemctl", "enable", "--now", "patroni")
-    lab.node("app").put(HERE / "writer.py", "/root/writer.py")
     has_standby(lab)
+    lab.node("app").run("sh", "-c", f"{PSQL} -c 'CREATE TABLE writes (number bigint PRIMARY KEY)'")
 
 
 def has_standby(lab):
-    lab.wait_for(lambda: member(lab.node("app"), "Sync Standby"), "a standby", timeout=180)
+    lab.node("app").wait_for_command(
+        "sh", "-c", "curl -sf db1:8008/sync || curl -sf db2:8008/sync", timeout=180
+    )
 
 
 pytestmark = pytest.mark.lab(file="lab.yaml", setup=install, ready=has_standby)
 
 
-def member(app, role):
-    """The name of the node that has this role, or None."""
-    members = json.loads(app.run("patronictl", "-c", CONFIG, "list", "--format=json").stdout)
-    return next((entry["Member"] for entry in members if entry["Role"] == role), None)
-
-
-def acknowledged(app):
-    return set(app.run("cat", ACKNOWLEDGED).stdout.split())
-
-
-def stored(node):
-    return set(node.run("psql", "-At", "-c", "SELECT number FROM writes", user="postgres").stdout.split())
-
-
-def test_no_acknowledged_write_is_lost_with_the_leader(lab):
-    app = lab.node("app")
-    app.run("touch", ACKNOWLEDGED)
-    app.run("systemd-run", "--unit=writer", "sh", "-c", f"exec python3 /root/writer.py >{ACKNOWLEDGED}")
-    lab.wait_for(lambda: acknowledged(app), "the first writes")
-    standby = lab.wait_for(lambda: member(app, "Sync Standby"), "a standby")
-    leader = member(app, "Leader")
-
-    # Replication stalls just before the failure. An asynchronous standby would miss the last writes.
-    with lab.fault("cut", between=f"{leader}/{standby}"):
-        time.sleep(2)
-        lab.inject_fault("power-off", leader)
-    lab.wait_for(lambda: member(app, "Leader") == standby, "the failover", timeout=180)
-
-    before = acknowledged(app)
-    lab.wait_for(lambda: acknowledged(app) > before, "the client to write again", timeout=60)
-    lost = acknowledged(app) - stored(lab.node(standby))
-    assert not lost, f"{len(lost)} acknowledged writes are lost"
-
-    lab.heal_faults()
-    lab.wait_for(lambda: member(app, "Sync Standby") == leader, "the old leader to rejoin", timeout=180)
+@pytest.mark.parametrize("drill", ["failover", "split-brain"])
+def test_no_acknowledged_write_is_lost(lab, drill):
+    result = lab.drill(
+        drill, client="app", leader=LEADER, write=WRITE, read=READ, rejoin=REJOIN, max_outage=60
+    )
+    assert result.ok, [check.message for check in result.checks if check.status == "failed"]

@@ -1,4 +1,4 @@
-"""The ledger of a client (labctl.guest.scripts.client): its replies, their gaps, and lost writes."""
+"""The ledger of a client (labctl.guest.scripts.client): its replies and their gaps."""
 
 from __future__ import annotations
 
@@ -65,17 +65,6 @@ def from_fault(gap: Gap, fault_at: float) -> Gap:
     # A slow reply takes up to OUTAGE_SECONDS, so one within that time may have been under way at the fault.
     began_at_fault = gap.begin - fault_at < OUTAGE_SECONDS
     return Gap(fault_at, gap.end) if is_outage and began_at_fault else gap
-
-
-def lost_requests(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
-    """Return the numbers of the requests that the service has acknowledged, but that are not on its disk.
-
-    runs: the ranges of consecutive numbers that are on the disk.
-    """
-    numbers_on_disk: set[int] = set()
-    for run in runs:
-        numbers_on_disk.update(range(run.first, run.last + 1))
-    return sorted({answer.number for answer in answers} - numbers_on_disk)
 
 
 def interleaved_runs(runs: Sequence[Run]) -> list[Run]:

@@ -208,7 +208,8 @@ class DrillRequest(PageAction):
     def run(self, lab: Lab, _: Course) -> Result:
         if self.url:
             _require_in_lab(self.url, lab)
-        return lab.drill(self.name, **self._given())
+        # The server's working directory is not the user's.
+        return lab.drill(self.name, evidence=lab.paths.logs / "evidence", **self._given())
 
     def _given(self) -> dict[str, Any]:
         given = self.model_dump(exclude={"action", "name", "url"})

@@ -31,6 +31,7 @@ class Text:
     def commands(self) -> list[str]:
         """The lines of indented blocks, and those after a prompt, in order and without comments."""
         text = FENCED.sub(lambda block: block[2] if block[1] == "console" else "", self.markdown)
+        text = re.sub(r"\\\n {8}", "", text)  # a continued line
         return [COMMENT.sub("", line) for line in re.findall(r"^(?:\$ | {4})(\S.*)$", text, re.MULTILINE)]
 
     def command(self, part: str) -> str:

@@ -9,15 +9,18 @@ from typing import Self, TypeVar
 
 from pydantic import Field
 
-from labctl.api.common.result import CheckReport, Message, Result
+from labctl.api.common.result import CheckReport, Message, Result, internal
 from labctl.base.events import Event
 from labctl.labfile.twin.limits import KDUMP
 from labctl.labfile.twin.report import DrillFigure as DrillFigure  # noqa: PLC0414 (for the front ends)
 from labctl.labfile.twin.report import TwinWarning
+from labctl.trials.drills.fencing import DeviceAttempt
+from labctl.trials.drills.history import ClientRequest, RequestCounts, WriteCheck, count_requests
 from labctl.trials.drills.instances import Promotion, PromotionExcess
+from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.trace import ResourceOverlap
-from labctl.trials.drills.verdict import DrillOutcome, verdict
+from labctl.trials.drills.verdict import verdict
 from labctl.trials.drills.watchlist import resource_of
 
 Timed = TypeVar("Timed", Promotion, PromotionExcess, ResourceOverlap)
@@ -48,9 +51,17 @@ class DrillFault(Result):
     number: int
     test: str
     where: str
+    began: float = Field(description="The time of the fault, in seconds after the drill's start.")
     noticed: float | None = Field(description="Pacemaker detected a lost node or a failed resource.")
     fenced: list[str]
     fencing: float | None = Field(description="The first node was fenced.")
+    fence_attempts: list[DeviceAttempt] = Field(description="The devices that fenced, or failed to.")
+    fenced_each_other: bool
+    takeover: float | None = Field(description="The service started on another node.")
+    served_by: list[str] | None = Field(
+        description="The nodes that ran the service during the fault; null if it requires no takeover."
+    )
+    healed: float | None = Field(description="The fault ended.")
     promoted: float | None = Field(
         description="The tested clone had a new promoted instance; for another service, all affected clones."
     )
@@ -58,7 +69,7 @@ class DrillFault(Result):
     gap: float = Field(description="Duration of the longest service outage.")
     recovered: float | None = Field(description="The end of that outage.")
     whole: float | None = Field(description="All nodes and resources were back.")
-    lost: list[int] = Field(description="Acknowledged writes that are not on the disk.")
+    lost: list[int] = Field(description="Acknowledged writes that were missing after this fault.")
     twice: list[ResourceOverlap]
     overpromoted: list[PromotionExcess]
     missing: list[str] = Field(description="Nodes that did not rejoin.")
@@ -77,13 +88,20 @@ class DrillFault(Result):
 
         warnings: if the lab imitates a production cluster, the ways in which the two differ.
         """
+        takeover = measured.takeover
         return cls(
             number=measured.step.number,
             test=measured.step.test,
             where=measured.step.where,
+            began=round(measured.since_start, 2),
             noticed=_rounded(measured.noticed),
             fenced=list(measured.fenced),
             fencing=_rounded(measured.fencing),
+            fence_attempts=list(measured.fence_attempts),
+            fenced_each_other=measured.fenced_each_other,
+            takeover=_rounded(takeover.at - measured.began) if takeover and takeover.at else None,
+            served_by=list(takeover.nodes) if takeover else None,
+            healed=_rounded(measured.healed),
             promoted=_rounded(measured.promoted),
             promotions=_with_rounded_seconds(measured.promotions),
             gap=round(measured.gap, 1),  # one decimal, as in labctl's other reports of an outage
@@ -146,7 +164,15 @@ class DrillResult(CheckReport):
     interrupted: bool
     figures: DrillFigures
     acknowledged: int = Field(description="Acknowledged writes, or successful probes.")
-    lost: int
+    writes_checked: bool = Field(description="The stored numbers were read; else `lost` says nothing.")
+    lost: int = Field(description="Acknowledged writes that the last read did not find.")
+    unknown: int = Field(
+        description="Requests that failed or never ended. Such a write may be stored or not."
+    )
+    unexpected: int = Field(description="Stored numbers that were never written.")
+    requests: RequestCounts | None = Field(description="The data of the plot; null without a client.")
+    evidence: str | None = Field(default=None, description="After a failure: the directory with its logs.")
+    history: tuple[ClientRequest, ...] = internal(())
     faults: list[DrillFault]
     warnings: list[TwinWarning] = Field(
         default_factory=list, description="In a twin: the warnings of `import` that affect a figure."
@@ -171,18 +197,26 @@ class DrillResult(CheckReport):
             gap=_statistic(fault.gap for fault in faults),
             whole=_statistic(fault.whole for fault in faults),
         )
-        return cls.of(
+        writes = outcome.writes or WriteCheck()
+        result = cls.of(
             verdict(outcome),
             lab=outcome.lab,
             drill=drill,
             seed=seed,
             interrupted=outcome.interrupted,
             figures=figures,
-            acknowledged=outcome.answered,
-            lost=len(outcome.lost),
+            acknowledged=outcome.acknowledged,
+            writes_checked=outcome.writes is not None,
+            lost=len(writes.lost),
+            unknown=outcome.unknown,
+            unexpected=len(writes.unexpected),
+            requests=count_requests(outcome.history, writes.lost, outcome.started)
+            if outcome.has_client
+            else None,
             faults=faults,
             warnings=[warning for warning in warnings if warning.code in relevant_codes],
         )
+        return result.model_copy(update={"history": outcome.history})  # validation would copy each request
 
 
 def _statistic(times: Iterable[float | None]) -> Statistic | None:

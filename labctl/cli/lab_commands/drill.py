@@ -1,10 +1,13 @@
 """labctl drill: failover, split-brain, cts, random."""
 
+# ruff: noqa: ARG001 - the commands declare their options, and pass them on as context.params
+
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from itertools import compress
-from typing import TYPE_CHECKING, Annotated, Unpack
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
@@ -14,6 +17,7 @@ from labctl.base.text import Joined, Text
 from labctl.cli.output import console
 from labctl.cli.parsing.help import add, add_group
 from labctl.cli.parsing.options import (
+    CollectOption,
     JsonOption,
     JunitOption,
     LabOption,
@@ -23,8 +27,8 @@ from labctl.cli.parsing.options import (
 )
 
 if TYPE_CHECKING:
-    from labctl.api.trials.drill_result import DrillFault, DrillFigure
-    from labctl.api.trials.drills import DrillName, DrillOptions
+    from labctl.api.trials.drill_result import DrillFault
+    from labctl.api.trials.drills import DrillName
 
 ResourceOption = Annotated[
     str | None,
@@ -34,12 +38,53 @@ ResourceOption = Annotated[
         help="Test this resource, group or clone instead of the built-in test service.",
     ),
 ]
-ProbeOption = Annotated[
+LeaderOption = Annotated[
     str | None,
     typer.Option(
-        "--probe",
+        "--leader", metavar="COMMAND", help="Without Pacemaker: shell command that prints the leading node."
+    ),
+]
+ProbeOption = Annotated[
+    str | None,
+    typer.Option("--probe", metavar="COMMAND", help="Command that exits with 0 while the service works."),
+]
+WriteOption = Annotated[
+    str | None,
+    typer.Option(
+        "--write", metavar="COMMAND", help="Shell command that stores $NUMBER, and exits with 0 only then."
+    ),
+]
+ReadOption = Annotated[
+    str | None,
+    typer.Option("--read", metavar="COMMAND", help="Shell command that prints all stored numbers."),
+]
+ClientOption = Annotated[
+    str | None,
+    typer.Option(
+        "--client",
+        metavar="NODE",
+        help="Run these commands in this node. Default: on the host, in the lab's network.",
+    ),
+]
+RejoinOption = Annotated[
+    str | None,
+    typer.Option(
+        "--rejoin",
         metavar="COMMAND",
-        help="Command that exits with 0 while the resource works. It runs on the host, in the lab's network.",
+        help="Shell command to run in a node that has lost the service to $LEADER.",
+    ),
+]
+MaxOutageOption = Annotated[
+    float | None,
+    typer.Option("--max-outage", metavar="SECONDS", min=0.1, help="Fail if an outage is longer."),
+]
+HtmlOption = Annotated[
+    Path | None, typer.Option("--html", metavar="FILE", help="Also write the results as an HTML page.")
+]
+EvidenceOption = Annotated[
+    Path | None,
+    typer.Option(
+        "--evidence", metavar="DIR", help="Save the evidence of a failure here. Default: labctl-evidence."
     ),
 ]
 SeedOption = Annotated[
@@ -56,7 +101,7 @@ FIRST = typer.Option(
     help="Start at this fault number, to resume a drill with the same seed.",
 )
 TIME_LIMIT = "Inject no new fault after this many minutes."
-PROMOTED = Text("promoted")
+PROMOTED, TAKEN_OVER = Text("promoted"), Text("taken over")
 COLUMNS = (
     "",
     Text("fault"),
@@ -64,6 +109,7 @@ COLUMNS = (
     Text("detected"),
     Text("fenced"),
     PROMOTED,
+    TAKEN_OVER,
     Text("outage"),
     Text("healthy"),
 )
@@ -72,8 +118,9 @@ COLUMNS = (
 def register(app: typer.Typer) -> None:
     group = add_group(app, "drill", "Inject faults under load and measure how the cluster recovers.")
     own_service = "labctl drill failover --resource web --probe 'curl -sf http://192.168.90.210/'"
+    own_data = "labctl drill failover --resource db --write ./write.sh --read ./read.sh --max-outage 30"
     for name, command, examples in (
-        ("failover", failover, ["labctl drill failover", own_service]),
+        ("failover", failover, ["labctl drill failover", own_service, own_data]),
         ("split-brain", split_brain, ["labctl drill split-brain --junit drill.xml"]),
         ("cts", cts, ["labctl drill cts --faults 100 --seed 7"]),
         ("random", random_, ["labctl drill random --minutes 30"]),
@@ -82,30 +129,51 @@ def register(app: typer.Typer) -> None:
 
 
 def failover(
+    context: typer.Context,
     lab: LabOption = DEFAULT_LAB,
     resource: ResourceOption = None,
+    leader: LeaderOption = None,
     probe: ProbeOption = None,
+    write: WriteOption = None,
+    read: ReadOption = None,
+    client: ClientOption = None,
+    rejoin: RejoinOption = None,
+    max_outage: MaxOutageOption = None,
     as_json: JsonOption = False,
     junit: JunitOption = None,
+    html: HtmlOption = None,
+    evidence: EvidenceOption = None,
+    collect: CollectOption = None,
     wait: WaitOption = 0,
 ) -> int:
     """Power off the node that runs a service, and measure the failover."""
-    return _run("failover", lab, as_json, resource=resource, probe=probe, junit=junit, lock_timeout=wait)
+    return _run("failover", context.params)
 
 
 def split_brain(
+    context: typer.Context,
     lab: LabOption = DEFAULT_LAB,
     resource: ResourceOption = None,
+    leader: LeaderOption = None,
     probe: ProbeOption = None,
+    write: WriteOption = None,
+    read: ReadOption = None,
+    client: ClientOption = None,
+    rejoin: RejoinOption = None,
+    max_outage: MaxOutageOption = None,
     as_json: JsonOption = False,
     junit: JunitOption = None,
+    html: HtmlOption = None,
+    evidence: EvidenceOption = None,
+    collect: CollectOption = None,
     wait: WaitOption = 0,
 ) -> int:
-    """Isolate the node that runs a service, and check that the service never runs twice."""
-    return _run("split-brain", lab, as_json, resource=resource, probe=probe, junit=junit, lock_timeout=wait)
+    """Isolate the node that runs a service, and check that it never runs twice and loses no write."""
+    return _run("split-brain", context.params)
 
 
 def cts(
+    context: typer.Context,
     lab: LabOption = DEFAULT_LAB,
     faults: Annotated[int, FAULTS] = 17,
     seed: SeedOption = None,
@@ -115,41 +183,56 @@ def cts(
     ] = None,
     resource: ResourceOption = None,
     probe: ProbeOption = None,
+    write: WriteOption = None,
+    read: ReadOption = None,
+    client: ClientOption = None,
+    rejoin: RejoinOption = None,
+    max_outage: MaxOutageOption = None,
     as_json: JsonOption = False,
     junit: JunitOption = None,
+    html: HtmlOption = None,
+    evidence: EvidenceOption = None,
+    collect: CollectOption = None,
     wait: WaitOption = 0,
 ) -> int:
     """Run the scenarios of Pacemaker's Cluster Test Suite (CTS) in random order."""
-    return _run(
-        "cts", lab, as_json, faults=faults, seed=seed, first=first, minutes=minutes,
-        resource=resource, probe=probe, junit=junit, lock_timeout=wait,
-    )  # fmt: skip
+    return _run("cts", context.params)
 
 
 def random_(
+    context: typer.Context,
     lab: LabOption = DEFAULT_LAB,
     minutes: Annotated[
         float, typer.Option("--minutes", metavar="MINUTES", min=0.1, max=300, help=TIME_LIMIT)
     ] = 10,
     seed: SeedOption = None,
     resource: ResourceOption = None,
+    leader: LeaderOption = None,
     probe: ProbeOption = None,
+    write: WriteOption = None,
+    read: ReadOption = None,
+    client: ClientOption = None,
+    rejoin: RejoinOption = None,
+    max_outage: MaxOutageOption = None,
     as_json: JsonOption = False,
     junit: JunitOption = None,
+    html: HtmlOption = None,
+    evidence: EvidenceOption = None,
+    collect: CollectOption = None,
     wait: WaitOption = 0,
 ) -> int:
     """Inject randomly chosen faults, one at a time, for a given number of minutes."""
-    return _run(
-        "random", lab, as_json, seed=seed, minutes=minutes,
-        resource=resource, probe=probe, junit=junit, lock_timeout=wait,
-    )  # fmt: skip
+    return _run("random", context.params)
 
 
-def _run(name: DrillName, lab: str, as_json: bool, **options: Unpack[DrillOptions]) -> int:
+def _run(name: DrillName, parameters: Mapping[str, Any]) -> int:
+    """parameters: the command's. Except for these three, they are the options of run_drill()."""
     from labctl.api.trials.drills import run_drill
 
+    options = dict(parameters)
+    lab, as_json, wait = options.pop("lab"), options.pop("as_json"), options.pop("wait")
     with showing_progress(f"labctl drill {name}{lab_flag(lab)}") as context:
-        result = run_drill(open_lab(lab, context), name, **options)
+        result = run_drill(open_lab(lab, context), name, lock_timeout=wait, **options)
     if as_json:
         console.document(result.document())
     else:
@@ -158,18 +241,20 @@ def _run(name: DrillName, lab: str, as_json: bool, **options: Unpack[DrillOption
         for warning in result.warnings:
             console.line(Joined(" ", [f"[{codes.index(warning.code) + 1}]", warning.message]))
         console.report(result)
+        if result.evidence:
+            console.line(Text("The evidence is in {directory}.", directory=result.evidence))
     if result.interrupted:
         return INTERRUPTED
     return OK if result.ok else FAILED
 
 
 def table(faults: Sequence[DrillFault], codes: Sequence[str] = ()) -> tuple[list[str], list[list[str]]]:
-    """The headings and rows. The column of promotions appears only if there were any.
+    """The headings and rows. The takeovers are shown in place of the promotions if there were none.
 
     codes: of a twin's warnings, in the order of their footnotes.
     """
     has_promotions = any(fault.promoted is not None for fault in faults)
-    shown = [has_promotions or column is not PROMOTED for column in COLUMNS]
+    shown = [column is not (TAKEN_OVER if has_promotions else PROMOTED) for column in COLUMNS]
     return list(compress(COLUMNS, shown)), [list(compress(_row(fault, codes), shown)) for fault in faults]
 
 
@@ -177,10 +262,12 @@ def _row(fault: DrillFault, codes: Sequence[str]) -> list[str]:
     fenced = f"{_seconds(fault.fencing)} {','.join(fault.fenced)}".strip()
     node = next((promotion.node for promotion in fault.promotions if promotion.seconds == fault.promoted), "")
     promoted = f"{_seconds(fault.promoted)} {node}".strip()
-    cells: dict[DrillFigure, str] = {
+    takeover = f"{_seconds(fault.takeover)} {','.join(fault.served_by or ())}" if fault.takeover else ""
+    cells = {
         "noticed": _seconds(fault.noticed),
         "fencing": fenced,
         "promoted": promoted,
+        "takeover": takeover,
         "gap": Text("ran twice") if fault.twice or fault.overpromoted else _seconds(fault.gap),
         "whole": _seconds(fault.whole),
     }

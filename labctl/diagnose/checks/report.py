@@ -24,6 +24,7 @@ def write_junit(
     class_name: str = "",
     seconds: Mapping[str, float] | None = None,
     passwords: Collection[str] = (),
+    properties: Mapping[str, object] | None = None,
 ) -> None:
     """Write a JUnit file with one test case per result. Raises LabError.
 
@@ -36,8 +37,11 @@ def write_junit(
     is the suite with the node, the cluster or "lab".
     seconds: each result's duration, by its id.
     passwords: the file is private if it quotes one of these, or anything that looks like a password.
+    properties: those of the suite, such as measurements.
     """
     test_suite = TestSuite(_xml_safe(suite))
+    for name, value in (properties or {}).items():
+        test_suite.add_property(name, _xml_safe(str(value)))
     for result in results:
         case_class = _xml_safe(class_name or f"{suite}.{result.node or result.cluster or 'lab'}")
         duration = (seconds or {}).get(result.id)

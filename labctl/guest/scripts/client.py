@@ -1,6 +1,5 @@
-"""The client of a service. Drills run it in the lab's network, and the proofs of exercises in a node.
+"""The client of a service. The proofs of exercises run it in a node.
 
-`client.py ask LEDGER FACTOR ADDRESS PORT` sends a number per tick; the service stores it, then replies.
 `client.py probe LEDGER FACTOR COMMAND [ARG]…` runs a command per tick; exit code 0 counts as a reply.
 `client.py write LEDGER FACTOR FIRST COMMAND [ARG]…` passes numbers from FIRST on to a command, one per line;
 the command replies by printing the number.
@@ -17,7 +16,6 @@ import os
 import select
 import shlex
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -25,7 +23,6 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import IO
 
-ASK_SECONDS = 0.05
 PROBE_SECONDS = 0.1  # a slow command is run less often
 # A server that syncs its data late loses only the writes since its last sync, so they must be frequent.
 WRITE_SECONDS = 0.001
@@ -41,20 +38,6 @@ def ticks(every: float) -> Iterator[tuple[int, float]]:
         due = max(due + every, time.monotonic())
         yield number, due
         number += 1
-
-
-def ask(ledger: IO[str], timeout_factor: float, address: str, port: int) -> None:
-    """Use UDP, so that an unanswered request does not delay the following ones."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as service:
-        service.connect((address, port))
-        for number, due in ticks(ASK_SECONDS * timeout_factor):
-            with contextlib.suppress(OSError):  # no route, or port closed
-                service.send(b"%d" % number)
-            while (left := due - time.monotonic()) > 0:
-                if select.select([service], [], [], left)[0]:
-                    with contextlib.suppress(OSError):
-                        answer, life, node = service.recv(256).decode().split()
-                        ledger.write(f"{answer} {time.time():.3f} {life} {node}\n")
 
 
 @contextlib.contextmanager
@@ -121,9 +104,7 @@ def confirms(process: subprocess.Popen[bytes], number: int, limit: float) -> boo
 
 def main(action: str, path: str, timeout_factor: str, *arguments: str) -> None:
     with Path(path).open("a", buffering=1, encoding="utf-8") as ledger:
-        if action == "ask":
-            ask(ledger, float(timeout_factor), arguments[0], int(arguments[1]))
-        elif action == "write":
+        if action == "write":
             write(ledger, float(timeout_factor), int(arguments[0]), arguments[1:])
         else:
             probe(ledger, float(timeout_factor), arguments)

@@ -3,62 +3,64 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from labctl.base.deadline import Deadline, scaled
+from labctl.base.deadline import scaled
+from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
-from labctl.base.text import Text
+from labctl.base.text import Text, printable
 from labctl.base.threads import in_parallel
 from labctl.bubble.faults import client
 from labctl.bubble.faults.base import LabConnection
 from labctl.bubble.faults.record import Fault
 from labctl.bubble.faults.registry import KINDS
-from labctl.nodes.cluster.query import ClusterQuery
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.trials.drills.cleanup import Undo, undo_on_failure
-from labctl.trials.drills.members import STOP_SECONDS, Members
-from labctl.trials.drills.plan import FAULTS
+from labctl.trials.drills.client_site import describe_output
+from labctl.trials.drills.members import START, STOP_SECONDS, Members
+from labctl.trials.drills.observer import REJOIN_SECONDS, ClusterObserver, WaitAnnouncer
+from labctl.trials.drills.plan import FAULTS, PACEMAKER_FAULTS, DrillStep
 from labctl.trials.drills.power_restorer import PowerRestorer
-from labctl.trials.drills.takeover import Takeover, serving_nodes
-from labctl.trials.drills.trace import NodeTrace, quorate, recovered
-from labctl.trials.drills.trace_reader import TraceReader
+from labctl.trials.drills.takeover import Takeover, TakeoverRule
 from labctl.trials.drills.watchlist import Watchlist, resource_of
 
-REJOIN_SECONDS = 240.0  # for a fenced node to boot and rejoin
 MAX_SECONDS = 300.0  # the longest duration of a fault
-FENCING_POLL_SECONDS = 15.0
-SETTLE_SECONDS = 5.0  # for the traces to show the state in which the recovery has ended
-# Like `pcs cluster start`: systemd stops corosync-qdevice with corosync, but does not restart it.
-QDEVICE = "systemctl --quiet is-enabled corosync-qdevice && systemctl start corosync-qdevice"
-START = ("sh", "-c", f"systemctl start corosync pacemaker && {{ {QDEVICE}; :; }}")
+REJOIN_COMMAND_SECONDS = 600.0
 STOP = ("systemctl", "stop", "pacemaker", "corosync")
 MAINTENANCE = ("crm_attribute", "--type", "crm_config", "--name", "maintenance-mode")
 
 
 @dataclass
 class ClusterActions:
-    """The operations available to the steps of a drill.
+    """The operations available to the steps of a drill. The administrative ones need Pacemaker.
 
-    service: the key of the resource under test (labctl.trials.drills.watchlist).
-    service_nodes: where it ran before the current fault, once per instance.
-    began: the start time of that fault.
+    service: the key of the resource under test (labctl.trials.drills.watchlist); "" without Pacemaker.
+    client_failure: waits for a reply to the client. Returns None then, or else the last request's output.
+
+    Of the current round:
+    service_nodes: where the service ran before it, once per instance.
+    began, healed: when its fault began and ended; None until then.
+    has_hit: whether a node has suffered a fault, and not just an orderly stop.
+    takeover: the result of observe_takeover().
     switched_on: the nodes that the drill powered on because fencing left them off.
-    is_answered: waits for a reply of the service to its client; True if there is no client.
-    takeover: the result of observe_takeover() for the current fault.
     """
 
     members: Members
     paths: LabPaths
-    reader: TraceReader
-    service: str
+    observer: ClusterObserver
+    waiting: WaitAnnouncer
+    service: str = ""
     watchlist: Watchlist = field(default_factory=Watchlist)
+    client_failure: Callable[[], str | None] = lambda: None
     service_nodes: tuple[str, ...] = ()
-    began: float = 0.0
-    switched_on: list[str] = field(default_factory=list)
-    is_answered: Callable[[], bool] = lambda: True
+    began: float | None = None
+    healed: float | None = None
+    has_hit: bool = False
     takeover: Takeover | None = None
+    switched_on: list[str] = field(default_factory=list)
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -69,11 +71,12 @@ class ClusterActions:
         """The first node that ran the service, or the first member if it was stopped."""
         return (self.service_nodes or self.nodes)[0]
 
-    def locate_service(self) -> None:
-        """Update service_nodes, in the order of the lab's machines."""
-        views = quorate(self.reader.look())
-        where = views[0].started.get(self.service, ()) if views else ()
-        self.service_nodes = tuple(name for name in self.members.traced for node in where if node == name)
+    def begin_round(self, step: DrillStep) -> DrillStep:
+        """Wait until the cluster is ready, and return the step with its nodes. Raises LabError."""
+        self.began = self.healed = self.takeover = None
+        self.has_hit, self.switched_on = False, []
+        self.service_nodes = self.observer.begin_round()
+        return replace(step, nodes=(self.service_node,)) if step.at_service else step
 
     # Faults.
 
@@ -85,6 +88,8 @@ class ClusterActions:
         """Return the drill's fault kinds that this lab and its kernel support."""
         nodes = self.members.lab.nodes
         able = [name for name in FAULTS if KINDS[name].unsupported(self._connection, nodes) is None]
+        if not self.members.has_pacemaker:
+            able = [name for name in able if name not in PACEMAKER_FAULTS]
         has_disks = self.members.lab.storage.driver != NONE
         return [name for name in able if has_disks or not KINDS[name].needs_disks]
 
@@ -94,77 +99,58 @@ class ClusterActions:
         if KINDS[fault.kind].lasts:
             fault = replace(fault, seconds=scaled(MAX_SECONDS, self.members.engine))
         injected = client.inject(self._connection, fault)
-        self.began = injected.since  # excludes the validation time
+        self.began, self.has_hit = injected.since, True  # `since` excludes the validation time
         try:
             yield
         finally:
+            self.healed = time.time()
+            self.waiting(Text("the fault to be healed"))
             timeout_factor = self.members.engine.timeout_factor
             client.ensure_healed(
                 self.paths, [injected.id], timeout_factor=timeout_factor, on_poll=self.power_restorer()
             )
 
-    def await_recovery(self, *, timeout: float) -> None:
-        """Wait until the cluster has recovered from losing a node. A timeout is not an error.
+    def observe_takeover(self, rule: TakeoverRule) -> None:
+        """Record whether the service runs and replies as the rule requires. Call this during the fault."""
+        takeover = self.observer.await_takeover(rule, self.began or 0.0)
+        if takeover.nodes and (failure := self.client_failure()) is not None:
+            output = printable(" ".join(failure.split()))
+            causes = (Text("the last request gave: {output}", output=output),) if output else ()
+            takeover = replace(takeover, responded=False, causes=causes)
+        self.takeover = takeover
 
-        It waits longer while a fencing or an operation is pending, because a node that returned would
-        shorten the outage.
-        """
-        deadline, grace = Deadline(MAX_SECONDS - timeout, self.members.engine), False
-        while not self.reader.await_(
-            Text("the cluster to recover"),
-            lambda traces: recovered(traces, self.service, self.began, len(self.service_nodes)),
-            timeout=timeout,
-        ):
-            is_busy = self._is_busy()
-            if deadline.expired or not (is_busy or grace):
-                return
-            timeout, grace = FENCING_POLL_SECONDS, is_busy  # one more wait, for the recovery
+    def await_reaction(self) -> None:
+        self.observer.await_reaction(self.began or 0.0)
 
-    def _is_busy(self) -> bool:
-        return any(
-            view.being_fenced
-            or any(resource.pending not in ("", "Monitoring") for resource in view.resources)
-            for _, view in ClusterQuery(self.members.engine, self.nodes).views()
-        )
-
-    def observe_takeover(self, *, may_stay: bool) -> None:
-        """Record where the service runs and whether it replies. Call this while the fault lasts.
-
-        may_stay: see serving_nodes().
-        """
-        victim = self.service_node
-
-        def serving(traces: Sequence[NodeTrace]) -> tuple[str, ...]:
-            return serving_nodes(traces, self.service, victim, may_stay=may_stay)
-
-        traces = self.reader.await_(
-            Text("the service to run"), lambda now: bool(serving(now)), timeout=SETTLE_SECONDS
-        )
-        nodes = serving(traces or ())
-        responded = not nodes or self.is_answered()
-        views = [view for trace in self.reader.look() for view in trace.views]
-        earlier = {name for view in views if view.at < self.began for name in view.failed}
-        failures = {name for view in views for name in view.failed} - earlier
-        self.takeover = Takeover(victim, nodes, responded, tuple(sorted(failures)))
-
-    def await_leaving(self, node: str, *, timeout: float) -> None:
-        """Wait until the service runs on other nodes only. A timeout is not an error."""
-
-        def elsewhere(traces: Sequence[NodeTrace]) -> bool:
-            return any(node not in (view.started.get(self.service) or (node,)) for view in quorate(traces))
-
-        self.reader.await_(Text("the service to move to another node"), elsewhere, timeout=timeout)
+    def rejoin(self, command: Sequence[str]) -> str:
+        """Run the user's command on a node that lost the service in a fault. Return its error, or ""."""
+        node = self.service_node
+        if not self.has_hit or not (leaders := self.observer.locate_service()) or node in leaders:
+            return ""
+        self.waiting(Text("{node} to boot", node=node))
+        if self.members.await_booted([node], timeout=REJOIN_SECONDS, on_poll=self.power_restorer()):
+            return Text("{node} did not finish booting", node=node)
+        self.waiting(Text("the command of --rejoin on {node}", node=node))
+        argv = ["env", f"LEADER={leaders[0]}", *command]
+        try:
+            result = self.members.engine.node(node).run(argv, timeout=REJOIN_COMMAND_SECONDS, check=False)
+            output = "" if result.ok else describe_output(result)
+        except LabError as error:
+            output = error.message
+        return output and Text("the command of --rejoin failed on {node}: {output}", node=node, output=output)
 
     # Administrative actions.
 
     def stop(self, *nodes: str) -> None:
         """Stop the cluster services on these nodes in parallel, skipping nodes that are off."""
         running = [node for node in self.members.running() if node in nodes]
+        self.waiting(Text("the cluster services to stop on {nodes}", nodes=", ".join(running)))
         in_parallel(lambda node: self.members.on(node, *STOP, timeout=STOP_SECONDS), running)
 
     def start(self, *nodes: str) -> None:
-        """Start the cluster services in parallel. A node that is fenced meanwhile starts them at boot."""
+        """Start the cluster services in parallel. A node that is fenced meanwhile is tried again."""
         what = Text("the cluster services to start on {nodes}", nodes=", ".join(nodes))
+        self.waiting(what)
         self.members.until_done(what, nodes, START, timeout=REJOIN_SECONDS, on_poll=self.power_restorer())
 
     def power_restorer(self) -> PowerRestorer:

@@ -131,11 +131,12 @@ def clear(members: Members, paths: LabPaths) -> bool:
     if record is None:
         return False
     errors = end_fault(members, paths)
-    errors += _run_all(
-        lambda: service.remove(members),
-        lambda: service.wipe(members, record.drill, record.disk),
-        lambda: service.uninstall(members),
-    )
+    if members.has_pacemaker:  # a drill installs nothing in another cluster
+        errors += _run_all(
+            lambda: service.remove(members),
+            lambda: service.wipe(members, record.drill, record.disk),
+            lambda: service.uninstall(members),
+        )
     if errors:
         raise ActionFailed(
             Text("The cleanup after a drill in lab {lab} is incomplete.", lab=paths.lab),

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 
 from labctl.base import internal_failures
@@ -16,17 +15,17 @@ from labctl.bubble.start import Bubble, await_podman
 from labctl.diagnose import ledger
 from labctl.nodes import fault_history
 from labctl.nodes.fault_history import MeasuredOutage
-from labctl.trials.drills import cleanup, rounds
-from labctl.trials.drills.actions import REJOIN_SECONDS, ClusterActions
+from labctl.trials.drills import cleanup
+from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.members import Members
+from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.settings import DrillSettings
 from labctl.trials.drills.steps import STEPS
 from labctl.trials.drills.testbed import Testbed, prepared
-from labctl.trials.drills.verdict import DrillOutcome
+from labctl.trials.drills.verdict import verdict
 from labctl.trials.drills.watchlist import resource_of
-
-VM_CLOCK_SKEW = 1.0  # seconds
 
 INTERRUPTED = Text("interrupted; healing the fault and cleaning up")
 
@@ -35,17 +34,17 @@ INTERRUPTED = Text("interrupted; healing the fault and cleaning up")
 class DrillRun:
     """One drill in one lab. The caller must hold the lab's lock.
 
-    resource_name: the user's resource to test instead of the built-in service.
-    probe: a command, run in the lab's network, that succeeds while that resource works.
+    on_round: receives each result with its summary.
+    on_failure: is called if the drill has failed, before the cleanup removes its service.
     """
 
     members: Members
     paths: LabPaths
     bubble: Bubble
     say: ProgressCallback
-    resource_name: str = ""
-    probe: Sequence[str] = ()
-    on_round: Callable[[Round, str], object] | None = None  # receives each result with its summary
+    settings: DrillSettings
+    on_round: Callable[[Round, str], object] = lambda *_: None
+    on_failure: Callable[[], object] = lambda: None
 
     def run(self, steps: Callable[[ClusterActions], Iterable[DrillStep]]) -> DrillOutcome:
         """Inject each fault, wait until the cluster is healthy again, and finally clean up.
@@ -53,20 +52,16 @@ class DrillRun:
         steps: yields the faults. Ctrl-C, or a cluster that does not recover, ends the drill early with the
         measurements so far. Raises LabError if the drill cannot start.
         """
-        outcome = DrillOutcome(self.paths.lab)
         try:
             with (
                 internal_failures.watching(self.paths) as watch,
-                prepared(
-                    self.members,
-                    self.paths,
-                    self.bubble,
-                    self.say,
-                    resource_name=self.resource_name,
-                    probe=self.probe,
-                ) as testbed,
+                prepared(self.members, self.paths, self.bubble, self.say, self.settings) as testbed,
             ):
                 outcome = self._faults(testbed, steps, watch)
+                if not watch.failure() and any(check.failed for check in verdict(outcome)):
+                    self.on_failure()
+                if outcome.rounds and not outcome.rounds[-1].is_broken:  # else the failures show why
+                    testbed.actions.observer.forget_failures()
         except BaseException as error:
             if isinstance(error, KeyboardInterrupt):
                 self.say(INTERRUPTED)
@@ -78,6 +73,7 @@ class DrillRun:
 
     def _clear(self) -> str:
         """Clean up. Return the error message, or "" on success."""
+        self.say(Text("cleaning up"))
         try:
             cleanup.clear(self.members, self.paths)
         except LabError as error:
@@ -90,80 +86,78 @@ class DrillRun:
         steps: Callable[[ClusterActions], Iterable[DrillStep]],
         watch: internal_failures.FailureWatch,
     ) -> DrillOutcome:
-        outcome = DrillOutcome(
-            self.paths.lab, resource=self.resource_name, promotable=bool(testbed.actions.watchlist.promotable)
-        )
+        outcome = testbed.outcome
+        under_way: DrillStep | None = None
         try:
-            for step in steps(testbed.actions):
+            for planned in steps(testbed.actions):
+                if outcome.rounds:
+                    testbed.actions.observer.forget_failures()
                 try:
-                    measured = self._round(testbed, step, outcome)
+                    under_way = testbed.actions.begin_round(planned)
+                    measured = self._round(testbed, under_way, outcome)
                 except LabError as error:  # a node failed between faults; keep the earlier results
-                    measured = Round(step, time.time(), error=error.message)
+                    now = time.time()
+                    measured = Round(planned, now, since_start=now - outcome.started, error=error.message)
                 if watch.failure():  # this round has measured labctl, not the cluster
                     return outcome
-                outcome = replace(outcome, rounds=(*outcome.rounds, measured))
+                under_way, outcome = None, replace(outcome, rounds=(*outcome.rounds, measured))
                 self.say(_summary(measured))
-                if self.on_round:
-                    self.on_round(measured, _summary(measured))
-                if measured.healthy_after is None or measured.unresponsive:
-                    break  # further faults would hit a cluster that is already broken
+                self.on_round(measured, _summary(measured))
+                if measured.is_broken:
+                    break  # further faults would hit a broken cluster, and bury the evidence
+            return testbed.conclude(outcome)
         except Interrupted:  # a cancelled operation has no result; run() cleans up
             raise
         except KeyboardInterrupt:
             self.say(INTERRUPTED)
             cleanup.end_fault(self.members, self.paths)
-            outcome = replace(outcome, interrupted=True)
-        return testbed.compare(outcome)
+            if under_way and testbed.actions.began is not None:
+                cut_short = Round(under_way, testbed.actions.began, interrupted=True)
+                outcome = replace(outcome, rounds=(*outcome.rounds, self._measured(testbed, cut_short)))
+            return testbed.conclude(replace(outcome, interrupted=True))
 
     def _round(self, testbed: Testbed, step: DrillStep, earlier: DrillOutcome) -> Round:
-        actions, reader, error = testbed.actions, testbed.actions.reader, ""
-        reader.begin(timeout=REJOIN_SECONDS)
-        actions.locate_service()
-        actions.switched_on.clear()
-        actions.takeover = None
-        step = replace(step, nodes=(actions.service_node,)) if step.at_service else step
-        self.say(
-            Text(
-                "injecting fault {number} ({test}): {where}",
-                number=step.number,
-                test=step.test,
-                where=step.where,
-            )
-        )
+        actions, error = testbed.actions, ""
+        values = {"number": step.number, "test": step.test, "where": step.where}
+        self.say(Text("injecting fault {number} ({test}): {where}", **values))
         actions.began = time.time()
         try:
             STEPS[step.test](actions, step)
         except LabError as failure:
             error = Joined("; ", [failure.message, *cleanup.end_fault(self.members, self.paths)])
-        healthy_after = reader.await_healthy(
-            testbed.running, timeout=REJOIN_SECONDS, on_poll=actions.power_restorer()
-        )
-        unresponsive = healthy_after is not None and not testbed.is_answered()
-        began = actions.began
-        traces, now = reader.look(from_disk=True), time.time()
-        clock_skew = VM_CLOCK_SKEW if self.members.full_lab.has_vms else 0.0
-        known = {number for result in earlier.rounds for number in result.lost}
-        outage = ledger.from_fault(testbed.outage(began, now), began)
-        if healthy_after is not None and not unresponsive and outage.seconds >= ledger.OUTAGE_SECONDS:
-            fault_history.append(self.paths, MeasuredOutage(resource_of(actions.service), *outage))
-        measured = replace(
-            rounds.figures(
-                step, began, traces, outage, actions.watchlist, service=actions.service, clock_skew=clock_skew
-            ),
-            lost=tuple(number for number in testbed.compare(earlier).lost if number not in known),
-            switched_on=tuple(actions.switched_on),
-            unresponsive=unresponsive,
-            takeover=actions.takeover,
+        rejoin_error = actions.rejoin(self.settings.rejoin) if self.settings.rejoin else ""
+        healthy_at = None if rejoin_error else actions.observer.await_healthy(actions.power_restorer())
+        measured = Round(
+            step,
+            actions.began,
+            healthy_after=None if healthy_at is None else max(0.0, healthy_at - actions.began),
+            unresponsive=healthy_at is not None and not testbed.is_answered(),
+            rejoin_error=rejoin_error,
             error=error,
         )
-        if healthy_after is None:
-            stopped = rounds.stopped(traces, testbed.running)
-            return replace(measured, missing=rounds.missing(traces), stopped=stopped)
-        has_failures = any(view.failed for trace in traces for view in trace.views[-1:])
-        if has_failures and not measured.takeover_failed:  # those failures explain the verdict
-            with contextlib.suppress(LabError):  # the next round waits for every node anyway
-                self.members.run("crm_resource", "--cleanup")  # so that the next failure is detected as new
-        return replace(measured, healthy_after=max(0.0, healthy_after - began))
+        known = {number for result in earlier.rounds for number in result.lost}
+        measured = self._measured(testbed, measured)
+        return replace(
+            measured, lost=tuple(number for number in testbed.lost_so_far() if number not in known)
+        )
+
+    def _measured(self, testbed: Testbed, measured: Round) -> Round:
+        """Add the takeover, the outage and the cluster's events to a round."""
+        actions, began = testbed.actions, measured.began
+        measured = replace(
+            measured,
+            since_start=began - testbed.outcome.started,
+            healed=None if actions.healed is None else actions.healed - began,
+            takeover=actions.takeover,
+            switched_on=tuple(actions.switched_on),
+        )
+        end = time.time()
+        measured = actions.observer.measure(measured)
+        outage = ledger.from_fault(testbed.outage(measured, end), began)
+        has_ended = outage.seconds >= ledger.OUTAGE_SECONDS and outage.end < end
+        if has_ended and actions.service:
+            fault_history.append(self.paths, MeasuredOutage(resource_of(actions.service), *outage))
+        return replace(measured, gap=outage.seconds, recovered=outage.end - began if has_ended else None)
 
 
 def _summary(measured: Round) -> Text:

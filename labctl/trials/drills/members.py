@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from labctl.base.deadline import Deadline
-from labctl.base.errors import ActionFailed, LabError
+from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.paths import lab_flag
 from labctl.base.run import RunResult
 from labctl.base.text import Text
@@ -24,14 +24,26 @@ from labctl.pacemaker.status import ClusterView
 COMMAND_SECONDS = 60.0
 STOP_SECONDS = 180.0  # cluster services stop their resources first
 FORM_SECONDS = 60.0
+# Like `pcs cluster start`: systemd stops corosync-qdevice with corosync, but does not restart it.
+QDEVICE = "corosync-cmapctl quorum.device.model | grep -q . && systemctl start corosync-qdevice"
+START = ("sh", "-c", f"systemctl start corosync pacemaker && {{ {QDEVICE}; :; }}")
+HAS_BOOTED = ("sh", "-c", "systemctl is-system-running | grep -qx -e running -e degraded")
 
 
 @dataclass(frozen=True)
 class Members:
-    """The nodes of a lab's first cluster, by their machines' names. They are looked up at the first use."""
+    """The nodes of a lab's first cluster, by their machines' names. They are looked up at the first use.
+
+    Without Pacemaker, all nodes are members, except those with the role `client` and `client` itself.
+    """
 
     engine: Engine
     full_lab: LabSpec
+    client: str = ""
+
+    @property
+    def has_pacemaker(self) -> bool:
+        return self.full_lab.cluster.enabled
 
     @cached_property
     def roster(self) -> Roster:
@@ -40,22 +52,28 @@ class Members:
     @property
     def lab(self) -> LabSpec:
         """The lab, restricted to this cluster."""
-        return self.roster.lab
+        return self.roster.lab if self.has_pacemaker else self.full_lab
 
     @property
     def names(self) -> tuple[str, ...]:
-        """The corosync members."""
+        """The members, without remote nodes."""
+        if not self.has_pacemaker:
+            return tuple(
+                node.name for node in self.lab.nodes if node.role != "client" and node.name != self.client
+            )
         return tuple(node.name for node in self.lab.nodes)
 
     @property
     def machines(self) -> tuple[str, ...]:
         """The members and the remote nodes."""
+        if not self.has_pacemaker:
+            return self.names
         return (*self.names, *(name for name in self.roster.machines if name not in self.names))
 
     @property
     def traced(self) -> tuple[str, ...]:
         """The machines that must rejoin after a fault: all except remote nodes that were not connected."""
-        online = self.roster.view.healthy if self.roster.view else frozenset()
+        online = self.roster.view.healthy if self.has_pacemaker and self.roster.view else frozenset()
         return tuple(name for name in self.machines if name in self.names or self.node_name(name) in online)
 
     def on(
@@ -104,6 +122,25 @@ class Members:
         """Return the nodes that are powered off."""
         return self._which_are(State.OFF)
 
+    def boots(self) -> dict[str, str]:
+        """Return a value for each node that has power. It differs after each boot."""
+        machines = self.engine.observe()
+        return {name: machine.started for name, machine in machines.items() if machine.state is not State.OFF}
+
+    def await_booted(
+        self, nodes: Sequence[str], *, timeout: float, on_poll: Callable[[], None]
+    ) -> tuple[str, ...]:
+        """Wait until systemd has started all units on these nodes. Return the nodes where it has not."""
+        with contextlib.suppress(TimedOut):
+            self.until_done(Text("the nodes to boot"), nodes, HAS_BOOTED, timeout=timeout, on_poll=on_poll)
+            return ()
+        return tuple(node for node in nodes if not self._succeeds(node, HAS_BOOTED))
+
+    def _succeeds(self, node: str, argv: Sequence[str]) -> bool:
+        with contextlib.suppress(LabError):
+            return self.on(node, *argv).ok
+        return False
+
     def _which_are(self, wanted: State) -> list[str]:
         machines = self.engine.observe()
         return [name for name in self.machines if name in machines and machines[name].state is wanted]
@@ -130,9 +167,7 @@ class Members:
         left = list(nodes)
 
         def attempt(node: str) -> bool:
-            with contextlib.suppress(LabError):
-                return self.on(node, *argv).ok
-            return False
+            return self._succeeds(node, argv)
 
         def all_done() -> bool:  # a single wait for all nodes
             on_poll()

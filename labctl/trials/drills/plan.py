@@ -114,13 +114,15 @@ _CHOOSERS: Final[Mapping[DrillTarget, Choose]] = {"node": one, "split": sides, "
 FAULTS: Final[Mapping[str, Choose]] = {
     kind.name: _CHOOSERS[kind.drill_target] for kind in ALL if kind.drill_target
 }
+# They hit Pacemaker's daemons or its fencing, so they would do nothing to another cluster.
+PACEMAKER_FAULTS: Final = frozenset({"hang-daemon", "bmc-gone"})
 
 
 def random_steps(
-    nodes: Sequence[str], seed: int, possible: Sequence[str] = tuple(FAULTS)
+    nodes: Sequence[str], seed: int, possible: Sequence[str] = tuple(FAULTS), *, with_cts: bool = True
 ) -> Iterator[DrillStep]:
     """Yield random CTS tests and faults endlessly. possible: the FAULTS that the lab supports."""
-    tests = {**CTS, **{name: FAULTS[name] for name in possible}}
+    tests = {**(CTS if with_cts else {}), **{name: FAULTS[name] for name in possible}}
     rng = random.Random(f"{seed}/anything")  # noqa: S311
     for number in count(1):
         test = rng.choice(list(tests))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.base.errors import ActionFailed
+from labctl.base.errors import ActionFailed, UsageError
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble.faults.client import fault_lock
@@ -31,19 +31,20 @@ def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressC
     """
     with fault_lock(paths, members.engine.timeout_factor):
         _require_healthy(members, paths, record, say)
+        _require_victims(members)
         cleanup.CleanupRecord().save(paths)
 
 
 def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
     """Clean up after an interrupted drill, then validate the lab."""
     flag = lab_flag(paths.lab)
-    if record.lab.is_plain and not members.roster.found:
+    if members.has_pacemaker and record.lab.is_plain and not members.roster.found:
         raise ActionFailed(
             Text("No cluster runs on these plain nodes yet."),
             fix=Text("install one, e.g. with examples/pacemaker-role"),
             code="drill.no_cluster",
         )
-    if record.until is Until.NODES and not members.roster.found:
+    if members.has_pacemaker and record.until is Until.NODES and not members.roster.found:
         raise ActionFailed(
             Text("Lab {lab} has no cluster because it was started with --until nodes.", lab=paths.lab),
             fix=f"labctl up{flag}",
@@ -91,6 +92,20 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
                 check=tolerated_failure.id,
                 message=tolerated_failure.message,
             )
+        )
+
+
+def _require_victims(members: Members) -> None:
+    """Raise UsageError if faults could hit the client's node, or if no other node could take over."""
+    if members.client in members.machines:
+        raise UsageError(
+            Text("Node {node} cannot be the client, because it belongs to the cluster.", node=members.client),
+            fix=Text("add a node with `x-lab: {{role: client}}` to the lab file, or omit --client"),
+            code="drill.invalid_option",
+        )
+    if not members.has_pacemaker and len(members.names) < 2:
+        raise UsageError(
+            Text("A drill needs at least two nodes besides its client."), code="drill.too_few_nodes"
         )
 
 

@@ -6,11 +6,12 @@ import contextlib
 import re
 from collections import Counter
 from collections.abc import Sequence, Set
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 
-from labctl.diagnose.ledger import OUTAGE_SECONDS, Gap
+from labctl.diagnose.ledger import Gap
 from labctl.trials.drills import instances
+from labctl.trials.drills.fencing import DeviceAttempt
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.takeover import Takeover
@@ -22,26 +23,36 @@ from labctl.trials.drills.watchlist import Watchlist, resource_of
 class Round:
     """The result of one fault. Times are seconds after the fault, or None if the event did not occur.
 
+    since_start: the time of the fault, in seconds after the start of the drill's client.
     noticed: Pacemaker detected a lost member or a failed resource.
     fencing: the first node was fenced.
     fenced: all fenced nodes.
+    fenced_each_other: every member was reset during a split.
     promoted: see _promoted().
+    healed: the fault ended.
     gap: the duration of the longest outage.
     recovered: the end of that outage.
     healthy_after: all nodes and resources were back.
     missing, stopped: the nodes, and the keys of the resources, that did not come back.
+    causes: why they did not, as clauses.
+    rejoin_error: why the user's command could not rejoin a node.
     switched_on: the nodes that the drill powered on because fencing left them off.
-    lost: the acknowledged writes that are not on the disk.
+    lost: the acknowledged writes that were missing after this fault.
     unresponsive: the service was running again but did not reply.
     takeover: None if the fault does not require one.
+    interrupted: the drill ended before the cluster had recovered.
     error: why the fault could not be injected or healed.
     """
 
     step: DrillStep
     began: float
+    since_start: float = 0.0
     noticed: float | None = None
     fencing: float | None = None
     fenced: tuple[str, ...] = ()
+    fence_attempts: tuple[DeviceAttempt, ...] = ()
+    fenced_each_other: bool = False
+    healed: float | None = None
     promoted: float | None = None
     promotions: tuple[Promotion, ...] = ()
     gap: float = 0.0
@@ -50,12 +61,20 @@ class Round:
     missing: tuple[str, ...] = ()
     switched_on: tuple[str, ...] = ()
     stopped: tuple[str, ...] = ()
+    causes: tuple[str, ...] = ()
+    rejoin_error: str = ""
     lost: tuple[int, ...] = ()
     overlaps: tuple[ResourceOverlap, ...] = ()
     excesses: tuple[PromotionExcess, ...] = ()
     unresponsive: bool = False
     takeover: Takeover | None = None
+    interrupted: bool = False
     error: str = ""
+
+    @property
+    def is_broken(self) -> bool:
+        """Whether the cluster or the service has not got over the fault."""
+        return self.healthy_after is None or self.unresponsive or self.takeover_failed
 
     @property
     def takeover_failed(self) -> bool:
@@ -72,19 +91,18 @@ class Round:
 
 
 def figures(
-    step: DrillStep,
-    began: float,
+    measured: Round,
     traces: Sequence[NodeTrace],
-    outage: Gap,
     watchlist: Watchlist,
     *,
     service: str,
     clock_skew: float,
 ) -> Round:
-    """Compute a round from the nodes' traces and the longest outage of the service (a key).
+    """Add the events in the nodes' traces to a round. service: its key.
 
     clock_skew: see labctl.trials.drills.trace.overlaps.
     """
+    began = measured.began
     promotions = instances.promotions(traces, watchlist, began)
     views = sorted(
         (view for trace in traces for view in trace.views if view.answers), key=lambda view: view.at
@@ -100,14 +118,11 @@ def figures(
     fenced_at = max(began, _first_fencing(fencing, fenced)) if fencing else None
     if noticing and fenced_at is not None and noticing[0].before <= fenced_at + 1:
         noticed_at = min(noticing[0].at, fenced_at)  # both happened between two samples
-    return Round(
-        step,
-        began,
+    return replace(
+        measured,
         noticed=None if noticed_at is None else noticed_at - began,
         fencing=None if fenced_at is None else fenced_at - began,
         fenced=tuple(sorted({target for view in fencing for target, _ in view.fenced - fenced})),
-        gap=outage.seconds,
-        recovered=outage.end - began if outage.seconds >= OUTAGE_SECONDS else None,
         promoted=_promoted(promotions, watchlist, service),
         promotions=tuple(promotions),
         overlaps=tuple(instances.duplicates(traces, watchlist, clock_skew=clock_skew)),

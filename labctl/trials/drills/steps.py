@@ -14,10 +14,9 @@ from labctl.base.text import Text
 from labctl.bubble.faults.record import Fault
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.plan import FAULTS, DrillStep
+from labctl.trials.drills.takeover import TakeoverRule
 
-# How long a fault is kept if the cluster does not recover from it.
-HOLD_SECONDS = 60.0
-FAULT_SECONDS = 30.0  # for a fault that may have no effect on the cluster
+COMMAND_SECONDS = 60.0
 MOMENT_SECONDS = 3.0  # for a failure that the cluster must ignore
 UNFENCED_SECONDS = 8.0  # added to a split without fencing
 CIB = "/var/lib/pacemaker/cib"
@@ -25,33 +24,51 @@ CIB = "/var/lib/pacemaker/cib"
 
 def failover(actions: ClusterActions, _: DrillStep) -> None:
     """Power off the node that runs the service."""
-    with actions.fault(Fault("power-off", nodes=(actions.service_node,))):
-        actions.await_recovery(timeout=HOLD_SECONDS)
-        actions.observe_takeover(may_stay=False)
+    victim = (actions.service_node,)
+    with actions.fault(Fault("power-off", nodes=victim)):
+        actions.observe_takeover(TakeoverRule(vacated=victim))
 
 
 def split_brain(actions: ClusterActions, _: DrillStep) -> None:
-    """Isolate the node that runs the service from all other nodes.
-
-    The service may stay if that node keeps the quorum, as the one of two nodes that fences first does.
-    """
-    others = [node for node in actions.members.traced if node != actions.service_node]
-    with actions.fault(Fault("cut", between=f"{actions.service_node}/{','.join(others)}")):
-        _await_end_of_split(actions)
-        actions.observe_takeover(may_stay=True)
+    """Isolate the node that runs the service from all other nodes, but not from the client."""
+    others = tuple(node for node in actions.members.traced if node != actions.service_node)
+    _cut(actions, TakeoverRule(sides=((actions.service_node,), others)))
 
 
-def _await_end_of_split(actions: ClusterActions) -> None:
+def split(actions: ClusterActions, step: DrillStep) -> None:
+    _cut(actions, TakeoverRule(sides=(step.nodes, step.others), may_stop=True))
+
+
+def _cut(actions: ClusterActions, rule: TakeoverRule) -> None:
     """Without fencing both sides live on, and need time to act and to be sampled."""
-    actions.await_recovery(timeout=HOLD_SECONDS)
-    if (view := actions.members.roster.view) and view.stonith is False:
-        cancellation().sleep(scaled(UNFENCED_SECONDS, actions.members.engine))
+    members = actions.members
+    with actions.fault(Fault("cut", between="/".join(map(",".join, rule.sides)))):
+        actions.observe_takeover(rule)
+        if members.has_pacemaker and (view := members.roster.view) and view.stonith is False:
+            cancellation().sleep(scaled(UNFENCED_SECONDS, members.engine))
+
+
+def power_off(actions: ClusterActions, step: DrillStep) -> None:
+    with actions.fault(Fault(step.test, nodes=step.nodes)):
+        actions.observe_takeover(TakeoverRule(vacated=step.nodes, may_stop=True))
+
+
+def halt(actions: ClusterActions, step: DrillStep) -> None:
+    """Crash or freeze a node. It may reboot in time to run the service again."""
+    with actions.fault(Fault(step.test, nodes=step.nodes)):
+        actions.observe_takeover(TakeoverRule(may_stop=True))
+
+
+def impair(actions: ClusterActions, step: DrillStep) -> None:
+    """Inject a fault that requires no takeover: the cluster may ignore it, or it may stop the service."""
+    with actions.fault(Fault(step.test, nodes=step.nodes, daemon=step.daemon)):
+        actions.await_reaction()
 
 
 def flip(actions: ClusterActions, step: DrillStep) -> None:
     with actions.stopping(*step.nodes):
         actions.stop(*step.nodes)
-        actions.await_recovery(timeout=HOLD_SECONDS)
+        actions.observe_takeover(TakeoverRule(vacated=step.nodes, may_stop=True))
         actions.start(*step.nodes)
 
 
@@ -95,7 +112,7 @@ def partial_start(actions: ClusterActions, step: DrillStep) -> None:
         timeout_option = f"--timeout={scaled(5, actions.members.engine):.0f}s"
         controller = ["crmadmin", timeout_option, "--status", actions.members.node_name(node)]
         actions.members.until_done(
-            Text("the Pacemaker controller to respond"), [node], controller, timeout=HOLD_SECONDS
+            Text("the Pacemaker controller to respond"), [node], controller, timeout=COMMAND_SECONDS
         )
         actions.stop(node)
         actions.start(node)
@@ -104,14 +121,20 @@ def partial_start(actions: ClusterActions, step: DrillStep) -> None:
 def fence(actions: ClusterActions, step: DrillStep) -> None:
     [node] = step.nodes
     host = actions.members.node_name(node)
-    timeout_option = f"--timeout={scaled(HOLD_SECONDS, actions.members.engine):.0f}"  # the default is 120 s
-    actions.members.run("stonith_admin", "--reboot", host, timeout_option, timeout=HOLD_SECONDS, not_on=node)
+    timeout_option = (
+        f"--timeout={scaled(COMMAND_SECONDS, actions.members.engine):.0f}"  # the default is 120 s
+    )
+    actions.members.run(
+        "stonith_admin", "--reboot", host, timeout_option, timeout=COMMAND_SECONDS, not_on=node
+    )
+    actions.has_hit = True
+    actions.observe_takeover(TakeoverRule(may_stop=True))
 
 
 def standby(actions: ClusterActions, step: DrillStep) -> None:
     [node] = step.nodes
     with actions.standby(node):
-        actions.await_leaving(node, timeout=HOLD_SECONDS)
+        actions.observe_takeover(TakeoverRule(vacated=step.nodes, keeps_members=True))
 
 
 def maintenance(actions: ClusterActions, _: DrillStep) -> None:
@@ -128,19 +151,7 @@ def fail(actions: ClusterActions, _: DrillStep) -> None:
 def kill_daemon(actions: ClusterActions, step: DrillStep) -> None:
     """Kill a daemon. The cluster must recover unaided, by respawning it or by fencing the node."""
     with actions.fault(Fault("kill-daemon", nodes=step.nodes, daemon=step.daemon)):
-        actions.reader.await_healthy([actions.service], timeout=HOLD_SECONDS)
-
-
-def any_fault(actions: ClusterActions, step: DrillStep) -> None:
-    """Keep a fault until the cluster has recovered from losing a node, or for FAULT_SECONDS."""
-    where = {"between": step.where} if step.others else {"nodes": step.nodes}
-    with actions.fault(Fault(step.test, daemon=step.daemon, **where)):
-        actions.await_recovery(timeout=FAULT_SECONDS)
-
-
-def split(actions: ClusterActions, step: DrillStep) -> None:
-    with actions.fault(Fault("cut", between=step.where)):
-        _await_end_of_split(actions)
+        actions.observer.await_healthy(actions.power_restorer())
 
 
 def reattach(actions: ClusterActions, step: DrillStep) -> None:
@@ -161,7 +172,16 @@ def lose_cib(actions: ClusterActions, step: DrillStep) -> None:
         actions.start(*others)
 
 
-STEPS: Mapping[str, Callable[[ClusterActions, DrillStep], None]] = {
+StepFunction = Callable[[ClusterActions, DrillStep], None]
+# What each fault kind of `drill random` requires of the service.
+FAULT_STEPS: Mapping[str, StepFunction] = {
+    "power-off": power_off,
+    "crash": halt,
+    "freeze": halt,
+    "cut": split,
+    **dict.fromkeys(("hang-daemon", "full-disk", "loss", "rate", "delay", "target-gone", "bmc-gone"), impair),
+}
+STEPS: Mapping[str, StepFunction] = {
     "failover": failover,
     "split-brain": split_brain,
     "Flip": flip,
@@ -181,5 +201,5 @@ STEPS: Mapping[str, Callable[[ClusterActions, DrillStep], None]] = {
     "Reattach": reattach,
     "ResyncCIB": lose_cib,
     "NearQuorumPoint": stop_together,
-    **dict.fromkeys(FAULTS, any_fault),
+    **{name: FAULT_STEPS[name] for name in FAULTS},
 }

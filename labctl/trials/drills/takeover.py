@@ -1,45 +1,45 @@
-"""Observes whether the service runs, and where, while a fault lasts."""
+"""What a fault requires of the service while it lasts, and what was observed."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass
 
-from labctl.trials.drills.trace import NodeTrace, quorate
+
+@dataclass(frozen=True)
+class TakeoverRule:
+    """Where the service must run during a fault. By default, any node counts.
+
+    vacated: the nodes that it must have left.
+    sides: the two sides of a network split. It may run on the one that keeps the quorum.
+    may_stop: it may rightly stop if the fault leaves no quorum.
+    keeps_members: no node leaves the cluster, so there is no loss to wait for.
+    """
+
+    vacated: tuple[str, ...] = ()
+    sides: tuple[tuple[str, ...], ...] = ()
+    may_stop: bool = False
+    keeps_members: bool = False
 
 
 @dataclass(frozen=True)
 class Takeover:
     """The state of the service just before a fault was healed.
 
-    victim: the node that ran the service, and that the fault hit.
-    nodes: the nodes that ran it then; empty if none did.
-    responded: whether it replied to its client there; True if there is no client.
-    failures: the resource operations that failed during the fault.
+    origin: the node that ran the service before the fault.
+    nodes: the nodes that ran all of it then; empty if none did.
+    at: when it started there; None if it did not have to.
+    lacked_quorum: it has stopped, as its rule allows.
+    responded: whether it replied to its client; True if there is no client.
+    causes: why it did not run or reply, as clauses.
     """
 
-    victim: str
-    nodes: tuple[str, ...]
+    origin: str
+    nodes: tuple[str, ...] = ()
+    at: float | None = None
+    lacked_quorum: bool = False
     responded: bool = True
-    failures: tuple[str, ...] = ()
+    causes: tuple[str, ...] = ()
 
     @property
     def succeeded(self) -> bool:
-        return bool(self.nodes) and self.responded
-
-
-def serving_nodes(
-    traces: Sequence[NodeTrace], service: str, victim: str, *, may_stay: bool
-) -> tuple[str, ...]:
-    """Return the nodes that run the service in a quorate partition that has lost a node.
-
-    may_stay: whether the victim counts, because the fault lets it win the quorum or the race to fence.
-    """
-    everyone = frozenset(trace.node for trace in traces)
-    nodes = {
-        node
-        for view in quorate(traces)
-        if view.healthy != everyone and (may_stay or victim not in view.healthy)
-        for node in view.working(service)
-    }
-    return tuple(sorted(nodes))
+        return self.lacked_quorum or (bool(self.nodes) and self.responded)

@@ -1,172 +1,174 @@
-"""Sets up a drill: a service in the cluster, a client outside it, and a tracer on every node."""
+"""Sets up a drill: an observer of the cluster, and a client that uses the service from outside."""
 
 from __future__ import annotations
 
 import contextlib
-import secrets
-import shlex
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field, replace
+from functools import partial
 
-from labctl.base.errors import ActionFailed, LabError, UsageError, unknown
+from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble.start import Bubble
-from labctl.diagnose.ledger import Gap, ServiceReply, interleaved_runs, longest_gap, lost_requests
+from labctl.diagnose.ledger import Gap
+from labctl.lab.transport import Transport
 from labctl.nodes.engine import unsynced_writes
-from labctl.pacemaker.cib.clones import primitive_of
-from labctl.trials.drills import rounds, service
+from labctl.trials.drills import pacemaker_setup, stored_numbers
 from labctl.trials.drills.actions import ClusterActions
-from labctl.trials.drills.cleanup import CleanupRecord
-from labctl.trials.drills.evidence import evidence
+from labctl.trials.drills.client_site import ClientSite
+from labctl.trials.drills.history import check_writes, longest_outage
+from labctl.trials.drills.leader_observer import LeaderObserver
 from labctl.trials.drills.members import Members
-from labctl.trials.drills.service import LOG, PORT, BuiltInService
-from labctl.trials.drills.trace_reader import TraceReader
-from labctl.trials.drills.verdict import DrillOutcome
-from labctl.trials.drills.watchlist import Watchlist, resource_of, watchlist_of
-from labctl.trials.drills.workload import Workload, in_caller_environment
+from labctl.trials.drills.observer import WaitAnnouncer
+from labctl.trials.drills.outcome import DrillOutcome
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.service import PORT, BuiltInService
+from labctl.trials.drills.settings import DrillSettings
+from labctl.trials.drills.stored_numbers import StoredNumbers
+from labctl.trials.drills.workload import Workload
 
-FORM_SECONDS = 120.0  # for the service to start
-ANSWER_SECONDS = 30.0  # a service may be ready later than its agent reports
+ANSWER_SECONDS = 30.0  # a service may be ready later than its cluster reports
+LAST_ANSWER_SECONDS = 5.0
+FIRST_READ_SECONDS = 10.0
 
 
-@dataclass(frozen=True)
+@dataclass
 class Testbed:
     """A lab that is prepared for a drill.
 
-    running: the resources before the first fault; see is_healthy().
-    service: the built-in service; None if the user's resource is tested.
+    outcome: what is known before the first fault.
     workload: None if there is no client.
+    read: returns the stored numbers, retrying for `timeout` seconds; None if the client stores none.
+    earlier: the numbers that were stored before the drill.
     """
 
     actions: ClusterActions
-    running: tuple[str, ...]
-    service: BuiltInService | None
-    workload: Workload | None
+    outcome: DrillOutcome
+    workload: Workload | None = None
+    read: Callable[..., StoredNumbers] | None = None
+    earlier: frozenset[int] = field(default_factory=frozenset)
 
-    @property
-    def answers(self) -> Sequence[ServiceReply]:
-        return self.workload.answers() if self.workload else ()
-
-    def outage(self, begin: float, end: float) -> Gap:
-        """Return the service's longest outage between begin and end."""
+    def outage(self, measured: Round, end: float) -> Gap:
+        """Return the service's longest outage from a round's fault until `end`."""
         if self.workload:
-            return longest_gap(self.answers, begin, end)
-        return rounds.outage_of(self.actions.reader.look(), self.actions.service, begin, end)
+            return longest_outage(self.workload.history(), measured.began, end)
+        return self.actions.observer.outage(measured, end)
 
     def is_answered(self) -> bool:
-        """Whether the service replies to its client; True if there is no client."""
-        return self.workload is None or self.workload.is_answered(timeout=ANSWER_SECONDS)
+        """Wait until the service replies to its client, and return whether it did; True without a client."""
+        if self.workload is None:
+            return True
+        self.actions.waiting(Text("a reply from the service"))
+        takeover = self.actions.takeover
+        has_had_its_time = takeover is not None and not takeover.responded
+        return self.workload.is_answered(timeout=LAST_ANSWER_SECONDS if has_had_its_time else ANSWER_SECONDS)
 
-    def compare(self, outcome: DrillOutcome) -> DrillOutcome:
-        """Add the comparison of the acknowledged writes with the disk to the outcome."""
-        answers = tuple(self.answers)  # read first, so that the disk must contain all of them
-        outcome = replace(outcome, has_client=self.workload is not None, answered=len(answers))
-        if not (self.service and self.service.disk):
+    def client_failure(self) -> str | None:
+        """Like is_answered(), but return None after a reply, and else the output of the last request."""
+        return None if self.is_answered() or self.workload is None else self.workload.last_failure()
+
+    def lost_so_far(self) -> tuple[int, ...]:
+        """Return the writes that are missing now. A read that fails is left to conclude()."""
+        if self.workload and self.read:
+            history = self.workload.history()  # first, so that the read must find all of these
+            with contextlib.suppress(LabError):
+                return check_writes(history, self.read(timeout=0).numbers, self.earlier).lost
+        return ()
+
+    def conclude(self, outcome: DrillOutcome) -> DrillOutcome:
+        """Stop the client, and add its history and the result of the last read to the outcome."""
+        if self.workload is None:
             return outcome
+        self.workload.end()
+        outcome = replace(outcome, history=self.workload.history())
+        if self.read is None:
+            return outcome
+        self.actions.waiting(Text("the stored numbers"))
+        is_answering = not outcome.interrupted and not any(result.unresponsive for result in outcome.rounds)
         try:
-            runs = service.written(self.actions.members, self.service)
+            stored = self.read(timeout=ANSWER_SECONDS if is_answering else 0)
         except LabError as error:
             return replace(outcome, read_error=error.text)
-        return replace(
-            outcome,
-            has_disk=True,
-            lost=tuple(lost_requests(answers, runs)),
-            interleaved=tuple(interleaved_runs(runs)),
+        writes = check_writes(outcome.history, stored.numbers, self.earlier)
+        lost = frozenset(writes.lost)
+        rounds = tuple(
+            replace(result, lost=tuple(filter(lost.__contains__, result.lost))) for result in outcome.rounds
         )
+        return replace(outcome, rounds=rounds, writes=writes, interleaved=stored.interleaved)
 
 
 @contextlib.contextmanager
 def prepared(
-    members: Members,
-    paths: LabPaths,
-    bubble: Bubble,
-    say: ProgressCallback,
-    *,
-    resource_name: str,
-    probe: Sequence[str],
+    members: Members, paths: LabPaths, bubble: Bubble, say: ProgressCallback, settings: DrillSettings
 ) -> Iterator[Testbed]:
-    """Run the service, its client and the tracers during the block. cleanup.clear() removes them.
+    """Observe the cluster and run the client during the block. cleanup.clear() removes what was installed.
 
-    resource_name, probe: see Drill. Raises LabError if the service does not run.
+    Raises LabError if the service does not run, or if one of the user's commands does not work.
     """
-    configured = service.configuration(members)
-    watchlist = watchlist_of(configured)
-    watched = _named(resource_name, watchlist, members) if resource_name else LOG
-    record, markers = CleanupRecord(secrets.token_hex(8)), dict(evidence(configured, watchlist))
-    record.save(paths)
-    address = None if resource_name else service.free_address(members, configured)
-    if address:
-        markers |= {service.ADDRESS: ("address", str(address)), LOG: ("process", LOG)}
-        watchlist = replace(watchlist, keys={**watchlist.keys, service.ADDRESS: service.ADDRESS, LOG: LOG})
-    say(Text("installing a resource activity recorder on every node"))
-    service.install(members, markers)
+    site = ClientSite(members.engine, Transport(paths, bubble, members.full_lab), settings.client)
+    outcome, built_in = DrillOutcome(paths.lab, settings=settings), None
     with contextlib.ExitStack() as stack:
-        stack.enter_context(unsynced_writes.rule_suspended(paths, members.engine))
-        reader = TraceReader(members)
-        stack.callback(reader.close)
-        created = workload = None
-        if address:
-            created = BuiltInService(record.drill, address, service.free_disk(members))
-            replace(record, disk=created.disk).save(paths)
-            if not created.disk:
-                say(Text("no blank shared disk is available, so this drill cannot detect lost writes"))
-            say(Text("starting a test service at {address}", address=address))
-            service.create(members, created)
-            workload = Workload(paths, bubble, members.engine.timeout_factor, "ask", str(address), str(PORT))
-        elif probe:
-            workload = Workload(
-                paths, bubble, members.engine.timeout_factor, "probe", *in_caller_environment(probe)
+        if settings.leader:
+            waiting = WaitAnnouncer(say)
+            actions = ClusterActions(
+                members, paths, LeaderObserver(members, site, settings, waiting), waiting
             )
-        if workload:
-            stack.callback(workload.end)
-        resource = resource_of(watched)
-        fix = f"labctl why {shlex.quote(resource)}{lab_flag(paths.lab)}"
-        running = _await_service(reader, watched, paths.lab, fix)
-        testbed = Testbed(
-            ClusterActions(members, paths, reader, watched, watchlist), running, created, workload
-        )
-        testbed.actions.is_answered = testbed.is_answered
-        if workload and not testbed.is_answered():
-            message = Text("Resource {resource} is running but does not respond.", resource=resource)
-            raise ActionFailed(message, details=workload.output(), fix=fix, code="drill.no_response")
+            actions.observer.begin_round()
+        else:
+            setup = stack.enter_context(pacemaker_setup.traced(members, paths, say, settings.resource))
+            actions, built_in = setup.actions, setup.built_in
+            outcome = replace(
+                outcome, promotable=bool(actions.watchlist.promotable), own_devices=setup.own_devices
+            )
+        stack.enter_context(unsynced_writes.rule_suspended(paths, members.engine))
+        testbed = Testbed(actions, outcome)
+        _start_client(testbed, site, built_in)
+        if testbed.workload:
+            stack.callback(testbed.workload.end)
+            _require_working_client(testbed)
+        actions.client_failure = testbed.client_failure
         yield testbed
 
 
-def _named(resource_name: str, watchlist: Watchlist, members: Members) -> str:
-    """Return the key to observe for a name. Raises UsageError if it is unknown or unsuitable."""
-    names = sorted(watchlist.keys)
-    if resource_name in watchlist.unsuitable:
-        raise UsageError(
-            Text("A drill cannot test {resource}, a fence device or bundle.", resource=resource_name),
-            details=Text("Suitable resources: {names}", names=", ".join(names)),
-            code="drill.resource_unsuitable",
-        )
-    if resource_name not in names:
-        raise unknown(Text("resource"), resource_name, names, code="resource.not_found")
-    watched, view = watchlist.keys[resource_name], members.view()
-    if view and any(
-        primitive_of(instance.id) == resource_of(watched) and instance.disabled for instance in view.resources
-    ):
-        flag = lab_flag(members.full_lab.name)
-        raise UsageError(
-            Text("Resource {resource} is disabled.", resource=resource_name),
-            fix=f"labctl exec{flag} {members.names[0]} -- pcs resource enable {shlex.quote(resource_name)}",
-            code="drill.resource_disabled",
-        )
-    return watched
+def _start_client(testbed: Testbed, site: ClientSite, built_in: BuiltInService | None) -> None:
+    """Start the workload that the settings describe, if any. Its numbers follow those that are stored."""
+    settings, members, paths = testbed.outcome.settings, testbed.actions.members, testbed.actions.paths
+    if settings.read:
+        testbed.read = partial(stored_numbers.from_command, site, settings.read)
+        testbed.actions.waiting(Text("the stored numbers"))
+        testbed.earlier = testbed.read(timeout=FIRST_READ_SECONDS).numbers
+    elif built_in and built_in.disk:
+        testbed.read = lambda **_: stored_numbers.from_disk(members, built_in)
+    started, first = time.time(), max(testbed.earlier, default=0) + 1
+    if built_in:
+        testbed.workload = Workload(paths, site, "ask", first, str(built_in.address), str(PORT))
+    elif command := settings.write or settings.probe:
+        testbed.workload = Workload(paths, site, "run", first, *command)
+    testbed.outcome = replace(testbed.outcome, started=started, has_client=testbed.workload is not None)
 
 
-def _await_service(reader: TraceReader, watched: str, lab: str, fix: str) -> tuple[str, ...]:
-    """Wait until the service runs, and return the keys of all instances. Raises ActionFailed."""
-    is_running = reader.await_healthy([watched], timeout=FORM_SECONDS) is not None
-    views = [trace.view for trace in reader.look() if trace.view]
-    started = views[0].started if views else {}
-    if is_running:
-        return tuple(key for key, nodes in started.items() for _ in nodes) or (watched,)
-    values = {"resource": resource_of(watched), "lab": lab}
-    if started.get(resource_of(watched)) and not started.get(watched):
-        message = Text("No instance of resource {resource} is promoted in lab {lab}.", **values)
-        raise ActionFailed(message, fix=fix, code="drill.resource_not_promoted")
-    message = Text("Resource {resource} is not running in lab {lab}.", **values)
-    raise ActionFailed(message, fix=fix, code="drill.resource_not_running")
+def _require_working_client(testbed: Testbed) -> None:
+    """Raise ActionFailed unless a request is acknowledged, and a read then finds the user's writes."""
+    settings = testbed.outcome.settings
+    if (failure := testbed.client_failure()) is not None:
+        if settings.write:
+            message = Text("The command of --write does not succeed.")
+            raise ActionFailed(message, details=failure, code="drill.write_failed")
+        message = Text("The service is running but does not respond.")
+        fix = f"labctl status{lab_flag(testbed.outcome.lab)}"
+        raise ActionFailed(message, details=failure, fix=fix, code="drill.no_response")
+    if settings.write and testbed.workload and testbed.read:
+        history = testbed.workload.history()
+        if lost := check_writes(
+            history, testbed.read(timeout=FIRST_READ_SECONDS).numbers, testbed.earlier
+        ).lost:
+            raise ActionFailed(
+                Text(
+                    "The command of --write succeeded for {number}, but that of --read does not print it.",
+                    number=lost[0],
+                ),
+                fix=Text("write $NUMBER, exit with 0 only if it is stored, and read from the leader"),
+                code="drill.write_not_stored",
+            )

@@ -11,6 +11,7 @@ from typing import Any
 
 from labctl.base.deadline import scaled
 from labctl.base.result_model import Result, internal
+from labctl.trials.drills.takeover import TakeoverRule
 from labctl.trials.drills.watchlist import resource_of
 
 FRESH_SECONDS = 3.0  # a node whose trace is older is off or frozen
@@ -205,3 +206,18 @@ def recovered(traces: Sequence[NodeTrace], service: str, since: float, instances
         for view in trace.views
         if view.at >= since and view.quorate
     )
+
+
+def serving_nodes(traces: Sequence[NodeTrace], parts: Sequence[str], rule: TakeoverRule) -> tuple[str, ...]:
+    """Return the nodes that run a service now, in a quorate partition and where the rule allows it.
+
+    parts: the keys of its resources. All must run; the first says where the service is.
+    """
+    everyone = frozenset(trace.node for trace in traces)
+    nodes: set[str] = set()
+    for view in quorate(traces):
+        is_outdated = bool(rule.sides) and view.healthy == everyone  # it has not noticed the split yet
+        places = [set(view.working(key)).difference(rule.vacated) for key in parts]
+        if all(places) and not is_outdated:
+            nodes |= places[0]
+    return tuple(sorted(nodes))

@@ -103,26 +103,30 @@ class TraceReader:
         return None
 
     def await_healthy(
-        self, running: Sequence[str], *, timeout: float, on_poll: Callable[[], None] = lambda: None
+        self,
+        running: Sequence[str],
+        *,
+        timeout: float,
+        steady_seconds: float = STEADY_SECONDS,
+        has_given_up: Callable[[Sequence[NodeTrace]], bool] = lambda _: False,
     ) -> float | None:
         """Wait until the cluster is stably healthy, and return the time of its last change.
 
-        Returns None on timeout. on_poll: called at each poll.
+        Returns None on timeout. has_given_up: ends the wait; it is asked while the cluster is unhealthy.
         """
         since = time.time()
         healthy_since: float | None = None
 
         def steady(traces: Sequence[NodeTrace]) -> bool:
             nonlocal healthy_since
-            on_poll()
             if not is_healthy(traces, running, since=since):
                 healthy_since = None
-                return False
+                return has_given_up(traces)
             healthy_since = healthy_since or time.time()
-            return time.time() - healthy_since >= scaled(STEADY_SECONDS, self._members.engine)
+            return time.time() - healthy_since >= scaled(steady_seconds, self._members.engine)
 
         found = self.await_(Text("the cluster to become healthy"), steady, timeout=timeout)
-        if found is None:
+        if found is None or healthy_since is None:
             return None
         changes = [trace.views[-1].at for trace in found if trace.views]
         return max(changes, default=since)

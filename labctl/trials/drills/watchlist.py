@@ -6,13 +6,14 @@ waited for and timed like a resource of their own.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
 
 from labctl.guest.scripts.drill_watch import PROMOTED_SUFFIX
 from labctl.pacemaker.cib.clones import Clone, parse_clones
 from labctl.pacemaker.cib.configuration import CibConfiguration, read_configuration
+from labctl.pacemaker.cib.constraints import links
 
 
 def promoted_key(resource: str) -> str:
@@ -63,6 +64,23 @@ def watchlist_of(configuration: str) -> Watchlist:
         else:
             unsuitable.add(name)
     return Watchlist(keys, clones, frozenset(unsuitable))
+
+
+def parts_of(cib: CibConfiguration, watchlist: Watchlist, name: str) -> list[str]:
+    """Return the keys of a whole service: a resource's members, and all that must run together with them."""
+    resources = cib.resources()
+
+    def members(names: Iterable[str]) -> list[str]:
+        return [member for name in names if name in resources for member in cib.members(resources[name])]
+
+    parts = members([name])
+    colocations = [link for link in links(cib) if link.kind == "with" and link.is_needed]
+    for part in parts:  # the list grows, so that the dependents of a dependent count
+        dependents = members(
+            name for link in colocations if part in members(link.primaries) for name in link.dependents
+        )
+        parts += [dependent for dependent in dict.fromkeys(dependents) if dependent not in parts]
+    return [watchlist.keys[part] for part in parts if part in watchlist.keys]
 
 
 def primitives(cib: CibConfiguration) -> Iterator[ET.Element]:

@@ -125,7 +125,7 @@ def start_patroni(lab):
         stdin=ETCD.format(name="app").replace("db1=http://db1:2380,db2=http://db2:2380,", ""),
     )
     app.run("systemctl", "start", "etcd")
-    config = (ROOT / "examples/patroni/patroni.yml").read_text().replace("db1:2379,db2:2379,", "")
+    config = (ROOT / "examples/patroni/patroni.yml").read_text().replace("db1:2379,db2:2379,witness", "app")
     for node in lab.nodes:
         node.run(
             "tee", PATRONI_CONFIG, stdin=config.replace("synchronous_mode: true", "synchronous_mode: false")

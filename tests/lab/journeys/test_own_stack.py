@@ -17,22 +17,16 @@ from tests.rig.wheel import WITHOUT_THE_CHECKOUT, install
 pytestmark = pytest.mark.minutes(12)
 
 PAGE = page("how-to/own-stack.md")
-FLAWED_CLIENTS = """
-    import pytest
+ASYNCHRONOUS = """
     import test_patroni as example
-    from labctl.errors import TimedOut
 
     pytestmark = example.pytestmark
 
-    @pytest.mark.parametrize(
-        ("settings", "failure"),
-        [("{TIMEOUTS} options=-csynchronous_commit=local", "writes are lost"), ("", "to write again")],
-        ids=["asynchronous", "without timeouts"],
-    )
-    def test_the_example_fails(lab, settings, failure):
-        lab.node("app").run("sed", "-i", f"s/{{TIMEOUTS}}/{settings}/", "/root/writer.py")
-        with pytest.raises((AssertionError, TimedOut), match=failure):
-            example.test_no_acknowledged_write_is_lost_with_the_leader(lab)
+    def test_asynchronous_commits_are_lost(lab):
+        write = f"PGOPTIONS=-csynchronous_commit=local {example.WRITE}"
+        result = lab.drill("split-brain", client="app", leader=example.LEADER, write=write, read=example.READ)
+        assert [check.id for check in result.checks if check.status == "failed"] == ["drill.writes"]
+        assert result.lost
 """
 
 
@@ -62,7 +56,7 @@ def test_a_lab_without_a_cluster(user):
 def test_patroni_under_pytest(image, programs, tmp_path):
     shutil.copytree(ROOT / "examples" / "patroni", tmp_path, dirs_exist_ok=True)
     suite = Suite(tmp_path, (*WITHOUT_THE_CHECKOUT, str(programs / "pytest")))
-    suite.write("test_with_flawed_clients.py", FLAWED_CLIENTS)
+    suite.write("test_with_a_flaw.py", ASYNCHRONOUS)
     assert len(suite.passes("--lab-family=debian")) == 3
     assert suite_labs() == []
 

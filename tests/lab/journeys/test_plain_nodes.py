@@ -1,6 +1,5 @@
 """The two examples of plain nodes and mixed releases, copied out of the checkout."""
 
-import re
 import shutil
 
 import pytest
@@ -14,7 +13,6 @@ from tests.rig.wheel import WITHOUT_THE_CHECKOUT, install
 pytestmark = pytest.mark.minutes(15)
 
 PAGE = page("how-to/plain-nodes.md")
-README = page("../README.md")
 
 
 @pytest.fixture(scope="module")
@@ -24,9 +22,6 @@ def programs(tmp_path_factory):
 
 def test_a_role_builds_a_cluster_on_plain_nodes(new_user, programs):
     up, play, validate, drill = PAGE.section("Plain nodes").commands()
-    [session] = README.section("Your role, your image, a power loss").blocks("console")
-    *set_up, power_off, wait, why = re.findall(r"(?m)^\$ (.*)", session)
-    assert set_up == [up, play]
     with new_user("plain-nodes", programs) as user:
         shutil.copytree(ROOT / "examples" / "pacemaker-role", user.home, dirs_exist_ok=True)
         user(up)
@@ -35,11 +30,11 @@ def test_a_role_builds_a_cluster_on_plain_nodes(new_user, programs):
         assert user.json("labctl status")["cluster"]["found"] == "shop"
         assert failed(user.json(validate)) == set()
 
-        user(power_off)
-        assert "node1" not in user(wait)
-        incident = user.json(why)["incidents"][-1]
+        user("labctl fault inject power-off node1")
+        assert "node1" not in user("labctl wait resource vip --not-on node1")
+        incident = user.json("labctl why")["incidents"][-1]
         assert [downtime["resource"] for downtime in incident["downtime"]] == ["vip"]
-        assert "node1" in user(why)
+        assert "node1" in user("labctl why")
         user("labctl fault heal", "labctl wait node node1", "labctl wait idle")
 
         assert failed(user.json(drill)) == set()

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 import shutil
+import sys
+from pathlib import Path
 
 import pytest
 
@@ -12,14 +14,14 @@ from tests.rig.docs import page
 from tests.rig.driver import ROOT
 from tests.rig.user import failed
 
-pytestmark = pytest.mark.minutes(3)
+pytestmark = pytest.mark.minutes(8)
 
 
 def test_drills(user):
     text = page("how-to/drills.md")
     up, disable_fencing, split_brain = text.section("Without fencing").commands()
     user(up)
-    report = user.json(text.command("drill failover"))
+    report = user.json(text.command("drill failover") + " --max-outage 300")
     [fault] = report["faults"]
     assert fault["fenced"] == [fault["where"]]
     assert 0 < fault["noticed"] <= fault["fencing"] <= fault["whole"]
@@ -36,6 +38,23 @@ def test_drills(user):
     report = user.json(split_brain, code=FAILED)
     assert {"drill.twice", "drill.promoted"} <= failed(report)
     assert report["faults"][0]["twice"][0]["seconds"] > 1
+
+
+def test_a_database_loses_writes_only_with_asynchronous_replication(new_user):
+    up, install, drill = page("how-to/drills.md").section("Your database").commands()
+    assert page("../README.md").section("Does your database lose writes?").commands() == [up, install, drill]
+    with new_user("database", Path(sys.executable).parent) as user:
+        shutil.copytree(ROOT / "examples" / "postgresql", user.home, dirs_exist_ok=True)
+        user(up, install)
+        assert user.json(drill)["writes_checked"]
+        assert 'data-verdict="good"' in (user.home / "drill.html").read_text()
+
+        change = "sed -i /synchronous_standby_names/d /etc/postgresql/shop/node.conf; sync"
+        change += "; kill -HUP $(head -1 /var/lib/postgresql/shop/postmaster.pid)"
+        user(*(f"labctl exec {node} -- sh -c '{change}'" for node in ("db1", "db2", "db3")))
+        report = user.json(drill, code=FAILED)
+        assert failed(report) == {"drill.writes"}
+        assert report["lost"] > 0
 
 
 def test_twin(user):

@@ -330,6 +330,7 @@ def test_a_drill_ends_with_its_chart(server, tab):
     shown = re.search(r"\d+\.\d", row.locator(".value").text_content())
     assert float(shown[0]) == pytest.approx(fault["gap"], abs=0.051)
     assert row.locator(".mark").count() == 3
+    assert tab.find(tab.see(chart="requests"), result="acknowledged").count() > 3
     assert row.locator(".outage").bounding_box()["width"] > 10
     tab.assert_accessible()
 

@@ -1,20 +1,18 @@
 """Lab.drill(): its options, its sequence of faults, and interruptions. The testbed is a stand-in."""
 
-import contextlib
 import json
-import time
 from types import SimpleNamespace
 
 import pytest
 
 from labctl import Cancellation, Context, Lab
+from labctl.api import evidence
 from labctl.base.context import cancellation
 from labctl.base.errors import INTERRUPTED, OK, USAGE, Cancelled
 from labctl.cli.main import run
-from labctl.diagnose.ledger import Gap
 from labctl.trials.drills import cleanup, drill, plan, preflight, steps
-from labctl.trials.drills.actions import ClusterActions
 from tests.fakes import recorded
+from tests.fakes.drill import FakeObserver, actions_on, prepared_with
 from tests.rig.errors import raises_code, refuses
 
 
@@ -23,17 +21,7 @@ def cleaned(running_lab, monkeypatch):
     """A cluster that survives every step at once. Returns a list with an entry per cleanup."""
 
     def prepared(members, paths, *_, **__):
-        reader = SimpleNamespace(
-            begin=lambda **_: None, look=lambda **_: (), await_healthy=lambda *_, **__: time.time()
-        )
-        testbed = SimpleNamespace(
-            actions=ClusterActions(members, paths, reader, "web"),
-            running=("web",),
-            is_answered=lambda: True,
-            outage=Gap,
-            compare=lambda outcome: outcome,
-        )
-        return contextlib.nullcontext(testbed)
+        return prepared_with(actions_on(members, paths))
 
     calls = []
     running_lab.script(recorded.PROBE, recorded.answer())  # no corosync.conf: the lab file's cluster
@@ -85,6 +73,31 @@ def test_ctrl_c_stops_a_python_caller_and_gives_the_command_a_result(cleaned, mo
     assert len(cleaned) == 2
 
 
+def test_an_interrupted_drill_reports_its_fault(cleaned, monkeypatch, capsys):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(FakeObserver, "await_healthy", interrupt)
+    assert run(["drill", "failover", "--json"]) == INTERRUPTED
+    report = json.loads(capsys.readouterr().out)
+    assert [(fault["where"], fault["whole"]) for fault in report["faults"]] == [("node1", None)]
+    statuses = {check["id"]: check["status"] for check in report["checks"]}
+    assert {statuses[f"drill.{name}"] for name in ("faults", "members", "resources")} == {"skipped"}
+
+
+def test_only_a_failed_drill_saves_evidence_and_does_so_before_the_cleanup(cleaned, monkeypatch, tmp_path):
+    def save(_, parent, **__):
+        cleaned.append("evidence")
+        return SimpleNamespace(directory=parent)
+
+    monkeypatch.setattr(evidence, "save_evidence", save)
+    assert Lab("x").drill("failover", evidence=tmp_path).evidence is None
+    monkeypatch.setattr(FakeObserver, "await_healthy", lambda *_: None)
+    assert Lab("x").drill("failover", evidence=tmp_path).evidence == str(tmp_path)
+    assert cleaned == ["clear", "evidence", "clear"]
+    assert json.loads((tmp_path / "drill.json").read_text())["failed"] == 1
+
+
 def test_a_cancelled_drill_cleans_up(cleaned, monkeypatch):
     cancel = Cancellation()
 
@@ -108,6 +121,18 @@ def test_a_cancelled_drill_cleans_up(cleaned, monkeypatch):
         (["failover", "--probe", "", "--resource", "web"], "--probe"),
         (["failover", "--probe", "'", "--resource", "web"], "quotation"),
         (["failover", "--probe", "no-such-program", "--resource", "web"], "no-such-program"),
+        (["failover", "--resource", "web", "--write", "true"], "--read"),
+        (["failover", "--resource", "web", "--read", "true"], "--write"),
+        (["failover", "--write", "true", "--read", "true"], "--resource"),
+        (["failover", "--resource", "web", "--write", " ", "--read", "true"], "--write"),
+        (
+            ["failover", "--resource", "web", "--write", "true", "--read", "true", "--probe", "true"],
+            "--probe",
+        ),
+        (["failover", "--resource", "web", "--leader", "true"], "--leader"),
+        (["failover", "--leader", "true"], "Pacemaker"),
+        (["failover", "--rejoin", "true"], "--resource"),
+        (["failover", "--client", "node1"], "--write"),
     ],
 )
 def test_an_invalid_option_is_refused(cleaned, capsys, words, named):

@@ -17,12 +17,17 @@ from labctl.diagnose.checks.report import write_junit
 from labctl.diagnose.ledger import Gap, Run, ServiceReply
 from labctl.labfile.twin.report import TwinWarning
 from labctl.trials.drills import plan, power_restorer, rounds, trace
+from labctl.trials.drills.fencing import DeviceAttempt, parse_attempts
+from labctl.trials.drills.history import ClientRequest, WriteCheck
 from labctl.trials.drills.instances import Promotion, PromotionExcess
+from labctl.trials.drills.leader_observer import leader_candidates
+from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
-from labctl.trials.drills.takeover import Takeover, serving_nodes
+from labctl.trials.drills.settings import DrillSettings
+from labctl.trials.drills.takeover import Takeover, TakeoverRule
 from labctl.trials.drills.trace import ActivePeriod, NodeTrace, ResourceOverlap
-from labctl.trials.drills.verdict import DrillOutcome, verdict
+from labctl.trials.drills.verdict import verdict
 from labctl.trials.drills.watchlist import Watchlist
 
 NODES = ("node1", "node2", "node3")
@@ -40,13 +45,6 @@ def test_a_ledger_without_its_unfinished_line() -> None:
         ServiceReply(1, 100.6, "ab12", "node1"),
     ]
     assert ledger.parse("7 100.5\n") == [ServiceReply(7, 100.5)]  # a probe has nobody to name
-
-
-def test_acknowledged_writes_missing_from_the_disk_are_lost() -> None:
-    answers = [ServiceReply(number, 100 + number) for number in (0, 1, 2, 5, 6)]
-    kept = [Run("a", "node1", 0, 2), Run("b", "node2", 5, 9)]  # 7 to 9 were never acknowledged
-    assert ledger.lost_requests(answers, kept) == []
-    assert ledger.lost_requests(answers, [Run("a", "node1", 0, 1), Run("b", "node2", 6, 9)]) == [2, 5]
 
 
 def test_two_writers_at_a_time_leave_their_traces() -> None:
@@ -177,8 +175,26 @@ def test_a_cluster_has_recovered_when_it_got_on_without_a_node(view: dict[str, o
     ids=["not noticed", "moved", "start failed", "no quorum", "on the lost node", "stopped", "victim won"],
 )
 def test_where_the_service_runs_during_a_fault(view, after_power_loss, after_split):
-    assert serving_nodes(traces(view), "web", "node1", may_stay=False) == after_power_loss
-    assert serving_nodes(traces(view), "web", "node1", may_stay=True) == after_split
+    assert trace.serving_nodes(traces(view), ["web"], TakeoverRule(vacated=NODES[:1])) == after_power_loss
+    assert (
+        trace.serving_nodes(traces(view), ["web"], TakeoverRule(sides=(NODES[:1], NODES[1:]))) == after_split
+    )
+    assert trace.serving_nodes(traces(view), ["web", "address"], TakeoverRule()) == ()
+
+
+@pytest.mark.parametrize(
+    ("rule", "nodes", "candidates", "is_required"),
+    [
+        (TakeoverRule(vacated=("a",)), "ab", "b", True),
+        (TakeoverRule(vacated=("a",), may_stop=True), "ab", "b", False),
+        (TakeoverRule(vacated=("a",), may_stop=True), "abc", "bc", True),
+        (TakeoverRule(sides=(("a",), ("b",))), "ab", "b", True),
+        (TakeoverRule(sides=(("a",), ("b",)), may_stop=True), "ab", "ab", False),
+        (TakeoverRule(sides=(("a", "b"), ("c",)), may_stop=True), "abc", "ab", True),
+    ],
+)
+def test_who_must_lead_a_cluster_without_pacemaker(rule, nodes, candidates, is_required):
+    assert leader_candidates(rule, tuple(nodes)) == (tuple(candidates), is_required)
 
 
 def test_a_clone_runs_as_before_when_each_instance_does() -> None:
@@ -204,17 +220,8 @@ def test_the_figures_of_a_failover() -> None:
     fences = [["node3.example.com", "yesterday"], ["node1.example.com", "today"]]
     fenced = {"at": 113.0, "view": seen(healthy=("node2", "node3"), service_node="", fenced=fences)}
     found = [trace.parse(node, record(130.0, before, noticed, fenced), HOSTS) for node in NODES]
-    made = rounds.figures(
-        FAILOVER, 100.0, found, Gap(100.1, 118.0), Watchlist(), service="web", clock_skew=0.0
-    )
+    made = rounds.figures(Round(FAILOVER, 100.0), found, Watchlist(), service="web", clock_skew=0.0)
     assert (made.noticed, made.fencing, made.fenced) == (9.0, 13.0, ("node1",))
-    assert (made.recovered, round(made.gap, 1)) == (18.0, 17.9)
-    assert (
-        rounds.figures(
-            FAILOVER, 100.0, found, Gap(100.1, 100.4), Watchlist(), service="web", clock_skew=0.0
-        ).recovered
-        is None
-    )
 
 
 @pytest.mark.parametrize("completed", ["1970-01-01 00:01:51Z", "1970-01-01 09:01:51.000000 +09:00"])
@@ -224,7 +231,7 @@ def test_fencing_has_its_own_time_and_follows_the_detection(completed, sampled, 
     lost = {"at": sampled, "before": sampled - 1, "view": seen(healthy=rest)}
     late = {"at": 113.0, "view": seen(healthy=rest, fenced=[["node1.example.com", completed]])}
     found = [trace.parse(node, record(130.0, lost, late), HOSTS) for node in NODES]
-    made = rounds.figures(FAILOVER, 100.0, found, Gap(100, 112), Watchlist(), service="web", clock_skew=0.0)
+    made = rounds.figures(Round(FAILOVER, 100.0), found, Watchlist(), service="web", clock_skew=0.0)
     assert (made.noticed, made.fencing) == (noticed, 11.0)
 
 
@@ -239,7 +246,10 @@ def test_a_twins_warning_stands_beside_the_figures_that_it_affects() -> None:
     result = DrillResult.of_outcome(outcome, drill="failover", seed=None, warnings=warnings)
     assert result.warnings == warnings[1:]  # only a crash could have ended the wait for a dump
     _, rows = table(result.faults, [warning.code for warning in result.warnings])
-    assert [row[3:6] for row in rows] == [["1.0 s", "2.0 s [1]", "3.0 s [1,2]"], ["1.0 s", "", "3.0 s [2]"]]
+    assert [[*row[3:5], row[6]] for row in rows] == [
+        ["1.0 s", "2.0 s [1]", "3.0 s [1,2]"],
+        ["1.0 s", "", "3.0 s [2]"],
+    ]
 
 
 def test_missing_nodes_and_stopped_resources() -> None:
@@ -280,7 +290,7 @@ GOOD = Round(
     recovered=18.1,
     healthy_after=30.0,
 )
-END = DrillOutcome("default", (GOOD,), answered=1000, has_disk=True)
+END = DrillOutcome("default", (GOOD,), history=(ClientRequest(1, 99.0, 99.1, True),), writes=WriteCheck())
 
 
 def failures(end: DrillOutcome) -> list[str]:
@@ -289,6 +299,38 @@ def failures(end: DrillOutcome) -> list[str]:
 
 def test_a_good_drill() -> None:
     assert failures(END) == []
+    assert failures(replace(END, settings=DrillSettings(max_outage=18))) == []
+
+
+@pytest.mark.parametrize(
+    ("attempts", "own_devices", "status"),
+    [
+        (["fence-node1 fenced"], (), "passed"),
+        (["pdu fenced"], ("pdu",), "passed"),
+        (["pdu failed", "pdu fenced"], ("pdu",), "passed"),
+        (["kdump failed", "pdu fenced"], ("kdump", "pdu"), "passed"),
+        (["fence-node1 fenced"], ("pdu",), "skipped"),
+        (["pdu failed", "fence-node1 fenced"], ("pdu",), "failed"),
+        (["fence-node1 failed"], (), "failed"),
+    ],
+)
+def test_the_labs_device_does_not_vouch_for_the_users(attempts, own_devices, status):
+    tried = tuple(
+        DeviceAttempt(device=device, target="node1", status=end) for device, end in map(str.split, attempts)
+    )
+    outcome = replace(END, own_devices=own_devices, rounds=(replace(GOOD, fence_attempts=tried),))
+    [check] = [result for result in verdict(outcome) if result.id == "drill.fencing"]
+    assert check.status == status
+    assert all(attempt.device in check.message for attempt in tried)
+
+
+def test_the_devices_are_read_from_the_fencers_journal():
+    head = "node2 pacemaker-fenced[7]:  notice: Operation 'reboot' [91] targeting node1 using"
+    lines = [f"12.0 {head} ipmi returned 0", f"10.0 {head} pdu returned 1", f"11.0 {head} pdu returned 1"]
+    assert [(item.device, item.status) for item in parse_attempts(lines)] == [
+        ("pdu", "failed"),
+        ("ipmi", "fenced"),
+    ]
 
 
 @pytest.mark.parametrize(
@@ -297,10 +339,15 @@ def test_a_good_drill() -> None:
         (replace(END, rounds=(replace(GOOD, error="podman was gone"),)), "drill.faults"),
         (replace(END, rounds=(replace(GOOD, takeover=Takeover("node1", ())),)), "drill.takeover"),
         (
-            replace(END, rounds=(replace(GOOD, takeover=Takeover("node1", ("node2",), False)),)),
+            replace(END, rounds=(replace(GOOD, takeover=Takeover("node1", ("node2",), responded=False)),)),
             "drill.takeover",
         ),
-        (replace(END, lost=tuple(range(100))), "drill.writes"),
+        (replace(END, writes=WriteCheck(lost=tuple(range(100)))), "drill.writes"),
+        (replace(END, writes=WriteCheck(unexpected=(7,))), "drill.writes"),
+        (replace(END, history=(ClientRequest(1, 99.0),)), "drill.writes"),
+        (replace(END, writes=None, read_error="no such table"), "drill.writes"),
+        (replace(END, settings=DrillSettings(max_outage=17.9)), "drill.outage"),
+        (replace(END, rounds=(replace(GOOD, fenced_each_other=True),)), "drill.fencing"),
         (replace(END, interleaved=(Run("a", "node1", 1, 2),)), "drill.twice"),
         (
             replace(
@@ -356,7 +403,7 @@ def test_a_node_that_the_drill_switched_on_is_named() -> None:
 
 
 def test_the_write_check_is_skipped_without_a_disk() -> None:
-    statuses = {result.id: result.status for result in verdict(replace(END, has_disk=False))}
+    statuses = {result.id: result.status for result in verdict(replace(END, writes=None))}
     assert statuses["drill.writes"] == "skipped"
 
 
@@ -416,7 +463,7 @@ def test_the_table_has_a_cell_for_each_column() -> None:
     promoted = DrillFault.of(
         replace(GOOD, promoted=15.0, promotions=(Promotion(clone="db", node="node2", seconds=15.0),))
     )
-    for faults, columns in ((plain, 7), ([*plain, promoted], 8)):
+    for faults, columns in ((plain, 8), ([*plain, promoted], 8)):
         headings, rows = table(faults)
         assert {len(row) for row in (headings, *rows)} == {columns}
     assert "15.0 s node2" in rows[-1]

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 import time
 from collections.abc import Iterator
-from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -17,14 +15,17 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult, run
 from labctl.bubble.faults import client
 from labctl.bubble.faults.record import ActiveFault, Fault, active
-from labctl.diagnose.ledger import Gap
 from labctl.labfile.load import load_lab
-from labctl.trials.drills import actions, drill, plan, steps
+from labctl.trials.drills import drill, plan, steps
 from labctl.trials.drills.actions import ClusterActions
-from labctl.trials.drills.members import Members
+from labctl.trials.drills.members import START, Members
+from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.plan import DrillStep
-from labctl.trials.drills.verdict import DrillOutcome, verdict
+from labctl.trials.drills.settings import DrillSettings
+from labctl.trials.drills.takeover import Takeover
+from labctl.trials.drills.verdict import verdict
 from tests.fakes import fault_daemon
+from tests.fakes.drill import actions_on, prepared_with
 from tests.fakes.engine import FakeEngine
 from tests.fakes.fault_daemon import Power
 
@@ -42,8 +43,7 @@ def engine() -> FakeEngine:
 def made(paths: LabPaths, engine: FakeEngine) -> ClusterActions:
     paths.conf.mkdir()
     members = Members(engine, load_lab("x", nodes=2, environment={}))
-    reader = SimpleNamespace(await_=lambda *_, **__: None)
-    return ClusterActions(members, paths, reader, "web", service_nodes=("node1",))
+    return actions_on(members, paths)
 
 
 @pytest.fixture
@@ -55,7 +55,7 @@ def daemon(made: ClusterActions, engine: FakeEngine) -> Iterator[None]:
 @pytest.mark.parametrize("name", ["crash", "freeze", "power-off", "hang-daemon"])
 def test_a_drill_injects_and_heals_each_kind(name: str, made: ClusterActions, daemon: None) -> None:
     hit, others = plan.FAULTS[name](SimpleNamespace(choice=lambda nodes: nodes[0]), NODES)
-    steps.any_fault(made, DrillStep(1, name, hit, others, "corosync" if name == "hang-daemon" else ""))
+    steps.STEPS[name](made, DrillStep(1, name, hit, others, "corosync" if name == "hang-daemon" else ""))
     assert active(made.paths) == ()
 
 
@@ -145,11 +145,11 @@ def test_a_node_gets_its_quorum_device_back(enabled: bool, tmp_path) -> None:
     """systemd stops it with corosync, and does not start it again."""
     said = tmp_path / "said"
     systemctl = tmp_path / "systemctl"
-    systemctl.write_text(
-        f'#!/bin/sh\necho "$*" >>{said}\n[ "$2" != is-enabled ] || exit {int(not enabled)}\n'
-    )
-    systemctl.chmod(0o755)
-    run(actions.START, timeout=60, env={"PATH": f"{tmp_path}:{os.environ['PATH']}"})
+    systemctl.write_text(f'#!/bin/sh\necho "$*" >>{said}\n')
+    (tmp_path / "corosync-cmapctl").write_text(f"#!/bin/sh\n{'echo model = net' if enabled else ''}\n")
+    for program in (systemctl, tmp_path / "corosync-cmapctl"):
+        program.chmod(0o755)
+    run(START, timeout=60, env={"PATH": f"{tmp_path}:{os.environ['PATH']}"})
     started = [line for line in said.read_text().splitlines() if line.startswith("start")]
     assert started == ["start corosync pacemaker", *(["start corosync-qdevice"] if enabled else [])]
 
@@ -157,30 +157,12 @@ def test_a_node_gets_its_quorum_device_back(enabled: bool, tmp_path) -> None:
 # -- one fault after the other -------------------------------------------------------------
 
 
-def drilled(
-    made: ClusterActions, monkeypatch, *, faults_brought: int, answers: bool = True, **reader: object
-) -> DrillOutcome:
-    """The end of a drill whose service, client and witnesses are these."""
-    made.reader = SimpleNamespace(
-        **{
-            "begin": lambda timeout: None,
-            "look": lambda **_: (),
-            "await_": lambda *_, **__: None,
-            "await_healthy": lambda *_, **__: time.time(),
-            **reader,
-        }
-    )
-    testbed = SimpleNamespace(
-        actions=made,
-        running=("web",),
-        is_answered=lambda: answers,
-        outage=Gap,
-        compare=lambda end: replace(end, has_client=True),
-    )
-    monkeypatch.setattr(drill, "prepared", lambda *_, **__: contextlib.nullcontext(testbed))
-    monkeypatch.setitem(steps.STEPS, "failover", lambda *_: None)
-    drill_run = drill.DrillRun(made.members, made.paths, None, lambda _: None)
-    return drill_run.run(lambda _: [DrillStep(number, "failover") for number in range(1, faults_brought + 1)])
+def drilled(made, monkeypatch, *, count, step=lambda *_: None, **settings) -> DrillOutcome:
+    """The outcome of a drill that repeats this step."""
+    monkeypatch.setattr(drill, "prepared", lambda *_: prepared_with(made, has_client=True))
+    monkeypatch.setitem(steps.STEPS, "failover", step)
+    drill_run = drill.DrillRun(made.members, made.paths, None, lambda _: None, DrillSettings(**settings))
+    return drill_run.run(lambda _: [DrillStep(number, "failover") for number in range(1, count + 1)])
 
 
 def failures(end: DrillOutcome) -> set[str]:
@@ -188,14 +170,16 @@ def failures(end: DrillOutcome) -> set[str]:
 
 
 def test_figures_outlive_a_lab_that_breaks_between_two_faults(made: ClusterActions, monkeypatch) -> None:
-    calls: list[float] = []
+    calls = []
 
-    def begin(timeout: float) -> None:
-        calls.append(timeout)
+    def begin_round():
+        calls.append("begin")
         if len(calls) == 2:
             raise ActionFailed("The machine node2 is off.")
+        return ("node1",)
 
-    end = drilled(made, monkeypatch, faults_brought=3, begin=begin)
+    made.observer.begin_round = begin_round
+    end = drilled(made, monkeypatch, count=3)
     assert [(result.healthy_after is None, result.error) for result in end.rounds] == [
         (False, ""),
         (True, "The machine node2 is off."),
@@ -203,8 +187,46 @@ def test_figures_outlive_a_lab_that_breaks_between_two_faults(made: ClusterActio
     assert "drill.faults" in failures(end)
 
 
-def test_an_unresponsive_service_fails_the_drill(made: ClusterActions, monkeypatch) -> None:
-    assert failures(drilled(made, monkeypatch, faults_brought=2)) == set()
-    unresponsive = drilled(made, monkeypatch, faults_brought=2, answers=False)
+def test_an_unresponsive_service_fails_the_drill(made, monkeypatch):
+    assert failures(drilled(made, monkeypatch, count=2)) == set()
+    monkeypatch.setattr("labctl.trials.drills.testbed.Testbed.is_answered", lambda _: False)
+    unresponsive = drilled(made, monkeypatch, count=2)
     assert len(unresponsive.rounds) == 1
     assert failures(unresponsive) == {"drill.answers"}
+
+
+def test_a_failed_takeover_ends_the_drill_and_keeps_the_failures(made, monkeypatch, daemon):
+    made.observer.await_takeover = lambda *_: Takeover("node1")
+    made.observer.forget_failures = pytest.fail
+    end = drilled(made, monkeypatch, count=2, step=steps.failover)
+    assert len(end.rounds) == 1
+    assert failures(end) == {"drill.takeover"}
+
+
+def test_a_service_that_does_not_reply_during_the_fault_has_not_been_taken_over(made, daemon):
+    made.client_failure = lambda: "connection refused"
+    steps.failover(made, DrillStep(1, "failover"))
+    assert not made.takeover.succeeded
+    assert "connection refused" in made.takeover.causes[0]
+
+
+@pytest.mark.parametrize(
+    ("has_hit", "leader", "code", "runs", "failed"),
+    [
+        (True, "node2", 0, True, set()),
+        (True, "node2", 1, True, {"drill.members"}),
+        (True, "node1", 0, False, set()),
+        (False, "node2", 0, False, set()),
+    ],
+    ids=["lost the service", "the command fails", "still leads", "handed it over"],
+)
+def test_only_a_node_that_lost_the_service_in_a_fault_is_rejoined(
+    made, engine, monkeypatch, *, has_hit, leader, code, runs, failed
+):
+    def step(*_):
+        made.has_hit, made.observer.leaders = has_hit, (leader,)
+
+    engine.script(["env"], RunResult(("env",), code, "", "no common ancestor"))
+    assert failures(drilled(made, monkeypatch, count=1, step=step, rejoin=("rewind",))) == failed
+    commands = [list(call.arguments[0]) for call in engine.calls if call.method == "run"]
+    assert (["env", "LEADER=node2", "rewind"] in commands) == runs

@@ -16,7 +16,7 @@ import pytest
 from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
 from labctl.diagnose import ledger
-from labctl.diagnose.ledger import Run, ServiceReply
+from labctl.diagnose.ledger import Run
 from labctl.guest.scripts import drill_log, drill_watch
 from labctl.pacemaker.commands import CRM_MON
 from labctl.trials.drills.trace import parse
@@ -91,8 +91,8 @@ def test_two_services_on_one_disk_lose_writes_and_are_seen(disk) -> None:
         other.write(begin + number, 100 + number, "b", "node2")
     for position in range(10, 13):
         log.write(position, position, "a", "node1")
-    answers = [ServiceReply(number, 0.0) for number in (*range(13), *range(100, 110))]
-    assert ledger.lost_requests(answers, written(disk)) == [100, 101, 102]
+    stored = {number for run in written(disk) for number in range(run.first, run.last + 1)}
+    assert stored == {*range(13), *range(103, 110)}
     log.write(15, 13, "a", "node1")
     assert {run.node for run in ledger.interleaved_runs(written(disk))} == {"node1", "node2"}
 

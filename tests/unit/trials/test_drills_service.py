@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import time
-from types import SimpleNamespace
 
 import pytest
 
@@ -14,7 +13,7 @@ from labctl.base.run import RunResult
 from labctl.guest import scripts
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine.base import File
-from labctl.trials.drills import cleanup, service, testbed, trace_reader
+from labctl.trials.drills import cleanup, pacemaker_setup, service, trace_reader
 from labctl.trials.drills.cleanup import CleanupRecord, Undo
 from labctl.trials.drills.members import Members
 from tests.fakes import recorded
@@ -94,7 +93,7 @@ def test_a_fence_device_or_bundle_is_unsuitable_rather_than_unknown(
     ):
         with (
             raises_code(code, UsageError),
-            testbed.prepared(members, paths, SimpleNamespace(), lambda _: None, resource_name=name, probe=()),
+            pacemaker_setup.traced(members, paths, lambda _: None, name),
         ):
             pass
     assert not engine.called("put")
@@ -106,9 +105,7 @@ def test_a_disabled_resource_is_not_waited_for(engine: FakeEngine, members: Memb
     engine.script(
         ["crm_mon"], said(CLUSTER.format('<resource id="web" role="Stopped" target_role="Stopped"/>'))
     )
-    prepared = testbed.prepared(
-        members, paths, SimpleNamespace(), lambda _: None, resource_name="web", probe=()
-    )
+    prepared = pacemaker_setup.traced(members, paths, lambda _: None, "web")
     with pytest.raises(UsageError) as caught, prepared:
         pass
     assert caught.value.fix == "labctl exec --lab x node1 -- pcs resource enable web"

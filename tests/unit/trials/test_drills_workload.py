@@ -1,91 +1,191 @@
-"""The client of a drill, run here without a lab's network: probes of every kind."""
-
-from __future__ import annotations
+"""The client of a drill and the user's commands, run here without a lab's network."""
 
 import contextlib
 import socket
 import sys
-from collections.abc import Iterator
+from itertools import pairwise
 from pathlib import Path
 from types import SimpleNamespace
 
-from labctl.base.paths import LabPaths
+import pytest
+
+from labctl.base.errors import ActionFailed
 from labctl.base.run import spawn
 from labctl.base.wait import wait_until
 from labctl.guest.scripts import drill_log
-from labctl.trials.drills.workload import Workload, in_caller_environment
+from labctl.labfile.load import load_lab
+from labctl.trials.drills import stored_numbers, testbed
+from labctl.trials.drills.client_site import ClientSite
+from labctl.trials.drills.history import WriteCheck
+from labctl.trials.drills.leader_observer import LeaderObserver
+from labctl.trials.drills.members import Members
+from labctl.trials.drills.settings import DrillSettings
+from labctl.trials.drills.workload import Workload
+from tests.fakes.engine import FakeEngine
+from tests.rig.errors import raises_code
 
-HERE = SimpleNamespace(enter=lambda *_: [])
+BUBBLE = SimpleNamespace(enter=lambda *_: [])
 TIMEOUT = 60.0
+NODES = ("db1", "db2", "app")
+
+
+def here(timeout_factor=1.0):
+    return ClientSite(SimpleNamespace(timeout_factor=timeout_factor), SimpleNamespace(bubble=BUBBLE))
+
+
+def shell(script):
+    return ("sh", "-c", script)
+
+
+@pytest.fixture(autouse=True)
+def _directories(paths, tmp_path, monkeypatch):
+    paths.logs.mkdir(exist_ok=True)
+    monkeypatch.chdir(tmp_path)
 
 
 @contextlib.contextmanager
-def asked(paths: LabPaths, *command: str) -> Iterator[Workload]:
-    """Its timeout factor gives each run of the probe a minute, which suffices on a busy machine."""
-    paths.logs.mkdir(exist_ok=True)
-    load = Workload(paths, HERE, 12.0, "probe", *in_caller_environment(command))
+def running(paths, *command, timeout_factor=12.0):
+    """The default factor gives each run a minute, which suffices on a busy machine."""
+    load = Workload(paths, here(timeout_factor), "run", 1, *command)
     try:
         yield load
     finally:
         load.end()
 
 
-def test_a_probe_runs_as_the_user_would_run_it(paths: LabPaths, tmp_path: Path, monkeypatch) -> None:
-    """In the same folder, and without what our own client needs to find its modules."""
+def test_a_command_runs_as_the_user_would_run_it(paths, tmp_path, monkeypatch):
     probe = tmp_path / "probe.sh"
     probe.write_text('#!/bin/sh\n[ "$PYTHONPATH" = /own ]\n')
     probe.chmod(0o755)
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("PYTHONPATH", "/own")
-    with asked(paths, "./probe.sh") as load:
-        assert load.is_answered(timeout=TIMEOUT), load.output()
-    monkeypatch.delenv("PYTHONPATH")
-    monkeypatch.setenv("LABCTL_CALLER_PYTHONPATH", "/own")  # as ./lab passes it
-    with asked(paths, "./probe.sh") as load:
-        assert load.is_answered(timeout=TIMEOUT), load.output()
-    monkeypatch.delenv("LABCTL_CALLER_PYTHONPATH")
-    with asked(paths, "sh", "-c", '[ -z "$PYTHONPATH" ]') as load:
-        assert load.is_answered(timeout=TIMEOUT), load.output()
+    for variable in ("PYTHONPATH", "LABCTL_CALLER_PYTHONPATH"):  # ./lab passes the second
+        monkeypatch.setenv(variable, "/own")
+        with running(paths, "./probe.sh") as load:
+            assert load.is_answered(timeout=TIMEOUT), load.last_failure()
+        monkeypatch.delenv(variable)
+    with running(paths, *shell('[ -z "$PYTHONPATH" ]')) as load:
+        assert load.is_answered(timeout=TIMEOUT), load.last_failure()
 
 
-def test_a_service_acknowledges_what_the_client_sends(paths: LabPaths, tmp_path: Path) -> None:
-    pidfile = tmp_path / "pid"
+def test_the_built_in_service_acknowledges_what_the_client_sends(paths, tmp_path):
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as free:
         free.bind(("127.0.0.1", 0))
         port = str(free.getsockname()[1])
-    argv = [sys.executable, "-IS", drill_log.__file__, "serve", str(pidfile), "127.0.0.1", port, "drill"]
+    argv = [sys.executable, "-IS", drill_log.__file__, "serve", tmp_path / "pid", "127.0.0.1", port, "drill"]
     service = spawn(argv, log_file=tmp_path / "log")
-    paths.logs.mkdir()
-    load = Workload(paths, HERE, 1.0, "ask", "127.0.0.1", port)
+    load = Workload(paths, here(), "ask", 1, "127.0.0.1", port)
     try:
-        assert load.is_answered(timeout=TIMEOUT), load.output()
+        assert load.is_answered(timeout=TIMEOUT), load.last_failure()
         service.kill()
         service.wait(timeout=TIMEOUT)
         assert not load.is_answered(timeout=1)
     finally:
         load.end()
-    assert len({answer.life for answer in load.answers()}) == 1
+    assert [request.number for request in load.history()] == list(range(1, len(load.history()) + 1))
 
 
-def test_the_output_of_a_failing_probe_is_kept(paths: LabPaths) -> None:
-    """And not why that of the drill before did."""
-    for words, said in (
-        (("sh", "-c", "echo refused >&2; exit 7"), "refused\nexit code 7"),
-        (("nowhere",), "127"),
-    ):
-        with asked(paths, *words) as load:
-            wait_until(said, lambda said=said, load=load: said in load.output(), timeout=TIMEOUT)
-            assert load.answers() == []
-    assert "refused" not in load.output()
+def test_the_output_of_a_failing_command_is_kept(paths):
+    for command, said in ((shell("echo refused >&2; exit 7"), "refused\nexit code 7"), (("nowhere",), "127")):
+        with running(paths, *command) as load:
+            wait_until(said, lambda said=said, load=load: said in load.last_failure(), timeout=TIMEOUT)
+            assert not any(request.acknowledged for request in load.history())
+    assert "refused" not in load.last_failure()
 
 
-def test_large_probe_output_is_not_buffered(paths: LabPaths) -> None:
-    with asked(paths, "sh", "-c", "head -c 300000000 /dev/zero") as load:
-        assert load.is_answered(timeout=TIMEOUT), load.output()
-        [peak] = [
-            int(line.split()[1])
-            for line in Path(f"/proc/{load._client.pid}/status").read_text().splitlines()
-            if line.startswith("VmHWM")
-        ]
+def test_large_output_is_not_buffered(paths):
+    with running(paths, *shell("head -c 300000000 /dev/zero")) as load:
+        assert load.is_answered(timeout=TIMEOUT), load.last_failure()
+        status = Path(f"/proc/{load._client.pid}/status").read_text()
+    [peak] = [int(line.split()[1]) for line in status.splitlines() if line.startswith("VmHWM")]
     assert peak < 100_000  # KiB
-    assert len(load.output()) < 2000
+
+
+def test_a_request_that_hangs_holds_back_no_other_and_ends_with_the_client(paths, tmp_path):
+    script = '[ "$NUMBER" != 1 ] || { echo $$ >hanging; exec sleep 600; }'
+    with running(paths, *shell(script)) as load:
+        wait_until("a later request", lambda: any(r.acknowledged for r in load.history()), timeout=TIMEOUT)
+        assert load.history()[0].end is None
+    assert not load.history()[0].acknowledged
+    assert not Path("/proc", (tmp_path / "hanging").read_text().strip()).exists()
+
+
+def test_a_request_is_ended_at_its_time_limit(paths):
+    with running(paths, "sleep", "600", timeout_factor=0.1) as load:
+        wait_until("a timeout", lambda: "timed out" in load.last_failure(), timeout=TIMEOUT)
+    first, second = next(pairwise(load.history()))
+    assert second.start < first.end
+
+
+@pytest.mark.parametrize("output", ["number\n1\n", "1\n(1 row)", "ERR unknown command", "1.5"])
+def test_a_read_that_prints_anything_else_is_refused(output):
+    with raises_code("drill.read_failed"):
+        stored_numbers.parse_numbers(output)
+
+
+# -- the user's commands before the first fault ------------------------------------------------------
+
+
+@pytest.fixture
+def members(tmp_path):
+    file = tmp_path / "lab.yaml"
+    file.write_text("services: {db1: , db2: , app: }\nx-lab: {cluster: {enabled: false}}")
+    return Members(FakeEngine(on=NODES, strict=False), load_lab("x", file=file, environment={}), client="app")
+
+
+@pytest.fixture
+def prepared(members, paths, tmp_path, monkeypatch):
+    """Prepares a drill whose service is the file `stored`."""
+    (tmp_path / "stored").write_text("41\n")
+    for name in ("ANSWER_SECONDS", "FIRST_READ_SECONDS"):
+        monkeypatch.setattr(testbed, name, 3.0)
+
+    def prepare(write="echo $NUMBER >>stored", read="cat stored"):
+        settings = DrillSettings(leader=shell("echo db1"), write=shell(write), read=shell(read))
+        return testbed.prepared(members, paths, BUBBLE, lambda _: None, settings)
+
+    return prepare
+
+
+@pytest.mark.parametrize(
+    ("commands", "code", "said"),
+    [
+        ({"write": "echo read-only >&2; false"}, "drill.write_failed", "read-only"),
+        ({"read": "echo no such table; false"}, "drill.read_failed", "no such table"),
+        ({"write": "true"}, "drill.write_not_stored", "42"),
+    ],
+)
+def test_commands_that_do_not_work_fail_before_the_first_fault(prepared, commands, code, said):
+    with pytest.raises(ActionFailed) as caught, prepared(**commands):
+        pass
+    assert caught.value.code == code
+    assert said in caught.value.text
+
+
+def test_lost_and_unexpected_writes_are_found(prepared, tmp_path):
+    """The numbers continue after those of an earlier drill."""
+    with prepared(read="grep -vxf dropped stored 2>/dev/null || cat stored") as ready:
+        assert ready.lost_so_far() == ()
+        lost = next(request.number for request in ready.workload.history() if request.acknowledged)
+        (tmp_path / "dropped").write_text(f"{lost}\n")
+        with (tmp_path / "stored").open("a") as file:
+            file.write("7\n")
+        outcome = ready.conclude(ready.outcome)
+    assert outcome.history[0].number == 42
+    assert outcome.writes == WriteCheck(lost=(lost,), unexpected=(7,))
+
+
+@pytest.mark.parametrize(
+    ("script", "leaders"),
+    [
+        ("echo db2", ("db2",)),
+        ("echo db2.example.com; false", ("db2",)),
+        ("echo ADDRESS", ("db2",)),
+        ("echo db1; echo db2", ()),
+        ("echo app", ()),
+        ("echo db1 is down", ()),
+        ("true", ()),
+    ],
+)
+def test_the_leader_is_exactly_one_member(members, script, leaders):
+    address = str(members.full_lab.node("db2").interfaces[0].address)
+    settings = DrillSettings(leader=shell(script.replace("ADDRESS", address)))
+    assert LeaderObserver(members, here(), settings, lambda _: None).locate_service() == leaders

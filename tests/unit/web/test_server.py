@@ -324,9 +324,11 @@ def test_a_drills_address_is_only_an_ip_address_with_a_path(client, url):
     assert refusal(client.request("POST", "preview", json=drill)) == (400, "web.invalid_request")
 
 
-def test_a_drills_address_must_be_in_the_lab():
+def test_a_drills_address_must_be_in_the_lab(paths):
     def run(url):
-        lab = SimpleNamespace(description=lambda: load_lab("x"), drill=lambda _, **options: options)
+        lab = SimpleNamespace(
+            paths=paths, description=lambda: load_lab("x"), drill=lambda _, **options: options
+        )
         return ACTION.validate_python(
             {"action": "drill", "name": "failover", "resource": "web", "url": url}
         ).run(lab, None)

@@ -10,6 +10,7 @@ import { Problem } from "../ui/problem.js";
 import { Prose } from "../ui/prose.js";
 import { CommandPreview, confirm } from "./confirm.js";
 import { DrillChart, measures, ranTwice } from "./drill-chart.js";
+import { DrillPlot } from "./drill-plot.js";
 import { Progress } from "./progress.js";
 
 // As ServiceUrl in web/actions.py.
@@ -164,6 +165,10 @@ function Outcome({ operation }) {
     html`
       <${Verdict} result=${result} />
     `}
+    ${result?.requests &&
+    html`
+      <${DrillPlot} requests=${result.requests} faults=${faults} />
+    `}
     ${faults.length > 0 &&
     html`
       <${DrillChart} faults=${faults} />
@@ -176,7 +181,7 @@ function Outcome({ operation }) {
   `;
 }
 
-function Verdict({ result: { failed, interrupted, figures, faults, seed } }) {
+function Verdict({ result: { failed, interrupted, figures, faults, seed, evidence } }) {
   const twice = ranTwice(faults);
   const [tone, text] = failed
     ? ["bad", t("The cluster did not survive the drill.")]
@@ -194,6 +199,10 @@ function Verdict({ result: { failed, interrupted, figures, faults, seed } }) {
       ${seed !== null &&
       html`
         <p class="small muted">${t("Seed: {seed}", { seed })}</p>
+      `}
+      ${evidence &&
+      html`
+        <p class="small muted">${t("The evidence is in {directory}.", { directory: evidence })}</p>
       `}
     <//>
   `;
@@ -236,11 +245,13 @@ function Figures({ figures, faults, warnings }) {
   `;
 }
 
-/** The command line's message names an option that the page does not have. */
-const messageOf = ({ id, status, message }) =>
-  id === "drill.answers" && status === "skipped"
+/** The command line's messages name options that the page does not have. */
+function messageOf({ id, status, message }) {
+  if (status !== "skipped" || !message.includes("--")) return message;
+  return id === "drill.answers"
     ? t("No client used the service, because no web address was given.")
-    : message;
+    : t("Only the built-in test service is checked for lost writes.");
+}
 
 function Checks({ checks }) {
   const marks = {

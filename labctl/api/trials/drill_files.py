@@ -1,0 +1,55 @@
+"""Writes a drill's result: its HTML page, its JUnit file, and its part of the evidence."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from pathlib import Path
+
+from labctl.api import evidence
+from labctl.api.trials.drill_plot import DrillPlot
+from labctl.api.trials.drill_result import DrillResult
+from labctl.base import html_page
+from labctl.base.context import Context
+from labctl.base.errors import LabError
+from labctl.base.text import Text
+from labctl.diagnose.checks.report import write_junit
+from labctl.diagnose.checks.result import CheckResult
+
+MAX_REQUESTS = 200_000  # the latest ones, in the evidence
+# The measurements of a fault that JUnit gets, by their keys in the JSON document.
+FAULT_PROPERTIES = ("test", "where", "noticed", "fencing", "takeover", "gap", "whole")
+
+
+def page(result: DrillResult, context: Context) -> str:
+    """Render the result as one HTML document that loads nothing, in the language of the context."""
+    return html_page.render("api/trials/drill_page.html.j2", context, result=result, plot=DrillPlot(result))
+
+
+def write_junit_report(result: DrillResult, checks: Sequence[CheckResult], path: Path) -> None:
+    """Write the checks as test cases, and the measurements as properties of the suite. Raises LabError."""
+    properties = result.model_dump(
+        include={"acknowledged", "lost", "unknown", "unexpected", "seed", "evidence"}
+    )
+    properties["outage"] = result.figures.gap and result.figures.gap.max
+    for fault in result.faults:
+        properties |= {f"fault.{fault.number}.{key}": getattr(fault, key) for key in FAULT_PROPERTIES}
+    known = {name: value for name, value in properties.items() if value is not None}
+    write_junit(checks, path, f"labctl drill {result.drill}", properties=known)
+
+
+def add_to_evidence(result: DrillResult, directory: Path, context: Context) -> None:
+    """Add the result, its page and the requests. A failure is only a warning."""
+    rows = (
+        f"{number},{start},{end or ''},{'acknowledged' if acknowledged else 'unknown'}\n"
+        for number, start, end, acknowledged in result.history[-MAX_REQUESTS:]
+    )
+    texts = {
+        "drill.json": json.dumps(result.document(), indent=1),
+        "drill.html": page(result, context),
+        "requests.csv": "".join(["number,start,end,result\n", *rows]),
+    }
+    try:
+        evidence.add_files(directory, {name: text.encode(errors="replace") for name, text in texts.items()})
+    except LabError as error:
+        context.warn(Text("The evidence could not be saved: {error}", error=error.message))

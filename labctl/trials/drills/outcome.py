@@ -1,0 +1,51 @@
+"""The raw results of a drill, from which its verdict, its figures and its plot follow."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from labctl.base.errors import LabError
+from labctl.diagnose.ledger import Run
+from labctl.trials.drills.history import ClientRequest, WriteCheck
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.settings import DrillSettings
+
+
+@dataclass(frozen=True)
+class DrillOutcome:
+    """What a drill has observed.
+
+    started: when its client began, in seconds since the epoch.
+    promotable: whether the cluster has a promotable clone.
+    own_devices: the fence devices that the user has added.
+    has_client: whether a client used the service.
+    history: that client's requests.
+    writes: None if the stored numbers were not read.
+    interleaved: where two instances of the built-in service wrote at the same time.
+    read_error: why the stored numbers could not be read.
+    left: why the cleanup failed.
+    internal_failure: why labctl itself could not finish the drill.
+    """
+
+    lab: str
+    rounds: tuple[Round, ...] = ()
+    settings: DrillSettings = field(default_factory=DrillSettings)
+    started: float = 0.0
+    promotable: bool = False
+    own_devices: tuple[str, ...] = ()
+    has_client: bool = False
+    history: tuple[ClientRequest, ...] = ()
+    writes: WriteCheck | None = None
+    interleaved: tuple[Run, ...] = ()
+    interrupted: bool = False
+    read_error: str = ""
+    left: str = ""
+    internal_failure: LabError | None = None
+
+    @property
+    def acknowledged(self) -> int:
+        return sum(request.acknowledged for request in self.history)
+
+    @property
+    def unknown(self) -> int:
+        return len(self.history) - self.acknowledged

@@ -1,0 +1,131 @@
+"""Prepares a Pacemaker cluster for a drill: a tracer on every node, and the built-in service if needed."""
+
+from __future__ import annotations
+
+import contextlib
+import secrets
+import shlex
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from labctl.base.errors import ActionFailed, UsageError, unknown
+from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.text import ProgressCallback, Text
+from labctl.nodes.cluster.cib import fence_device
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.configuration import read_configuration
+from labctl.trials.drills import service
+from labctl.trials.drills.actions import ClusterActions
+from labctl.trials.drills.cleanup import CleanupRecord
+from labctl.trials.drills.evidence import evidence
+from labctl.trials.drills.giving_up import IdleDelays, IdleDetector, idle_delays
+from labctl.trials.drills.manual_start import ManualStarter
+from labctl.trials.drills.members import Members
+from labctl.trials.drills.observer import WaitAnnouncer
+from labctl.trials.drills.pacemaker_observer import PacemakerObserver
+from labctl.trials.drills.service import LOG, BuiltInService
+from labctl.trials.drills.trace_reader import TraceReader
+from labctl.trials.drills.watchlist import Watchlist, parts_of, resource_of, watchlist_of
+
+FORM_SECONDS = 120.0  # for the service to start
+
+
+@dataclass(frozen=True)
+class PacemakerSetup:
+    """built_in: None if the user's resource is tested.  own_devices: the user's fence devices."""
+
+    actions: ClusterActions
+    built_in: BuiltInService | None
+    own_devices: tuple[str, ...]
+
+
+@contextlib.contextmanager
+def traced(
+    members: Members, paths: LabPaths, say: ProgressCallback, resource: str
+) -> Iterator[PacemakerSetup]:
+    """Trace the cluster during the block. Raises LabError if the service does not run.
+
+    resource: the user's resource; "" for the built-in service.
+    """
+    configured = service.configuration(members)
+    cib, watchlist = read_configuration(configured), watchlist_of(configured)
+    watched = _named(resource, watchlist, members) if resource else LOG
+    record, markers = CleanupRecord(secrets.token_hex(8)), dict(evidence(configured, watchlist))
+    record.save(paths)
+    address = None if resource else service.free_address(members, configured)
+    if address:
+        markers |= {service.ADDRESS: ("address", str(address)), LOG: ("process", LOG)}
+        watchlist = replace(watchlist, keys={**watchlist.keys, service.ADDRESS: service.ADDRESS, LOG: LOG})
+    say(Text("installing a resource activity recorder on every node"))
+    service.install(members, markers)
+    starter = ManualStarter(members)
+    if starter.nodes:
+        say(
+            Text(
+                "the cluster is disabled at boot on {nodes}; the drill starts it after a reboot",
+                nodes=", ".join(starter.nodes),
+            )
+        )
+    with contextlib.closing(TraceReader(members)) as reader:
+        built_in = None
+        if address:
+            built_in = BuiltInService(record.drill, address, service.free_disk(members))
+            replace(record, disk=built_in.disk).save(paths)
+            if not built_in.disk:
+                say(Text("no blank shared disk is available, so this drill cannot detect lost writes"))
+            say(Text("starting a test service at {address}", address=address))
+            service.create(members, built_in)
+        waiting = WaitAnnouncer(say)
+        waiting(Text("{resources} to run", resources=resource_of(watched)))
+        running = _await_service(reader, watched, paths.lab)
+        related = parts_of(cib, watchlist, resource) if cib and resource else ()
+        parts = (watched, *(key for key in related if key != watched and key in running))
+        idle = IdleDetector(members, idle_delays(cib) if cib else IdleDelays())
+        observer = PacemakerObserver(members, reader, watchlist, parts, running, idle, starter, waiting)
+        labs_devices = set(map(fence_device, members.full_lab.nodes))
+        devices = [device.get("id", "") for device in cib.fence_devices()] if cib else []
+        yield PacemakerSetup(
+            ClusterActions(members, paths, observer, waiting, watched, watchlist),
+            built_in,
+            tuple(device for device in devices if device not in labs_devices),
+        )
+
+
+def _named(resource_name: str, watchlist: Watchlist, members: Members) -> str:
+    """Return the key to observe for a name. Raises UsageError if it is unknown or unsuitable."""
+    names = sorted(watchlist.keys)
+    if resource_name in watchlist.unsuitable:
+        raise UsageError(
+            Text("A drill cannot test {resource}, a fence device or bundle.", resource=resource_name),
+            details=Text("Suitable resources: {names}", names=", ".join(names)),
+            code="drill.resource_unsuitable",
+        )
+    if resource_name not in names:
+        raise unknown(Text("resource"), resource_name, names, code="resource.not_found")
+    watched, view = watchlist.keys[resource_name], members.view()
+    if view and any(
+        primitive_of(instance.id) == resource_of(watched) and instance.disabled for instance in view.resources
+    ):
+        flag = lab_flag(members.full_lab.name)
+        raise UsageError(
+            Text("Resource {resource} is disabled.", resource=resource_name),
+            fix=f"labctl exec{flag} {members.names[0]} -- pcs resource enable {shlex.quote(resource_name)}",
+            code="drill.resource_disabled",
+        )
+    return watched
+
+
+def _await_service(reader: TraceReader, watched: str, lab: str) -> tuple[str, ...]:
+    """Wait until the service runs, and return the keys of all instances. Raises ActionFailed."""
+    is_running = reader.await_healthy([watched], timeout=FORM_SECONDS) is not None
+    views = [trace.view for trace in reader.look() if trace.view]
+    started = views[0].started if views else {}
+    if is_running:
+        return tuple(key for key, nodes in started.items() for _ in nodes) or (watched,)
+    values = {"resource": resource_of(watched), "lab": lab}
+    fix = f"labctl why {shlex.quote(resource_of(watched))}{lab_flag(lab)}"
+    if started.get(resource_of(watched)) and not started.get(watched):
+        message = Text("No instance of resource {resource} is promoted in lab {lab}.", **values)
+        raise ActionFailed(message, fix=fix, code="drill.resource_not_promoted")
+    message = Text("Resource {resource} is not running in lab {lab}.", **values)
+    raise ActionFailed(message, fix=fix, code="drill.resource_not_running")

@@ -1,0 +1,148 @@
+"""The checks of a drill that judge the service: its takeover, its replies, its outage and its data."""
+
+from __future__ import annotations
+
+from labctl.base.paths import lab_flag
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.result import CheckResult, failed, judged, passed, skipped
+from labctl.trials.drills.check_texts import (
+    CUT_SHORT,
+    abbreviated,
+    round_values,
+    truncated,
+    why_command,
+    why_unfinished,
+)
+from labctl.trials.drills.outcome import DrillOutcome
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.takeover import Takeover
+
+
+def check_takeover(outcome: DrillOutcome) -> CheckResult:
+    """Judge the service while each fault lasted: after it, the service may simply return to its node."""
+    observed = [(result, result.takeover) for result in outcome.rounds if result.takeover]
+    if not observed:
+        reason = CUT_SHORT if outcome.interrupted else Text("none of these faults requires a takeover")
+        return skipped("drill.takeover", None, reason)
+    problems = [
+        clause
+        for result, takeover in observed
+        if not takeover.succeeded
+        for clause in (_takeover_problem(result, takeover), *takeover.causes)
+    ]
+    good = _takeover_success(observed[0][1])
+    if len(observed) > 1:
+        good = Text(
+            "the service ran during all {count} faults that require it, unless they left no quorum",
+            count=len(observed),
+        )
+    return judged("drill.takeover", None, problems, good=good, hint=why_command(outcome))
+
+
+def _takeover_problem(result: Round, takeover: Takeover) -> str:
+    values = {"origin": takeover.origin, "nodes": abbreviated(takeover.nodes), **round_values(result)}
+    if takeover.nodes:
+        return Text("the service ran on {nodes} but did not respond during fault {number} ({test})", **values)
+    return Text("no node took over from {origin} during fault {number} ({test})", **values)
+
+
+def _takeover_success(takeover: Takeover) -> str:
+    if takeover.lacked_quorum:
+        return Text("the service stopped because the fault left no quorum")
+    if takeover.nodes == (takeover.origin,):
+        return Text("the service stayed on {node}, which kept the quorum", node=takeover.origin)
+    return Text("the service ran on {nodes} while the fault lasted", nodes=abbreviated(takeover.nodes))
+
+
+def check_answers(outcome: DrillOutcome) -> CheckResult:
+    """Check the service from outside: its cluster may report it as running while it does not work."""
+    if not outcome.has_client:
+        return skipped(
+            "drill.answers", None, Text("the service was not tested because --probe was not given")
+        )
+    problems = [
+        Text(
+            "the service is running but does not respond after fault {number} ({test})",
+            **round_values(result),
+        )
+        for result in outcome.rounds
+        if result.unresponsive
+    ]
+    if not problems and outcome.rounds[-1].healthy_after is None:
+        return skipped("drill.answers", None, why_unfinished(outcome.rounds[-1]))
+    good = Text("the service responded again after every fault")
+    return judged("drill.answers", None, problems, good=good, hint=f"labctl status{lab_flag(outcome.lab)}")
+
+
+def check_outage(outcome: DrillOutcome, limit: float) -> CheckResult:
+    """Compare each outage, rounded as it is shown, with the user's limit."""
+    problems = [
+        Text(
+            "the outage of {gap:.1f} s during fault {number} ({test}) exceeds the limit of {limit:g} s",
+            gap=result.gap,
+            limit=limit,
+            **round_values(result),
+        )
+        for result in outcome.rounds
+        if round(result.gap, 1) > limit
+    ]
+    if not problems and outcome.rounds[-1].interrupted:
+        return skipped("drill.outage", None, CUT_SHORT)
+    if not problems and any(result.takeover_failed for result in outcome.rounds):
+        return skipped(
+            "drill.outage", None, Text("without a takeover, the outage lasts as long as the fault")
+        )
+    longest = max(result.gap for result in outcome.rounds)
+    good = Text(
+        "the longest outage, {gap:.1f} s, is within the limit of {limit:g} s", gap=longest, limit=limit
+    )
+    return judged("drill.outage", None, truncated(problems), good=good, hint=why_command(outcome))
+
+
+def check_stored_writes(outcome: DrillOutcome) -> CheckResult:
+    check, flag, writes = "drill.writes", lab_flag(outcome.lab), outcome.writes
+    if outcome.read_error and outcome.interrupted:
+        return skipped(check, None, CUT_SHORT)
+    if outcome.read_error:
+        return failed(check, None, outcome.read_error, f"labctl validate{flag}")
+    is_built_in = not (outcome.settings.resource or outcome.settings.leader)
+    if writes is None and is_built_in:
+        return skipped(
+            check, None, Text("lost writes cannot be detected because the test service used no shared disk")
+        )
+    if writes is None:
+        return skipped(check, None, Text("lost writes cannot be detected without --write and --read"))
+    counts = {"acknowledged": outcome.acknowledged, "unknown": outcome.unknown}
+    problems = [] if outcome.acknowledged else [Text("the service acknowledged no writes")]
+    if writes.lost:
+        problems.append(
+            Text(
+                "{count} of {acknowledged} acknowledged writes are lost: {numbers}",
+                count=len(writes.lost),
+                numbers=_as_ranges(writes.lost),
+                **counts,
+            )
+        )
+    if writes.unexpected:
+        numbers = _as_ranges(writes.unexpected)
+        problems.append(Text("these numbers are stored, but were never written: {numbers}", numbers=numbers))
+    if problems:
+        return failed(check, None, Joined("; ", problems), f"labctl logs target{flag}" if is_built_in else "")
+    return passed(
+        check,
+        None,
+        Text(
+            "all {acknowledged} acknowledged writes are stored; {unknown} others had an unknown result",
+            **counts,
+        ),
+    )
+
+
+def _as_ranges(numbers: tuple[int, ...]) -> str:
+    ranges: list[list[int]] = []
+    for number in numbers:
+        if ranges and ranges[-1][1] == number - 1:
+            ranges[-1][1] = number
+        else:
+            ranges.append([number, number])
+    return abbreviated([str(first) if first == last else f"{first}-{last}" for first, last in ranges])

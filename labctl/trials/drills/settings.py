@@ -1,0 +1,30 @@
+"""What the user tells a drill about the service under test."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+Argv = tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class DrillSettings:
+    """An empty value means that the option was not given. Without any, the built-in service is tested.
+
+    resource: the Pacemaker resource to test.
+    leader: without Pacemaker, the command that prints the node that leads the service.
+    probe: a command that succeeds while the service works.
+    write, read: the commands that store $NUMBER, and that print all stored numbers.
+    client: the node that runs these commands; otherwise the host runs them, in the lab's network.
+    rejoin: a command that makes a former leader a member again. It runs on that node.
+    max_outage: the longest outage that passes, in seconds.
+    """
+
+    resource: str = ""
+    leader: Argv = ()
+    probe: Argv = ()
+    write: Argv = ()
+    read: Argv = ()
+    client: str = ""
+    rejoin: Argv = ()
+    max_outage: float | None = None

@@ -1,0 +1,73 @@
+"""Reads the numbers that the service under test has stored."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.text import Text, printable
+from labctl.base.wait import NotYet, wait_until
+from labctl.diagnose.ledger import Run, interleaved_runs
+from labctl.trials.drills import service
+from labctl.trials.drills.client_site import ClientSite, describe_output
+from labctl.trials.drills.members import Members
+from labctl.trials.drills.service import BuiltInService
+
+READ_SECONDS = 30.0  # for one run of the command
+NUMBER = re.compile(r"-?[0-9]{1,18}")
+READ_FAILED = "drill.read_failed"
+
+
+@dataclass(frozen=True)
+class StoredNumbers:
+    """interleaved: where two instances of the built-in service wrote at the same time."""
+
+    numbers: frozenset[int] = frozenset()
+    interleaved: tuple[Run, ...] = ()
+
+
+def from_disk(members: Members, built_in: BuiltInService) -> StoredNumbers:
+    """Read the built-in service's log. Raises ActionFailed."""
+    runs = service.written(members, built_in)
+    numbers = frozenset(number for run in runs for number in range(run.first, run.last + 1))
+    return StoredNumbers(numbers, tuple(interleaved_runs(runs)))
+
+
+def from_command(site: ClientSite, command: Sequence[str], *, timeout: float) -> StoredNumbers:
+    """Run the user's command until it succeeds, because the service may be starting. Raises ActionFailed."""
+    failure = ""
+
+    def read() -> StoredNumbers:
+        nonlocal failure
+        result = site.run(command, timeout=READ_SECONDS)
+        if not result.ok:
+            failure = describe_output(result)
+            raise NotYet(failure)
+        return StoredNumbers(parse_numbers(result.stdout))
+
+    try:
+        return wait_until(Text("the stored numbers"), read, timeout=Deadline(timeout, site.engine), every=1.0)
+    except TimedOut:
+        message = Text("The command of --read failed: {output}", output=failure)
+        raise ActionFailed(message, code=READ_FAILED) from None
+
+
+def parse_numbers(output: str) -> frozenset[int]:
+    """Parse integers separated by white space. Raises ActionFailed for anything else.
+
+    Skipping other words would take an error message for lost writes, or a row count for a stored number.
+    """
+    words = output.split()
+    if other := next((word for word in words if not NUMBER.fullmatch(word)), None):
+        raise ActionFailed(
+            Text(
+                "The command of --read must print only numbers, but printed {word}.",
+                word=printable(other[:80]),
+            ),
+            fix=Text("turn off headings and row counts, e.g. with psql -At"),
+            code=READ_FAILED,
+        )
+    return frozenset(map(int, words))

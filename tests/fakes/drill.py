@@ -1,0 +1,51 @@
+"""A drill's testbed around a cluster that survives every fault at once, unless a test changes that."""
+
+import contextlib
+import time
+
+from labctl.diagnose.ledger import Gap
+from labctl.trials.drills.actions import ClusterActions
+from labctl.trials.drills.outcome import DrillOutcome
+from labctl.trials.drills.takeover import Takeover
+from labctl.trials.drills.testbed import Testbed as _Testbed
+
+
+class FakeObserver:
+    def __init__(self):
+        self.leaders = ("node1",)
+        self.rules = []
+
+    def begin_round(self):
+        return self.leaders
+
+    def locate_service(self):
+        return self.leaders
+
+    def await_takeover(self, rule, began):
+        self.rules.append(rule)
+        return Takeover("node1", ("node2",), at=began + 1)
+
+    def await_reaction(self, began):
+        pass
+
+    def await_healthy(self, on_poll):
+        return time.time()
+
+    def measure(self, measured):
+        return measured
+
+    def outage(self, measured, end):
+        return Gap(measured.began, end)
+
+    def forget_failures(self):
+        pass
+
+
+def actions_on(members, paths):
+    return ClusterActions(members, paths, FakeObserver(), lambda _: None, "web", service_nodes=("node1",))
+
+
+def prepared_with(actions, **outcome):
+    """What labctl.trials.drills.testbed.prepared returns."""
+    known = DrillOutcome(actions.paths.lab, started=time.time(), **outcome)
+    return contextlib.nullcontext(_Testbed(actions, known))

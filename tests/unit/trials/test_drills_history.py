@@ -1,0 +1,146 @@
+"""The pure functions of a drill's history, and its reports."""
+
+import json
+import random
+from dataclasses import replace
+from xml.etree import ElementTree as ET
+
+import pytest
+
+from labctl import Context
+from labctl.api.trials import drill_files
+from labctl.api.trials.drill_result import DrillResult
+from labctl.diagnose.ledger import Gap
+from labctl.trials.drills import history
+from labctl.trials.drills.history import ClientRequest, RequestLog, WriteCheck
+from labctl.trials.drills.outcome import DrillOutcome
+from labctl.trials.drills.plan import DrillStep
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.takeover import Takeover
+from labctl.trials.drills.verdict import verdict
+
+REQUESTS = (
+    ClientRequest(1, 100.0, 100.1, True),
+    ClientRequest(2, 100.5, 100.6, True),
+    ClientRequest(3, 101.0, 106.0, False),
+    ClientRequest(4, 101.5),
+    ClientRequest(5, 103.0, 103.1, True),
+)
+FAULT = Round(
+    DrillStep(1, "failover", ("node1",)),
+    100.7,
+    since_start=0.7,
+    noticed=1.0,
+    fencing=1.5,
+    takeover=Takeover("node1", ("node2",), at=102.9),
+    healed=3.0,
+    gap=2.4,
+    healthy_after=5.0,
+)
+OUTCOME = DrillOutcome(
+    "x", (FAULT,), started=100.0, has_client=True, history=REQUESTS, writes=WriteCheck((2,))
+)
+
+
+def test_the_log_pairs_requests_with_their_ends():
+    log = RequestLog()
+    lines = [["sent", 1, 5.0], ["sent", 2, 6.0], ["sent", 3, 7.0], ["acknowledged", 2, 7.5]]
+    for line in [*lines, ["acknowledged", 2, 7.9], ["unknown", 1, 8.0, "refused"]]:
+        log.add(json.dumps(line))
+    assert log.requests() == (
+        ClientRequest(1, 5.0, 8.0),
+        ClientRequest(2, 6.0, 7.5, True),
+        ClientRequest(3, 7.0),
+    )
+    assert (log.last_acknowledged, log.last_failure) == (6.0, "refused")
+    log.add("ssh: connection lost")
+    assert "connection lost" in log.last_failure
+
+
+@pytest.mark.parametrize(
+    ("stored", "expected"),
+    [
+        ({1, 2, 5}, WriteCheck()),
+        ({0, 1, 2, 3, 4, 5}, WriteCheck()),
+        ({1, 3, 5}, WriteCheck(lost=(2,))),
+        ({1, 2, 5, 6}, WriteCheck(unexpected=(6,))),
+    ],
+    ids=["unknown ones are missing", "unknown and earlier ones are stored", "lost", "never sent"],
+)
+def test_the_set_check(stored, expected):
+    assert history.check_writes(REQUESTS, stored, earlier={0}) == expected
+
+
+def test_the_outage_is_the_longest_time_between_acknowledgements():
+    assert history.longest_outage(REQUESTS, 100.0, 104.0) == Gap(100.6, 103.1)
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_every_request_is_counted_once_in_few_intervals(seed):
+    rng = random.Random(seed)  # noqa: S311
+    span = rng.choice([0.1, 199.9, 200, 18_000])
+    requests = [ClientRequest(n, rng.uniform(-0.5, span), None, rng.random() < 0.8) for n in range(2000)]
+    lost = [request.number for request in requests if request.acknowledged][::7]
+    counts = history.count_requests(requests, lost, 0.0)
+    assert len(counts.lost) <= history.MAX_INTERVALS
+    assert sum(counts.lost) == len(lost)
+    assert sum(counts.unknown) == sum(not request.acknowledged for request in requests)
+    assert sum(counts.acknowledged + counts.unknown + counts.lost) == len(requests)
+
+
+def test_a_request_that_waited_through_an_outage_does_not_hide_it():
+    waiting = [
+        ClientRequest(1, 0.1, 0.2, True),
+        ClientRequest(2, 1.1, 3.0, True),
+        ClientRequest(3, 2.1, 3.0, True),
+    ]
+    assert history.count_requests(waiting, (), 0.0).acknowledged == [1, 0, 0, 2]
+
+
+def page_of(outcome, language="en"):
+    return drill_files.page(
+        DrillResult.of_outcome(outcome, drill="failover", seed=None), Context(language=language)
+    )
+
+
+def test_the_page_has_the_verdict_and_the_plot():
+    page = page_of(OUTCOME)
+    assert 'data-verdict="bad"' in page
+    plot = ET.fromstring(page[page.index("<svg") : page.index("</svg>") + 6])
+    kinds = [element.get("class") for element in plot if element.tag.endswith(("rect", "circle"))]
+    assert set(kinds) == {
+        "fault",
+        "acknowledged",
+        "unknown",
+        "lost",
+        "began",
+        "noticed",
+        "fencing",
+        "takeover",
+        "healed",
+    }
+    assert 'data-verdict="good"' in page_of(replace(OUTCOME, writes=WriteCheck()), "ko")
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [{"rounds": ()}, {"rounds": (FAULT,) * 50}, {"has_client": False, "history": ()}, {"history": ()}],
+)
+def test_a_command_s_output_stays_text_in_any_page(changes):
+    page = page_of(replace(OUTCOME, read_error="<script>alert(1)</script>", **changes))
+    assert "&lt;script&gt;" in page
+    assert "<script" not in page
+
+
+def test_junit_has_the_measurements_and_names_the_evidence(tmp_path):
+    result = DrillResult.of_outcome(OUTCOME, drill="failover", seed=None).model_copy(
+        update={"evidence": "/e"}
+    )
+    drill_files.write_junit_report(result, verdict(OUTCOME), tmp_path / "junit.xml")
+    found = {
+        item.get("name"): item.get("value") for item in ET.parse(tmp_path / "junit.xml").iter("property")
+    }
+    expected = {"acknowledged": "3", "lost": "1", "unknown": "2", "outage": "2.4", "fault.1.takeover": "2.2"}
+    assert found.items() >= {**expected, "evidence": "/e"}.items()
+    assert "history" not in result.document()
+    assert result.history == REQUESTS

@@ -11,6 +11,7 @@ from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import Result
 from labctl.base import callers
 from labctl.base.errors import NotPermitted
+from labctl.base.ssh_config import ssh_path
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.bubble.settings import BubbleSettings
@@ -45,7 +46,7 @@ class SshConfig(Result):
         lines = []
         for host in self.hosts:
             connection = {"HostName": host.address, "Port": host.port, "User": self.user}
-            settings = {**connection, "IdentityFile": f'"{self.identity_file}"', **self.options}
+            settings = {**connection, "IdentityFile": ssh_path(self.identity_file), **self.options}
             lines += [
                 f"Host {' '.join(host.names)}",
                 *(f"  {name} {value}" for name, value in settings.items()),

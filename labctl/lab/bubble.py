@@ -79,14 +79,20 @@ esac
 def prepare(
     lab: LabSpec, paths: LabPaths, images: Path, hardware: Hardware | None = None, timeout_factor: float = 1.0
 ) -> BubbleSettings:
-    """Write the configuration of the lab's podman and libvirt, and return the bubble's settings.
+    """Write the configuration of the lab's podman before its bubble starts, and return settings_for() it."""
+    _write_podman_configuration(lab, paths, timeout_factor)
+    return settings_for(lab, paths, images, hardware, timeout_factor)
 
-    The bubble is the set of Linux namespaces in which the lab runs.
+
+def settings_for(
+    lab: LabSpec, paths: LabPaths, images: Path, hardware: Hardware | None, timeout_factor: float
+) -> BubbleSettings:
+    """Return the settings of the bubble, the set of Linux namespaces in which the lab runs.
+
     images: the graph root of the shared image store.  hardware: that of the lab's VMs; None without VMs.
     timeout_factor: multiplies timeouts on a slow host. A lab with VMs runs with `hardware.pace` instead.
     Raises HostLacks if VMs are needed and libvirtd is not installed.
     """
-    _write_podman_configuration(lab, paths, timeout_factor)
     memory_limits = {node.name: node.memory_limit_mib for node in lab.nodes if node.memory_limit_mib}
     return BubbleSettings(
         lab=lab.name,

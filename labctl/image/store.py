@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import shlex
 import shutil
@@ -178,12 +179,8 @@ class ImageStore:
             (self.graph_root / "overlay-images").stat()
         except FileNotFoundError:
             return None
-        result = self.podman("image", "inspect", "--format", "json", reference, timeout=60, check=False)
-        if not result.ok:
-            if IMAGE_UNKNOWN in result.stderr:
-                return None
-            raise unreadable_store(self.root, result.describe())
-        found: list[dict[str, Any]] = json.loads(result.stdout)
+        index = files.read(self.graph_root / "overlay-images/images.json")
+        found: list[dict[str, Any]] = json.loads(_inspected(self, reference, hash(index)))
         return found[0] if found else None
 
     def records(self, kind: Literal["images", "layers", "containers"]) -> list[dict[str, Any]]:
@@ -247,6 +244,15 @@ class ImageStore:
             for folder in self.run_root.glob(pattern):
                 shutil.rmtree(folder, ignore_errors=True)
         (self.run_root / "base.tar").unlink(missing_ok=True)
+
+
+@functools.lru_cache(maxsize=32)
+def _inspected(store: ImageStore, reference: str, _index_hash: int) -> str:
+    """The output of `podman image inspect`, which stays the same as long as the index of the images does."""
+    result = store.podman("image", "inspect", "--format", "json", reference, timeout=60, check=False)
+    if not result.ok and IMAGE_UNKNOWN not in result.stderr:
+        raise unreadable_store(store.root, result.describe())
+    return result.stdout if result.ok else "[]"
 
 
 def storage_records(

@@ -150,7 +150,6 @@ def containers_conf(
     tmp: Path,
     events: str,
     env: Mapping[str, str] | None = None,
-    exit_command_delay: int | None = None,
 ) -> str:
     """The file's text; tables other than [network] and [engine] may follow it.
 
@@ -166,8 +165,6 @@ def containers_conf(
         "helper_binaries_dir": list(chosen.helpers),
         "env": [f"{name}={value}" for name, value in (env or {}).items()],
     }
-    if exit_command_delay is not None:
-        engine["exit_command_delay"] = exit_command_delay
     runtimes: dict[str, object] = {}
     if chosen.conmon:
         engine["conmon_path"] = [str(chosen.conmon)]

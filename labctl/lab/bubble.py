@@ -9,7 +9,6 @@ from pathlib import Path
 import labctl
 from labctl.base import files
 from labctl.base.callers import callers
-from labctl.base.deadline import scaled
 from labctl.base.paths import LabPaths, state_root, vm_images
 from labctl.base.resolver import RESOLVER
 from labctl.bubble import outside
@@ -48,10 +47,6 @@ additionalimagestores = ["{FIXED_IMAGES}"]
 [storage.options.overlay]
 mountopt = "xino=on"
 """
-# This many seconds after each exec, conmon starts a podman process to clean up; 300 is the default of
-# containers.conf(5). It is scaled on a slow host, where those processes would start while `up` still runs,
-# and starve Pacemaker's daemons.
-EXIT_COMMAND_DELAY = 300
 # This is appended to the text from labctl.host.containers_conf.
 CONTAINERS = """\
 [containers]
@@ -80,7 +75,7 @@ def prepare(
     lab: LabSpec, paths: LabPaths, images: Path, hardware: Hardware | None = None, timeout_factor: float = 1.0
 ) -> BubbleSettings:
     """Write the configuration of the lab's podman before its bubble starts, and return settings_for() it."""
-    _write_podman_configuration(lab, paths, timeout_factor)
+    _write_podman_configuration(lab, paths)
     return settings_for(lab, paths, images, hardware, timeout_factor)
 
 
@@ -136,14 +131,14 @@ def _host_paths(lab: LabSpec, images: Path) -> list[str]:
     return list(dict.fromkeys(map(str, needed)))
 
 
-def _write_podman_configuration(lab: LabSpec, paths: LabPaths, timeout_factor: float) -> None:
+def _write_podman_configuration(lab: LabSpec, paths: LabPaths) -> None:
     """Create the lab's directories, and write its storage.conf, containers.conf and podman networks."""
     files.make_plain_directory(paths.root, mode=0o700)
     for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
         folder.mkdir(mode=0o700, exist_ok=True)
     storage, containers = paths.conf / "storage.conf", paths.conf / "containers.conf"
     storage.write_text(storage_conf(_graph_root(paths), RUN_ROOT) + STORAGE_OPTIONS)
-    containers.write_text(_containers_conf(paths, timeout_factor, isolated=lab.isolated))
+    containers.write_text(_containers_conf(paths, isolated=lab.isolated))
     if lab.has_containers:
         _write_networks(lab, paths)
 
@@ -164,7 +159,7 @@ def _bmcs(lab: LabSpec) -> list[BmcSpec]:
     ]
 
 
-def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) -> str:
+def _containers_conf(paths: LabPaths, *, isolated: bool) -> str:
     """Return the containers.conf of the lab's podman, and keep netavark from changing the firewall.
 
     A recent netavark has a setting for that. For an older one, this writes stubs for iptables.
@@ -186,7 +181,6 @@ def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) 
         tmp=LAB_TMP_DIR,
         events="file",
         env={"NETAVARK_FW": "none"} if can_disable_firewall else {},
-        exit_command_delay=round(scaled(EXIT_COMMAND_DELAY, timeout_factor)),
     )
     # RESOLVER forwards to the name server of the host, which an isolated lab cannot reach.
     return text + CONTAINERS.format(resolver="127.0.0.1" if isolated else RESOLVER)

@@ -91,7 +91,7 @@ GOALS = (
     *(Goal(name, NO_SLOWER, unit="cpu") for name in (READY, GUI)),
     *(Goal(name, NO_SLOWER) for name in (SNAPSHOT, FAILOVER)),
     Goal(FAILING_CHECK, 1.5),
-    Goal(RUNS, 1 / 3),
+    Goal(RUNS, 0.33),
     Goal(RESTART, 1.1),  # it saves the work
     Goal(IDLE, 1.0, unit="cores"),
     Goal(IDLE, 1.05, unit="memory"),

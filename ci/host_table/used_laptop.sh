@@ -40,12 +40,13 @@ prepare_second_disk() {
         && as_root ln -sfn "$second_disk/state" /var/lib/lab-state
 }
 
-mount_at_boot() {
+mount_at_boot() (
+    umask 022
     put /run/resolvconf/resolv.conf </etc/resolvconf/original && as_root mkdir -p "$second_disk" \
         && as_root mount --bind -o nosuid,nodev /var/lib/second-disk "$second_disk" \
         && as_root mount --bind "$clone" "$second_disk/labctl" \
         && as_root mount -t tmpfs shm /dev/shm && own_podman_works
-}
+)
 
 plug_stick_in() {
     truncate -s 32M "$work/stick.img" && /usr/sbin/mke2fs -q -t ext4 "$work/stick.img" && as_root mkdir "$stick" \

@@ -18,6 +18,7 @@ from labctl.trials.drills.trace import TracedView
 
 QUIET_SECONDS = 2.0  # without a change in the traces, before the cluster is asked; also between two questions
 MAX_DELAY_SECONDS = 120.0
+PING_DAMPEN = "5s"  # the default of ocf:pacemaker:ping
 # How many monitors an agent may need to set its promotion score. pgsql compares the standbys' positions
 # xlog_check_count times, by default three (resource-agents, heartbeat/pgsql).
 MONITORS_TO_PROMOTE = {"pgsql": 4}
@@ -27,7 +28,7 @@ MONITORS_TO_PROMOTE = {"pgsql": 4}
 class IdleDelays:
     """The seconds after which an idle cluster may act again by itself.
 
-    transition: its transition-delay.
+    transition: its transition-delay, and the dampening of the node attribute that ping sets.
     promotion: until the monitor of each promotable clone may have set a promotion score.
     retry: until failures expire.
     """
@@ -45,8 +46,13 @@ def idle_delays(cib: CibConfiguration) -> IdleDelays:
         for operation in cib.operations(primitive)
     ]
     retry = [_seconds(cib.meta(primitive).get("failure-timeout")) for primitive in cib.primitives()]
+    dampening = [
+        _seconds(cib.parameters(primitive).get("dampen", PING_DAMPEN))
+        for primitive in cib.primitives()
+        if cib.agent(primitive).type == "ping"
+    ]
     return IdleDelays(
-        transition=_seconds(cib.properties().get("transition-delay")),
+        transition=_seconds(cib.properties().get("transition-delay")) + max(dampening, default=0.0),
         promotion=min(max(promotion, default=0.0), MAX_DELAY_SECONDS),
         retry=max((seconds for seconds in retry if seconds <= MAX_DELAY_SECONDS), default=0.0),
     )

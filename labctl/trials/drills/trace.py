@@ -216,8 +216,9 @@ def serving_nodes(traces: Sequence[NodeTrace], parts: Sequence[str], rule: Takeo
     everyone = frozenset(trace.node for trace in traces)
     nodes: set[str] = set()
     for view in quorate(traces):
-        is_outdated = bool(rule.sides) and view.healthy == everyone  # it has not noticed the split yet
+        # A side that has not noticed a split, or not fenced the other side, may be about to be fenced.
+        is_undecided = bool(rule.sides) and (view.healthy == everyone or bool(view.unclean))
         places = [set(view.working(key)).difference(rule.vacated) for key in parts]
-        if all(places) and not is_outdated:
+        if all(places) and not is_undecided:
             nodes |= places[0]
     return tuple(sorted(nodes))

@@ -171,8 +171,18 @@ def test_a_cluster_has_recovered_when_it_got_on_without_a_node(view: dict[str, o
         (seen(healthy=NODES[1:], service_node="node1"), (), ()),
         (seen(healthy=NODES[1:], service_node=""), (), ()),
         (seen(healthy=NODES[:1], service_node="node1"), (), ("node1",)),
+        (seen(healthy=NODES[:1], service_node="node1", unclean=["node2.example.com"]), (), ()),
     ],
-    ids=["not noticed", "moved", "start failed", "no quorum", "on the lost node", "stopped", "victim won"],
+    ids=[
+        "not noticed",
+        "moved",
+        "start failed",
+        "no quorum",
+        "on the lost node",
+        "stopped",
+        "victim won",
+        "race",
+    ],
 )
 def test_where_the_service_runs_during_a_fault(view, after_power_loss, after_split):
     assert trace.serving_nodes(traces(view), ["web"], TakeoverRule(vacated=NODES[:1])) == after_power_loss

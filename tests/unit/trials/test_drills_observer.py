@@ -46,6 +46,8 @@ def test_a_service_includes_what_must_run_with_it(name, parts):
 
 def test_the_delays_after_which_an_idle_cluster_may_act_again():
     assert idle_delays(read_configuration(CONFIGURATION)) == IdleDelays(transition=2, promotion=16, retry=30)
+    with_ping = CONFIGURATION.replace('type="IPaddr2"', 'type="ping"')
+    assert idle_delays(read_configuration(with_ping)).transition == 7
 
 
 @pytest.mark.parametrize(

@@ -125,6 +125,8 @@ def _give_to_caller(path: Path) -> None:
 
 def _save_node(lab: LabHandle, node: str, collect: Sequence[str], directory: Path) -> list[str]:
     """Save a node's files, and return notes on those that are incomplete."""
+    if not lab.running:
+        return ["the lab is not running"]
     command = ["python3", "-IS", "-c", scripts.source("collect_files.py"), str(PART_BYTES), *collect]
     try:
         with lab.engine() as engine:

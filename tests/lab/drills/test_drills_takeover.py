@@ -23,7 +23,6 @@ N1=node1.example.com OTHERS="node2.example.com node3.example.com" LOCAL=state=/v
 PUSH = """
 edit constraint location "${TOP:-app}" prefers $N1=10
 pcs cluster cib-push /tmp/new.xml --config
-crm_resource --wait
 """
 BROKEN_FENCE_AGENT = """#!/bin/sh
 case "$* $(cat)" in
@@ -120,6 +119,7 @@ def trio(_trio):
 
 def configure(lab, script):
     lab.on("node1", "sh", "-ec", PRELUDE + script + PUSH)
+    labctl("wait", "idle", "--lab", lab.name)
 
 
 def drill(lab, name, code, *options):

@@ -81,7 +81,8 @@ def test_a_failed_job_uploads_the_log_of_every_node(failed):
     assert (failed.succeeded, failed.labs) == (False, [])
     [files] = failed.artifacts.values()
     for node in ("node1", "node2", "node3"):
-        assert LAST_WORDS in files[f"labs/{LAB}/logs/{node}.log"]
+        [journal] = [text for path, text in files.items() if path.endswith(f"/{node}/var/log/journal.log")]
+        assert LAST_WORDS in journal
     assert json.loads(files["doctor.json"])
 
 

@@ -33,7 +33,11 @@ def test_with_a_lab_it_has_nothing_of_other_labs(paths, tmp_path, wanted):
     (image_store() / "logs").mkdir(parents=True)
     (image_store() / "logs" / "build-1.log").write_text("a package of other-job\n")
     (runner := tmp_path / "runner").mkdir()
+    (earlier := tmp_path / "saved" / "test_night").mkdir(parents=True)
+    (earlier / "night.log").write_text("the cause\n")
+    (earlier / "link.log").symlink_to(image_store() / "logs" / "build-1.log")
     environment = {
+        "INPUT_EVIDENCE": str(earlier.parent),
         "PATH": f"{sys.prefix}/bin:/usr/sbin:/usr/bin:/sbin:/bin",
         "INPUT_LAB": wanted,
         "GITHUB_JOB": "job",
@@ -46,4 +50,6 @@ def test_with_a_lab_it_has_nothing_of_other_labs(paths, tmp_path, wanted):
     assert [name for name, text in texts.items() if "other-job" in text] == []
     assert ("a line of own-job" in texts["doctor.json"]) == (wanted == "own-job")
     assert ("lab-snapshot" in texts["doctor.txt"]) == (wanted == "own-job")
+    assert texts["night.log"] == "the cause\n"
+    assert ("labd.log" in texts) == (wanted == "own-job")
     assert "families" in texts["doctor.txt"]

@@ -9,9 +9,12 @@ from types import SimpleNamespace
 
 import pytest
 
+from labctl.base.run import run
 from labctl.pytest_plugin.marker import read_markers
 from tests.rig.driver import ROOT
+from tests.rig.markers import needs_root
 from tests.rig.suite import Suite
+from tests.unit.project.test_report_action import store_lab
 
 
 @pytest.fixture
@@ -123,3 +126,26 @@ def test_paths_start_at_the_test_file():
 def test_a_bad_marker_fails_the_test(marker, named):
     with pytest.raises(pytest.fail.Exception, match=named):
         requested(marker)
+
+
+@needs_root
+def test_a_failed_test_names_its_evidence_in_junit(suite, tmp_path):
+    """The lab is stored, but off, so only labctl's own logs are saved."""
+    store_lab("night")
+    suite.write(
+        "test_it.py",
+        """
+        from labctl import Lab
+        from labctl.pytest_plugin import LAB_OF_TEST
+
+        def test_it(request):
+            request.node.stash[LAB_OF_TEST] = Lab("night")
+            assert False
+        """,
+    )
+    argv = [sys.executable, "-m", "pytest", "--junitxml=junit.xml", "-o", "lab_journal_lines=0", "test_it.py"]
+    output = run(argv, cwd=tmp_path, timeout=240, check=False).stdout
+    [directory] = (tmp_path / "labctl-evidence").glob("test_it-*")
+    assert "a line of night" in (directory / "labctl" / "labd.log").read_text()
+    assert str(directory) in output
+    assert f'<property name="evidence" value="{directory}"' in (tmp_path / "junit.xml").read_text()

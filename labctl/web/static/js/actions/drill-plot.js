@@ -21,7 +21,7 @@ export function DrillPlot({ requests, faults }) {
   const scale = timeScale(requests.interval * requests.lost.length, MARGIN, width - MARGIN);
   const happened = Object.entries(events()).filter(([key]) => faults.some((fault) => fault[key] !== null));
   const bottom = (happened.length + 1) * ROW + BARS;
-  const title = t("Requests in each second of the drill");
+  const title = t("Requests over time");
   return html`
     <figure class="stack" ref=${element} data-chart="requests">
       <figcaption class="eyebrow">${title}</figcaption>

@@ -95,11 +95,11 @@ class ImageStore:
         return ["setpriv", "--pdeathsig", "KILL", *namespaces, *words]
 
     def podman_argv(self, *words: str) -> list[str]:
-        """The argv of podman for this store, to be wrapped by isolated()."""
-        # fmt: off
-        return ["podman", "--root", str(self.graph_root), "--runroot", str(self.run_root),
-                "--storage-driver", "overlay", "--cgroup-manager", "cgroupfs", *words]
-        # fmt: on
+        """The argv of podman for this store, to be wrapped by isolated().
+
+        The run root is only in storage.conf, because podman 4 limits --runroot to 50 characters.
+        """
+        return ["podman", "--root", str(self.graph_root), "--storage-driver", "overlay", *words]
 
     @property
     def environment(self) -> dict[str, str]:

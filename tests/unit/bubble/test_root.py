@@ -115,9 +115,11 @@ def test_the_store_has_the_users_credential_helpers(tmp_path):
 
 @pytest.mark.needs("up")
 def test_a_store_can_be_moved(tmp_path):
-    ImageStore(tmp_path / "first").podman("images", timeout=120)
-    (tmp_path / "first").rename(tmp_path / "second")
-    assert ImageStore(tmp_path / "second").podman("images", timeout=120).ok
+    first, second = tmp_path / "first", tmp_path / "a disk with a label of more than fifty characters in all"
+    ImageStore(first).podman("images", timeout=120)
+    first.rename(second)
+    used = ImageStore(second).podman("info", "--format", "{{.Store.RunRoot}}", timeout=120)
+    assert used.stdout.strip() == str(second / "run")
 
 
 def test_a_program_outside_usr_brings_its_libraries(tmp_path, monkeypatch):

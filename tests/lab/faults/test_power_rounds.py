@@ -86,7 +86,7 @@ class Records:
                 self.synced.add(record)
 
     def check(self):
-        argv = ("sh", "-c", READ, str(self._first_block), str(self._sent))
+        argv = ("bash", "-o", "pipefail", "-c", READ, str(self._first_block), str(self._sent))
         local, _, shared = self._lab.on(self._node, *argv).stdout.partition("SHARED")
         for disk, text in (("its own", local), ("the shared", shared)):
             lost = self.synced - set(re.findall(r"<[\d-]+>", text))
@@ -266,7 +266,7 @@ def test_every_node_returns_none_boots_unasked_and_no_synced_write_is_lost(lab, 
 
 
 def was_checked(records):
-    """A fencing that was still pending may hit the node while it is read."""
+    """A fencing that was still pending may hit the node, which then cannot read until it has its disks."""
     try:
         records.check()
     except ActionFailed:

@@ -91,9 +91,14 @@ def test_programs_that_read_the_disk_save_nothing(lab, mkfs):
 
 
 def test_a_reader_does_not_write_the_metadata_of_a_file_system_without_a_journal(lab):
-    """Such metadata is in the disk's own cache, which a close of an unmounted disk writes."""
+    """Such metadata is in the disk's own cache, which a close of an unmounted disk writes.
+
+    pvs is left out: before its direct read of the first 128 KiB, any Linux writes their dirty blocks.
+    """
     shell(lab, f"mkfs.ext4 -qF -O ^has_journal {FORMATTED} 8M; mount {FORMATTED} /mnt; sync")
-    shell(lab, f"touch /mnt/unsynced-name; {READERS}; sleep 1")
+    shell(lab, "touch /mnt/unsynced-name; blkid; lsblk -f")
+    lab("status")
+    shell(lab, "sleep 1")
     before_unmount = first_bytes(lab.paths.disks / "sdc.img")
     shell(lab, "umount /mnt")
     assert b"unsynced-name" not in before_unmount

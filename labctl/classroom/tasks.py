@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from operator import not_
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
@@ -65,7 +66,8 @@ class ReplacingTask(Model):
     discard: do not save that work first. Otherwise, a lack of space for saving it is an error.
     """
 
-    discard: bool = False
+    # Sent only if it is set: a stored instance keeps its labctl, as a node keeps its image.
+    discard: bool = Field(default=False, exclude_if=not_)
 
 
 class StartExerciseTask(ReplacingTask):
@@ -77,7 +79,7 @@ class StartExerciseTask(ReplacingTask):
     task: Literal["exercise"] = "exercise"
     name: str
     restart: bool = False
-    resume: bool = False
+    resume: bool = Field(default=False, exclude_if=not_)
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
         """Start the exercise, and return the grading of the attempt that this ends, if there is one."""

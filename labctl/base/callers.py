@@ -12,6 +12,7 @@ from labctl.base.context import current
 
 NOBODY: Final = 2**32 - 1  # a login id that was never set, pam_loginuid(8)
 LOGIN: Final = Path("/proc/self/loginuid")
+PASSED_PREFIX: Final = "LABCTL_CALLER_"
 
 
 def callers() -> list[int]:
@@ -43,3 +44,12 @@ def _became_root(environment: Mapping[str, str], login: Path) -> list[int]:
     if login.exists():
         found.append(login.read_text().strip())
     return [int(uid) for uid in found if uid and uid.isdecimal() and int(uid) != NOBODY]
+
+
+def caller_environment(environment: Mapping[str, str]) -> dict[str, str]:
+    """Return the environment with the caller's variables under their original names.
+
+    sudo drops the user's variables, and ./lab removes Python's. It passes the needed ones with a prefix.
+    """
+    passed = {name: value for name, value in environment.items() if name.startswith(PASSED_PREFIX)}
+    return {**environment, **{name.removeprefix(PASSED_PREFIX): value for name, value in passed.items()}}

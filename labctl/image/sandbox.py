@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from labctl.base import run
-from labctl.base.caller import caller_environment
+from labctl.base.callers import caller_environment
 from labctl.base.errors import HostLacks, TimedOut
 from labctl.base.text import Text
 from labctl.host import jail

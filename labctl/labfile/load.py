@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from pydantic import ValidationError
 
-from labctl.base.caller import caller_environment
+from labctl.base.callers import caller_environment
 from labctl.base.errors import UsageError, unknown
 from labctl.base.packaged import data_file
 from labctl.base.text import ProgressCallback, Text

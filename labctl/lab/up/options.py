@@ -14,7 +14,7 @@ from typing import Annotated, Final, Literal, Self, TypedDict, get_args
 
 from pydantic import BeforeValidator, Field, StrictInt, ValidationError
 
-from labctl.base.caller import caller_environment
+from labctl.base.callers import caller_environment
 from labctl.base.errors import unknown
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.vm_memory import MIN_VM_MIB

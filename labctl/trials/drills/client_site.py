@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base import run
-from labctl.base.caller import caller_environment
+from labctl.base.callers import caller_environment
 from labctl.base.deadline import scaled
 from labctl.base.errors import TimedOut
 from labctl.base.run import RunResult

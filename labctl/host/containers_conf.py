@@ -160,7 +160,6 @@ def containers_conf(
         "cgroup_manager": "cgroupfs",
         "events_logger": events,
         "runtime": RUNTIME,
-        "image_copy_tmp_dir": "storage",  # /var/tmp is small in labctl's own root directories
         "tmp_dir": str(tmp),
         "helper_binaries_dir": list(chosen.helpers),
         "env": [f"{name}={value}" for name, value in (env or {}).items()],

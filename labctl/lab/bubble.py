@@ -225,13 +225,14 @@ def publishing_environment(paths: LabPaths) -> dict[str, str]:
     """
     netavark_version = programs().netavark_version()
     firewall = "nftables" if netavark_version and netavark_version >= NETAVARK_WITH_NFTABLES else "iptables"
-    return {**environment(paths.conf), "PATH": _search_path(), "NETAVARK_FW": firewall}
+    return {**podman_environment(paths), "PATH": _search_path(), "NETAVARK_FW": firewall}
 
 
 def podman_environment(paths: LabPaths) -> dict[str, str]:
     """The environment that makes the podman command use the lab's storage and networks."""
     return {
         **environment(paths.conf),
+        "TMPDIR": str(paths.logs),  # the bubble's /var/tmp is too small for an image that is being pulled
         "PATH": os.pathsep.join([str(_stub_directory(paths)), _search_path()]),
     }
 

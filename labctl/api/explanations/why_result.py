@@ -15,6 +15,7 @@ from labctl.base.not_judged import NotJudged
 from labctl.base.text import Text
 from labctl.diagnose.checks.obstacles import not_examined
 from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault
+from labctl.diagnose.ranking import RankedProblem
 from labctl.diagnose.why.answer import Effect, GoalFinding, NodeScore, ResourceAccount
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.missing_file import MissingFile
@@ -164,6 +165,9 @@ class Overview(Result):
     """What has happened in a lab or a report, or what a saved transition does."""
 
     lab: str = Field(default="", description="Empty for a report or a saved CIB.")
+    diagnosis: list[RankedProblem] = Field(
+        default=[], description="What is wrong now, or at the end of a report; the worst first."
+    )
     incidents: list[Incident] = Field(default=[], description="Oldest first.")
     other_faults: list[LoggedFault] = Field(default=[], description="Those outside the incidents.")
     warnings: list[Evidence] = Field(

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from labctl.base.text import Joined, MappedText, Text, as_invoked, listed, printable
 from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
+from labctl.diagnose.ranking import present
 
 if TYPE_CHECKING:
     from labctl.api.explanations.why_result import Overview
@@ -122,16 +123,19 @@ class OverviewText:
         return [section for section in sections if section.lines]
 
     def answer(self, overview: Overview) -> Iterator[str]:
-        """Yield the opening lines for an overview in which no incident has a fault; otherwise nothing.
+        """Yield the opening lines of an overview. They begin with what is wrong now.
 
-        They say that no incident was found, name the main fault outside the incidents with its advice, and
-        say which files could not be judged or read.
+        If no incident has a fault, they go on to say that none was found, name the main fault outside the
+        incidents with its advice, and say which files could not be judged or read.
         """
+        for problem in overview.diagnosis:
+            yield from problem.lines()
         has_incident_with_fault = bool(incidents_with_faults(overview))
         if has_incident_with_fault:
             return
         main_fault = _main_fault(overview)
-        if main_fault is None and overview.files and not overview.not_judged:
+        is_clear = not (main_fault or overview.not_judged or present(overview.diagnosis))
+        if is_clear and overview.files:
             yield self._no_incident(overview)  # this speaks only of the lines that were read
         elif main_fault and _rules_out_incident(overview):
             yield Text("No incident was found, only faults to which the logs show no reaction.")
@@ -304,6 +308,7 @@ def _rules_out_incident(overview: Overview) -> bool:
     """Whether the files show a working cluster, and nothing that could hide an incident."""
     shows_working_cluster = overview.cluster_at_work or bool(overview.incidents)
     has_bad_status = any(fault.code == "status" for fault in overview.other_faults)
+    has_bad_status |= bool(present(overview.diagnosis))
     has_unknown_lines = bool(overview.left_out)
     has_unread_files = bool(_skipped_files(overview))
     return shows_working_cluster and not (has_bad_status or has_unknown_lines or has_unread_files)

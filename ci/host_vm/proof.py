@@ -28,7 +28,7 @@ import proof_kvm_life
 import proof_limits
 import proof_night
 import proof_user
-from ground import (
+from lab_and_host_state import (
     LAB,
     ROOT,
     NotShown,

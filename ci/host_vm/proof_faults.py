@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from ground import LAB, NotShown, labctl, node, show, up
+from lab_and_host_state import LAB, NotShown, labctl, node, show, up
 
 from labctl.base import files
 from labctl.base.errors import ActionFailed

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from ground import (
+from lab_and_host_state import (
     DIRTY_SECONDS,
     back,
     checksum,

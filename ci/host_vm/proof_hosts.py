@@ -11,8 +11,8 @@ from collections import Counter
 from functools import partial
 from pathlib import Path
 
-from ground import LAB, node, show
-from system import LATER_PROFILES
+from lab_and_host_state import LAB, node, show
+from root_filesystem import LATER_PROFILES
 
 from labctl.base.paths import lab_paths
 from labctl.base.run import run, spawn

@@ -8,7 +8,7 @@ import signal
 from collections.abc import Iterator
 from pathlib import Path
 
-from ground import LAB, before, kernel_state, labctl, machines, node, show, up
+from lab_and_host_state import LAB, before, kernel_state, labctl, machines, node, show, up
 
 from labctl.base.run import run
 from labctl.base.wait import wait_until

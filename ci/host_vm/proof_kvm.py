@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
-from ground import LAB, ROOT, labctl, machines, node, show
+from lab_and_host_state import LAB, ROOT, labctl, machines, node, show
 from proof_fencing import fenced_by_cluster
 
 from labctl.base.deadline import FACTOR_MAX

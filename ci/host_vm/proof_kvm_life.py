@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 
-from ground import LAB, ROOT, labctl, node, show
+from lab_and_host_state import LAB, ROOT, labctl, node, show
 from proof_kvm import BOOT_ID, NESTED_SECONDS, create_with_kvm, require_current_time
 
 from labctl.base.paths import lab_paths

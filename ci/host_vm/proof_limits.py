@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ground import LAB, ROOT, UP_SECONDS, labctl, node, show, up
+from lab_and_host_state import LAB, ROOT, UP_SECONDS, labctl, node, show, up
 
 from labctl.base.wait import wait_until
 

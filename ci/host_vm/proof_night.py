@@ -8,7 +8,7 @@ import shlex
 import time
 from pathlib import Path
 
-from ground import LAB, NotShown, labctl, machines, node, show, up
+from lab_and_host_state import LAB, NotShown, labctl, machines, node, show, up
 
 from labctl.base.run import run
 from labctl.host.boot import boot_id

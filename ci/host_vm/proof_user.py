@@ -7,7 +7,7 @@ import json
 from collections.abc import Iterator
 from pathlib import Path
 
-from ground import LAB, before, cgroup_options, kernel_state, labctl, node, show, up
+from lab_and_host_state import LAB, before, cgroup_options, kernel_state, labctl, node, show, up
 
 from labctl.base.paths import lab_paths
 from labctl.base.run import run

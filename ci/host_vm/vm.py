@@ -18,8 +18,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
-from bed import CLONE, FAMILIES, Bed, LabError
-from system import KERNELS
+from host_machine import CLONE, FAMILIES, HostMachine, LabError
+from root_filesystem import KERNELS
 
 PROOF_SECONDS = 6 * 3600.0
 
@@ -34,76 +34,80 @@ def main() -> int:
     parser.add_argument("--rebuild", action="store_true", help="build the disks again")
     parser.add_argument("--family", action="append", choices=FAMILIES, help="build only this node image")
     parser.add_argument("--selinux", action="store_true", help="boot with SELinux in place of AppArmor")
-    parser.add_argument("--kernel", choices=KERNELS, default=Bed.kernel, help="boot this release's kernel")
-    parser.add_argument("--cpus", type=int, default=Bed.processors, help="boot with this number of CPUs")
+    parser.add_argument(
+        "--kernel", choices=KERNELS, default=HostMachine.kernel, help="boot this release's kernel"
+    )
+    parser.add_argument(
+        "--cpus", type=int, default=HostMachine.processors, help="boot with this number of CPUs"
+    )
     parser.add_argument("--timeout", type=float, default=600.0, help="seconds for ssh")
     arguments = parser.parse_args()
     try:
         if arguments.folder is None and arguments.what == "all":
             with tempfile.TemporaryDirectory(prefix="labctl-lio-") as passing:
-                return _whole(Bed(Path(passing), _say, arguments.kernel, arguments.cpus), arguments)
+                return _whole(HostMachine(Path(passing), _say, arguments.kernel, arguments.cpus), arguments)
         folder = (arguments.folder or Path(tempfile.gettempdir()) / "labctl-lio").resolve()
-        return _one(Bed(folder, _say, arguments.kernel, arguments.cpus), arguments)
+        return _one(HostMachine(folder, _say, arguments.kernel, arguments.cpus), arguments)
     except LabError as error:
         _say(f"error: {error}")
         return error.exit_code
 
 
-def _one(bed: Bed, arguments: argparse.Namespace) -> int:
+def _one(machine: HostMachine, arguments: argparse.Namespace) -> int:
     match arguments.what:
         case "all":
-            return _whole(bed, arguments)
+            return _whole(machine, arguments)
         case "make":
-            bed.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
+            machine.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
         case "boot":
-            bed.boot(selinux=arguments.selinux)
+            machine.boot(selinux=arguments.selinux)
         case "reboot":
-            bed.reboot(selinux=arguments.selinux)
+            machine.reboot(selinux=arguments.selinux)
         case "night":
-            return _night(bed)
+            return _night(machine)
         case "sync":
-            bed.sync()
+            machine.sync()
         case "pause" | "resume":
-            bed.set_paused(paused=arguments.what == "pause")
+            machine.set_paused(paused=arguments.what == "pause")
         case "stop":
-            bed.stop()
+            machine.stop()
         case "ssh":
-            result = bed.ssh(arguments.words or ["uptime"], timeout=arguments.timeout, check=False)
+            result = machine.ssh(arguments.words or ["uptime"], timeout=arguments.timeout, check=False)
             sys.stdout.write(result.stdout)
             sys.stderr.write(result.stderr)
             return result.rc
         case "proof":
-            return _proof(bed, arguments.words)
+            return _proof(machine, arguments.words)
     return 0
 
 
-def _whole(bed: Bed, arguments: argparse.Namespace) -> int:
+def _whole(machine: HostMachine, arguments: argparse.Namespace) -> int:
     try:
-        bed.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
+        machine.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
         if arguments.words:
-            bed.boot(selinux=arguments.selinux)
-            return _proof(bed, arguments.words)
-        bed.boot()
-        codes = [_night(bed)]
-        bed.stop()
+            machine.boot(selinux=arguments.selinux)
+            return _proof(machine, arguments.words)
+        machine.boot()
+        codes = [_night(machine)]
+        machine.stop()
         for selinux in (False, True):
-            bed.boot(selinux=selinux)
-            codes.append(_proof(bed, []))
-            bed.stop()
+            machine.boot(selinux=selinux)
+            codes.append(_proof(machine, []))
+            machine.stop()
         return max(codes)
     finally:
-        bed.stop()
+        machine.stop()
 
 
-def _night(bed: Bed) -> int:
-    if code := _proof(bed, ["first_day", "suspend"]):
+def _night(machine: HostMachine) -> int:
+    if code := _proof(machine, ["first_day", "suspend"]):
         return code
-    bed.reboot()
-    return _proof(bed, ["next_morning"])
+    machine.reboot()
+    return _proof(machine, ["next_morning"])
 
 
-def _proof(bed: Bed, words: list[str]) -> int:
-    return bed.stream(
+def _proof(machine: HostMachine, words: list[str]) -> int:
+    return machine.stream(
         [f"{CLONE}/.venv/bin/python", f"{CLONE}/ci/host_vm/proof.py", *words], timeout=PROOF_SECONDS
     ).rc
 

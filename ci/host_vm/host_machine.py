@@ -18,9 +18,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-import system
+import root_filesystem
 from folder_disk import pack_folder
-from system import CLONE, ROOT
+from root_filesystem import CLONE, ROOT
 
 from labctl.base import run
 from labctl.base.errors import ActionFailed, HostLacks, LabError
@@ -55,10 +55,10 @@ PROGRAMS = {
 
 
 @dataclass(frozen=True)
-class Bed:
+class HostMachine:
     """A directory that holds the machine: tree, disk.img, images.img, vms.img, key, port, pid.
 
-    kernel: which of system.KERNELS it boots.  processors: its number of CPUs.
+    kernel: which of root_filesystem.KERNELS it boots.  processors: its number of CPUs.
     """
 
     folder: Path
@@ -77,7 +77,7 @@ class Bed:
                 raise HostLacks(f"The program {program} is not installed.", fix=f"apt-get install {package}")
         self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         self.stop()
-        tree = system.make(self.folder, self.say, rebuild=rebuild)
+        tree = root_filesystem.make(self.folder, self.say, rebuild=rebuild)
         self.say("packing the system")
         pack_folder(tree, self.folder / "disk.img", spare_mib=SYSTEM_SPARE_MIB, label="root")
         os.environ["LABCTL_FAMILY_PATH"] = str(ROOT / "tests/families")
@@ -126,7 +126,7 @@ class Bed:
         console = self.folder / "console.log"
         console.unlink(missing_ok=True)
         (self.folder / "port").write_text(str(port))
-        kernel, initramfs = system.boot_files(self.folder / "tree", self.kernel)
+        kernel, initramfs = root_filesystem.boot_files(self.folder / "tree", self.kernel)
         self.say(f"booting (ssh on 127.0.0.1:{port})")
         # fmt: off
         run.run(
@@ -222,7 +222,7 @@ class Bed:
     def sync(self) -> None:
         """Bring this clone's files into the machine. Raises CommandFailed."""
         *ssh, login = self.words()
-        system.copy_clone(f"{login}:{CLONE}", "--rsh", shlex.join(ssh))
+        root_filesystem.copy_clone(f"{login}:{CLONE}", "--rsh", shlex.join(ssh))
 
 
-__all__ = ["CLONE", "Bed", "LabError"]
+__all__ = ["CLONE", "HostMachine", "LabError"]

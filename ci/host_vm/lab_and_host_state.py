@@ -1,4 +1,4 @@
-"""What the steps of the proof stand on: the lab, its nodes, and a picture of the host to compare with."""
+"""What the steps share: commands for the lab and its nodes, and the state of the host to compare with."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
 
-from system import USER  # noqa: E402
+from root_filesystem import USER  # noqa: E402
 
 from labctl.base import files  # noqa: E402
 from labctl.base.errors import LabError  # noqa: E402

@@ -37,6 +37,7 @@ VALUES = {"<str>": "WORD", "<int>": "NUMBER", "<int range>": "NUMBER"}
 OPTION_COLUMNS = ("option", "meaning", "default")
 # Described once. A command in which one has another meaning or default keeps its own row.
 COMMON_OPTIONS = ("--lab", "--json", "--junit", "--dry-run", "--wait", "--lang", "--course", "--class")
+MIN_REFERRED_OPTIONS = 3
 
 # Each variable that a user may set; "" for one that only takes an option's place.
 VARIABLES = {
@@ -133,7 +134,7 @@ specific code has the general one of its class, and may get a specific one in a 
 def page() -> str:
     """The whole page."""
     known = commands()
-    common, of_up = _common_rows(known), _option_rows(known["labctl up"])
+    common = _common_rows(known)
     variables = [[f"`{name}`", meaning or _as_option(name, known)] for name, meaning in VARIABLES.items()]
     codes = [[str(code), meaning] for code, meaning in EXIT_CODES.items()]
     parts = [
@@ -144,7 +145,7 @@ def page() -> str:
         "Each command below names those that it takes.\n",
         _table(OPTION_COLUMNS, list(common.values())),
         "## All commands\n",
-        *(_section(name, command, common, of_up) for name, command in known.items()),
+        *_sections(known, common),
         "## Environment variables\n",
         _table(["variable", "meaning"], variables),
         MORE_VARIABLES,
@@ -192,28 +193,37 @@ def _common_rows(known: dict[str, Command]) -> dict[str, Row]:
     return common
 
 
-def _section(name: str, command: Command, common: dict[str, Row], of_up: dict[str, Row]) -> str:
+def _sections(known: dict[str, Command], common: dict[str, Row]) -> Iterator[str]:
+    """The section of each command. It refers to an earlier one that describes several of its options."""
+    described: dict[str, set[Row]] = {}
+    for name, command in known.items():
+        options = _option_rows(command)
+        rows, references = set(options.values()), []
+        earlier = max(described, key=lambda other: len(rows & described[other]), default="")
+        if len(rows & described.get(earlier, set())) >= MIN_REFERRED_OPTIONS:
+            references.append((f"[Options of `{earlier}`](#{earlier.replace(' ', '-')})", described[earlier]))
+        references.append(("[Common options](#common-options)", set(common.values())))
+        described[name] = rows.difference(*(referred for _, referred in references))
+        lines = [
+            f"{link}: {', '.join(names)}.\n"
+            for link, referred in references
+            if (names := [f"`{option}`" for option, row in options.items() if row in referred])
+        ]
+        yield _section(name, command, [row for row in options.values() if row in described[name]], lines)
+
+
+def _section(name: str, command: Command, options: list[Row], references: list[str]) -> str:
     """A command's heading, help, usage, arguments, options and examples."""
-    rows = [
+    arguments = [
         _argument(parameter)
         for parameter in command.params
         if isinstance(parameter, TyperArgument) and parameter.help
     ]
-    shared, as_in_up = [], []
-    for option, row in _option_rows(command).items():
-        if row == common.get(option):
-            shared.append(f"`{option}`")
-        elif name == "labctl web" and row == of_up.get(option):
-            as_in_up.append(f"`{option}`")
-        else:
-            rows.append(row)
     parts = [f"### {name}\n", f"{cleandoc(command.help or '')}\n", f"    {_usage(name, command)}\n"]
-    if rows:
-        parts.append(_table(OPTION_COLUMNS, rows))
-    if as_in_up:
-        parts.append(f"[Options of `up`](#labctl-up): {', '.join(as_in_up)}.\n")
-    if shared:
-        parts.append(f"[Common options](#common-options): {', '.join(shared)}.\n")
+    if rows := [*arguments, *options]:
+        width = None if any(default for *_, default in rows) else -1  # without an empty column of defaults
+        parts.append(_table(OPTION_COLUMNS[:width], [row[:width] for row in rows]))
+    parts += references
     if examples := getattr(command.callback, "examples", ()):
         parts += ["Examples:\n", "".join(f"    {example}\n" for example in examples)]
     return "\n".join(parts)
@@ -243,7 +253,7 @@ def _option(option: TyperOption, command: Command) -> Row:
     names = ", ".join(f"`{name}{value if name.startswith('--') else ''}`" for name in option.opts)
     names += "".join(f", `{name}`" for name in option.secondary_opts)
     help_ = cleandoc(option.help or "")
-    help_ += " May be repeated." if option.multiple and "repeat" not in help_ else ""
+    help_ += " May be repeated." if option.multiple and "repeat" not in help_.lower() else ""
     return (names, help_, _default(option))
 
 

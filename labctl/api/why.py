@@ -55,6 +55,7 @@ from labctl.pacemaker.scheduler.simulation import live_cib
 
 if TYPE_CHECKING:
     from labctl.diagnose.incidents.inputs import ClusterFiles
+    from labctl.diagnose.incidents.review import IncidentReview
     from labctl.pacemaker.logs.records import LogSource
 
 __all__ = ["Explanation", "overview", "why"]
@@ -248,13 +249,6 @@ def overview(lab: LabHandle) -> Overview:
     warning = duplicates_warning(
         [duplicate for roster in clusters for duplicate in duplicates(roster, facts)]
     )
-    not_judged = None
-    if not any(cluster_review.logs.files for cluster_review in reviews):
-        not_judged = NotJudged(
-            code=NO_LOGS,
-            message=Text("Not judged: no node's journal can be read now."),
-            fix=f"labctl validate{lab.flag}",
-        )
     return Overview(
         lab=lab.name,
         reasons=[Reason(message=warning, hint="")] if warning else [],
@@ -262,7 +256,8 @@ def overview(lab: LabHandle) -> Overview:
             [incident for cluster_review in reviews for incident in cluster_review.incidents]
         ),
         other_faults=[fault for cluster_review in reviews for fault in cluster_review.faults],
-        not_judged=not_judged,
+        left_out=[line for cluster_review in reviews for line in cluster_review.left_out],
+        not_judged=_not_judged(lab, reviews),
         files=[file for cluster_review in reviews for file in lines_read(cluster_review.logs)],
         logs=[log for cluster_review in reviews for log in node_logs(cluster_review.logs)],
         missing=missing,
@@ -274,6 +269,19 @@ def overview(lab: LabHandle) -> Overview:
             for resource in stopped_resources_in(roster.view)
         ],
     )
+
+
+def _not_judged(lab: LabHandle, reviews: Sequence[IncidentReview]) -> NotJudged | None:
+    """Return why the journals, which show no incident, do not rule one out; None if there is a verdict."""
+    fix = f"labctl validate{lab.flag}"
+    if not any(review.logs.files for review in reviews):
+        return NotJudged(
+            code=NO_LOGS, message=Text("Not judged: no node's journal can be read now."), fix=fix
+        )
+    if any(not incident.intended for review in reviews for incident in review.incidents):
+        return None
+    doubts = (review.unaccounted for review in reviews if review.unaccounted)
+    return next((doubt.model_copy(update={"fix": fix}) for doubt in doubts), None)
 
 
 def _recent_incidents(engine: Engine, clusters: Sequence[Roster], facts: Facts, name: str) -> list[Incident]:

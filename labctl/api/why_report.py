@@ -15,6 +15,7 @@ from labctl.base.context import Context
 from labctl.base.errors import BadFile, unknown
 from labctl.base.not_judged import NotJudged
 from labctl.base.text import Text, listed, printable
+from labctl.diagnose.incidents.caveats import LEFT_OUT
 from labctl.diagnose.incidents.inputs import ClusterFiles, NamedInput
 from labctl.diagnose.incidents.review import IncidentReview, review
 from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
@@ -76,6 +77,7 @@ def why_report(
             raise unknown(Text("file, resource or node"), name, result.names, code="why.not_found")
         missing = [*report.gaps, *unread]
     return Overview(
+        diagnosis=result.diagnosis,
         incidents=result.incidents,
         other_faults=result.faults,
         warnings=result.warnings,
@@ -123,28 +125,21 @@ def _not_judged(result: IncidentReview, gaps: Sequence[MissingFile]) -> NotJudge
     Return None if there is a verdict: either a fault was found, or the files reliably show none.
     gaps: the files that the report lacks, or that could not be read in full.
     """
-    if not result.is_understood:
-        return _not_understood(result.logs.files)
     has_incident = any(not incident.intended for incident in result.incidents)
     has_known_fault = any(fault.code not in UNKNOWN_ERRORS for fault in result.faults)
     if has_incident or has_known_fault:
         return None
-    if result.left_out:  # log lines that were not understood
-        first = result.left_out[0]
-        message = Text(
-            "Not judged: no fault was found, but line {line} of {file} was not understood: {text}",
-            line=first.line,
-            file=Path(first.file).name,
-            text=first.text,
-        )
-    elif damaged := [gap.file for gap in gaps if gap.code in ("report.unreadable", "report.truncated")]:
+    if not result.is_understood:
+        return _not_understood(result.logs.files)
+    if result.unaccounted:
+        return result.unaccounted
+    if damaged := [gap.file for gap in gaps if gap.code in ("report.unreadable", "report.truncated")]:
         message = Text(
             "Not judged: no fault was found, but these files were not read in full: {names}.",
             names=listed([Path(file).name for file in damaged], most=3),
         )
-    else:
-        return None
-    return NotJudged(code="report.left_out", message=message, fix=COLLECT_REPORT)
+        return NotJudged(code=LEFT_OUT, message=message, fix=COLLECT_REPORT)
+    return None
 
 
 def _not_understood(logs: Sequence[ParsedLog]) -> NotJudged:

@@ -159,6 +159,7 @@ class LinesRead(Result):
     lines: int
     unreadable: int = Field(description="The lines whose time has an unknown format.")
     first_unreadable: int = Field(description="The number of the first of them; 0 if there is none.")
+    cut: bool = Field(default=False, description="Whether a limit has cut off a part of it.")
 
 
 class Overview(Result):
@@ -174,7 +175,7 @@ class Overview(Result):
         default=[], description="Further rare warnings, of an excerpt or of logs without an incident."
     )
     left_out: list[Evidence] = Field(
-        default=[], description="The first lines that were not understood, although they may matter."
+        default=[], description="The first lines that are neither explained nor known to be harmless."
     )
     cluster_at_work: bool = Field(
         default=False, description="Whether the files show operations, transitions, quorum or a status."
@@ -197,7 +198,11 @@ def lines_read(logs: MergedLogs) -> list[LinesRead]:
     """Report for each log file how many lines it has, and how many of them could not be read."""
     return [
         LinesRead(
-            file=log.file, lines=log.lines, unreadable=log.unreadable, first_unreadable=log.first_unreadable
+            file=log.file,
+            lines=log.lines,
+            unreadable=log.unreadable,
+            first_unreadable=log.first_unreadable,
+            cut=log.is_partial,
         )
         for log in logs.files
     ]

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 NO_TIME = 1971  # text without times is dated before this year
 THEN, NEARBY = Text("Then"), Text("Warnings and errors at that time")
-OTHER_WARNINGS = Text("Other warnings and errors")
+OTHER_WARNINGS, NOT_UNDERSTOOD = Text("Other warnings and errors"), Text("Not understood")
 PLANNED, UNEXPLAINED = Text("Planned changes"), Text("Stops and moves without a logged fault or cause")
 
 
@@ -68,6 +68,21 @@ class OverviewText:
     def dated(self, time: str, message: str) -> str:
         return Joined(" ", filter(None, [self.time(time), message]))
 
+    def repeated_summary(self, repeats: Sequence[Incident]) -> str:
+        """Sum up equal incidents by the first of them, with their number and period."""
+        if len(repeats) == 1:
+            return repeats[0].summary
+        times = sorted((incident.time for incident in repeats), key=self.moment)
+        if not self.time(times[0]):
+            return Text("{event} ({count} times)", event=repeats[0].summary, count=len(repeats))
+        return Text(
+            "{event} ({count} such incidents, from {start} to {end})",
+            event=repeats[0].summary,
+            count=len(repeats),
+            start=self.time(times[0]),
+            end=self.time(times[-1]),
+        )
+
     def quoted(self, line: Evidence) -> str:
         """Quote a log line. A report's line gets its file and line number, and a lab's a readable time."""
         text = line.text.expandtabs(1)
@@ -103,6 +118,9 @@ class OverviewText:
             TextSection(
                 THEN, [self.timed(step.time, step.message, incident.time) for step in incident.consequences]
             ),
+            TextSection(
+                Text("Planned, without a logged result"), [step.message for step in incident.planned]
+            ),
             TextSection(Text("Downtime"), [outage.message for outage in incident.downtime]),
             TextSection(Text("Prevention"), incident.prevention),
             TextSection(Text("To remove the cause"), incident.hints, is_code=True),
@@ -134,7 +152,9 @@ class OverviewText:
         if has_incident_with_fault:
             return
         main_fault = _main_fault(overview)
-        is_clear = not (main_fault or overview.not_judged or present(overview.diagnosis))
+        is_clear = not (
+            main_fault or overview.not_judged or _has_unread_input(overview) or present(overview.diagnosis)
+        )
         if is_clear and overview.files:
             yield self._no_incident(overview)  # this speaks only of the lines that were read
         elif main_fault and _rules_out_incident(overview):
@@ -168,7 +188,11 @@ class OverviewText:
     def closing_sections(self, overview: Overview) -> list[TextSection]:
         """Make the sections after the incidents: other faults, other warnings, and the answer's limits."""
         faults = overview.other_faults
-        cited = {(fault.evidence.file, fault.evidence.line) for fault in faults}
+        left_out = {(line.file, line.line) for line in overview.left_out}
+        evidence = [
+            fault.evidence for fault in faults if (fault.evidence.file, fault.evidence.line) not in left_out
+        ]
+        cited = left_out | {(line.file, line.line) for line in evidence}
         warnings = [self.quoted(line) for line in overview.warnings if (line.file, line.line) not in cited]
         has_incident_with_fault = bool(incidents_with_faults(overview))
         faults_label = Text("Other faults") if has_incident_with_fault else Text("Faults")
@@ -177,8 +201,8 @@ class OverviewText:
             TextSection(
                 Text("Advice"), list(dict.fromkeys(fault.advice for fault in faults if fault.advice))
             ),
-            TextSection(Text("Evidence"), [self.quoted(fault.evidence) for fault in faults], is_code=True),
-            TextSection(Text("Not understood"), list(map(self.quoted, overview.left_out)), is_code=True),
+            TextSection(Text("Evidence"), list(map(self.quoted, evidence)), is_code=True),
+            TextSection(NOT_UNDERSTOOD, list(map(self.quoted, overview.left_out)), is_code=True),
             TextSection(OTHER_WARNINGS, warnings, is_code=True),
             TextSection(Text("Limits of this answer"), list(self._limits(overview))),
         ]
@@ -260,13 +284,26 @@ def has_ended(incident: Incident) -> bool:
 
 
 def is_change(incident: Incident) -> bool:
-    """Whether it is no more than a stop, move or shutdown. A lasting outage of unknown cause is more."""
-    return incident.intended and (has_ended(incident) or incident.cause.code != "unknown")
+    """Whether it is no more than a stop, move or shutdown. Without a known cause, it must have ended well."""
+    has_ended_well = has_ended(incident) and not incident.planned
+    return incident.intended and (has_ended_well or incident.cause.code != "unknown")
 
 
 def incidents_with_faults(overview: Overview) -> list[tuple[int, Incident]]:
     """The incidents that have a fault, by impact, each with its number."""
     return [(number, incident) for number, incident in by_impact(overview) if not is_change(incident)]
+
+
+def with_repeats(incidents: Sequence[tuple[int, Incident]]) -> dict[int, list[Incident]]:
+    """Group numbered incidents that have the same cause and outcome, under the number of the first one."""
+    first_numbers: dict[tuple[object, ...], int] = {}
+    groups: dict[int, list[Incident]] = {}
+    for number, incident in incidents:
+        cause = incident.cause
+        outcome = has_ended(incident), any(step.kind == "fenced" for step in incident.consequences)
+        key = cause.code, cause.node, cause.resource, re.sub(r"\b\d+", "", cause.message), outcome
+        groups.setdefault(first_numbers.setdefault(key, number), []).append(incident)
+    return groups
 
 
 def change_lists(overview: Overview) -> dict[str, list[tuple[int, Incident]]]:
@@ -299,6 +336,8 @@ def _main_fault(overview: Overview) -> LoggedFault | None:
     if overview.lab:
         return None
     faults = overview.other_faults
+    if overview.diagnosis:  # it has told the states of the status
+        faults = [fault for fault in faults if fault.code != "status"]
     if overview.cluster_at_work:  # a working cluster also logs errors of unknown meaning
         faults = [fault for fault in faults if fault.code not in UNKNOWN_ERRORS]
     return min(faults, key=lambda fault: fault.rank, default=None)
@@ -309,9 +348,13 @@ def _rules_out_incident(overview: Overview) -> bool:
     shows_working_cluster = overview.cluster_at_work or bool(overview.incidents)
     has_bad_status = any(fault.code == "status" for fault in overview.other_faults)
     has_bad_status |= bool(present(overview.diagnosis))
-    has_unknown_lines = bool(overview.left_out)
-    has_unread_files = bool(_skipped_files(overview))
-    return shows_working_cluster and not (has_bad_status or has_unknown_lines or has_unread_files)
+    return shows_working_cluster and not has_bad_status and not _has_unread_input(overview)
+
+
+def _has_unread_input(overview: Overview) -> bool:
+    """Whether lines are left over, or a file was not read in full."""
+    is_damaged = any(gap.code in ("report.unreadable", "report.truncated") for gap in overview.missing)
+    return bool(overview.left_out) or is_damaged or any(log.cut for log in overview.files)
 
 
 def _skipped_files(overview: Overview) -> list[str]:

@@ -2,25 +2,30 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from labctl.api.explanations.why_text import (
     NEARBY,
+    NOT_UNDERSTOOD,
     OTHER_WARNINGS,
     OverviewText,
     TextSection,
     change_lists,
     has_ended,
     incidents_with_faults,
+    is_change,
     next_step,
     shown,
     stopped_line,
+    with_repeats,
 )
 from labctl.base.text import Joined, Text
 from labctl.cli.output import console
 
 if TYPE_CHECKING:
     from labctl.api.explanations.why_result import Overview
+    from labctl.diagnose.incidents.result import Incident
 
 MAX_WORST, MAX_NEWEST = 10, 10  # the incidents that the terminal shows in full
 MAX_LINES, MAX_CLOSING_LINES = 12, 30  # of a section in the terminal
@@ -42,12 +47,13 @@ def print_overview(overview: Overview) -> None:
     has_answer = bool(overview.incidents) or overview.cluster_at_work
     for section in text.closing_sections(overview):
         is_unrelated = section.label is OTHER_WARNINGS and has_answer
+        is_unrelated |= section.label is NOT_UNDERSTOOD and bool(incidents_with_faults(overview))
         _print_section(section, "", MAX_UNRELATED if is_unrelated else MAX_CLOSING_LINES)
 
 
-def _headline(text: OverviewText, overview: Overview, number: int) -> str:
-    incident = overview.incidents[number - 1]
-    line = text.dated(incident.time, incident.summary)
+def _headline(text: OverviewText, overview: Overview, number: int, repeats: Sequence[Incident]) -> str:
+    """Give the line for the incident with this number. repeats: that one, and those that are like it."""
+    line = text.dated(repeats[0].time, text.repeated_summary(repeats))
     return shown(Joined(" ", [f"[{number}]", line]) if len(overview.incidents) > 1 else line)
 
 
@@ -56,28 +62,30 @@ def _print_headlines(text: OverviewText, overview: Overview) -> None:
     faults = incidents_with_faults(overview)
     if len(faults) > 1:
         console.heading(Text("{count} incidents, the worst first", count=len(faults)))
-    if faults:
-        number, worst = faults[0]
-        console.heading(_headline(text, overview, number))
-        if advice := next_step(worst):
+    for position, (number, repeats) in enumerate(with_repeats(faults).items()):
+        if position > 0:
+            console.line(_headline(text, overview, number, repeats))
+            continue
+        console.heading(_headline(text, overview, number, repeats))
+        if advice := next_step(repeats[0]):
             console.line(shown(Text("  → {advice}", advice=advice)))
-    for number, _ in faults[1:]:
-        console.line(_headline(text, overview, number))
     for heading, changes in change_lists(overview).items():
         console.heading(Joined("", [heading, ":"]))
-        for number, _ in changes:
-            console.line(_headline(text, overview, number))
+        for number, repeats in with_repeats(changes).items():
+            console.line(_headline(text, overview, number, repeats))
 
 
 def _print_details(text: OverviewText, overview: Overview) -> None:
     """Print the incidents' sections. Those of a single incident continue its headline."""
     is_single = len(overview.incidents) == 1
+    told = with_repeats(incidents_with_faults(overview))
     for number, incident in enumerate(overview.incidents, 1):
-        if not _needs_details(overview, number):
+        is_repeat = number not in told and not is_change(incident)
+        if is_repeat or not _needs_details(overview, number, list(told)[:MAX_WORST]):
             continue
         if not is_single:
             console.line("")
-            console.heading(_headline(text, overview, number))
+            console.heading(_headline(text, overview, number, [incident]))
         printed = [next_step(incident)] if is_single and incidents_with_faults(overview) else []
         for section in text.sections(incident):
             if list(section.lines) != printed:
@@ -86,12 +94,15 @@ def _print_details(text: OverviewText, overview: Overview) -> None:
         console.line("")
 
 
-def _needs_details(overview: Overview, number: int) -> bool:
-    """Whether an incident is shown in full. A change that has ended well needs only its line."""
+def _needs_details(overview: Overview, number: int, worst: Sequence[int]) -> bool:
+    """Whether an incident is shown in full. A change that has ended well needs only its line.
+
+    worst: the numbers of the worst incidents, without their repeats.
+    """
     incident, count = overview.incidents[number - 1], len(overview.incidents)
-    if incident.intended and has_ended(incident):
+    if is_change(incident) and has_ended(incident):
         return count == 1 or (bool(overview.lab) and number == count)
-    return incident.rank <= MAX_WORST or number > count - MAX_NEWEST
+    return number in worst or incident.rank <= MAX_WORST or number > count - MAX_NEWEST
 
 
 def _print_section(section: TextSection, indent: str, most: int) -> None:

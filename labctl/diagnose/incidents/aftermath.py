@@ -17,6 +17,15 @@ from labctl.pacemaker.logs.records import LogRecord
 BEFORE_START_SECONDS, AFTER_START_SECONDS = 60.0, 30.0
 SHUTDOWN_SECONDS = 30.0  # after the last message about a shutdown, until the node's daemons have ended
 SIGNS_OF_WORK: tuple[type[events.LoggedEvent], ...] = (events.OperationSucceeded, events.ControllerIdle)
+MEMBERSHIP_SECONDS = 90.0  # around a change; a node's start includes the DC's timeout, 20 s by default
+MEMBERSHIP_CHANGES: tuple[type[events.LoggedEvent], ...] = (
+    events.CorosyncStarted,
+    events.CorosyncStopped,
+    events.RingFormed,
+    events.PeerJoined,
+    events.PeerLost,
+    events.ShutdownRequested,
+)
 
 
 class Aftermath:
@@ -80,6 +89,11 @@ class Aftermath:
             return True
         # Pacemaker's own log has no line of corosync, but a node that starts sees itself join.
         return any(node_of(join) == host for join in self._index.between(start, end, events.PeerJoined, host))
+
+    def is_changing_membership(self, at: float) -> bool:
+        """Whether any node started, stopped, joined or left at about this time."""
+        start, end = at - MEMBERSHIP_SECONDS, at + MEMBERSHIP_SECONDS
+        return any(self._index.between(start, end, kind) for kind in MEMBERSHIP_CHANGES)
 
     def has_shut_down(self, host: str, at: float) -> bool:
         """Whether a host was shutting down at this time, and the cluster went on without any fault."""

@@ -108,7 +108,11 @@ def _of_stated_reason(action: LogRecord, index: RecordIndex, *, has_other_reason
         text = Text("{resource} was removed from the configuration", resource=resource)
         return LoggedCause("removed", text, resource=resource, proof=proof)
 
-    text = Text("the cluster took {resource} off {node}", resource=resource, node=node_name(node))
+    values = {"resource": resource, "node": node_name(node)}
+    if isinstance(action.event, events.ActionPlanned):
+        text = Text("the scheduler decided to take {resource} off {node}", **values)
+    else:
+        text = Text("the cluster took {resource} off {node}", **values)
     if due_to or remark:
         reason = Joined("; ", filter(None, [due_to, remark]))
         text = Text("{change} (the scheduler's reason: {reason})", change=text, reason=reason)

@@ -6,13 +6,15 @@ import shlex
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, timezone
+from functools import cached_property
 
 from labctl.base.text import Text
 from labctl.diagnose.incidents.confirm import UNPLANNED, SchedulerVerdict
-from labctl.diagnose.incidents.consequences import ListedStep, listed_steps
+from labctl.diagnose.incidents.consequences import MAX_CONSEQUENCES, ListedStep, listed_steps
 from labctl.diagnose.incidents.draft import IncidentDraft, LoggedCause, Outage
 from labctl.diagnose.incidents.first_cause import CauseReader
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, has_event, node_of, resource_of
+from labctl.diagnose.incidents.loose_ends import ActionRecord, LooseEnds
 from labctl.diagnose.incidents.other_faults import fault_code
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.prevention import advice_for, prevention
@@ -25,9 +27,16 @@ from labctl.diagnose.incidents.result import (
     IncidentCause,
     IncidentReason,
     LoggedFault,
+    PlannedAction,
     SavedTransition,
 )
-from labctl.diagnose.incidents.sentences import consequence_kind, node_list_text, outage_clause, record_clause
+from labctl.diagnose.incidents.sentences import (
+    consequence_kind,
+    node_list_text,
+    node_name,
+    outage_clause,
+    record_clause,
+)
 from labctl.diagnose.incidents.summary import fence_failure_with_cause, summary, with_reason
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
@@ -52,6 +61,10 @@ class IncidentFormatter:
     mask: Callable[[str], str]
     input_name: Callable[[LoggedPlan], str]
     offers_twin: bool  # `import` cannot read a file in a node
+
+    @cached_property
+    def _loose_ends(self) -> LooseEnds:
+        return LooseEnds(self.index, self.devices)
 
     def incident(
         self,
@@ -80,14 +93,21 @@ class IncidentFormatter:
         needs_logged_obstacles = not verdict.findings and not draft.is_intended
         obstacles = lasting_obstacles(draft, self.index) if needs_logged_obstacles else []
         findings = [*verdict.findings, *map(_stayed_down, obstacles)]
-        proof = [*logged_cause.proof, *obstacles, *last_agent_lines(draft, reasons, self.index)]
+        open_actions = self._loose_ends.actions(draft)
+        planned = list(map(_planned_action, open_actions))
+        proof = [
+            *logged_cause.proof,
+            *obstacles,
+            *open_actions[:MAX_CONSEQUENCES],
+            *last_agent_lines(draft, reasons, self.index),
+        ]
         advice = prevention(draft, cause.code, reasons, self.corosync, self.devices)
         open_questions = [] if verdict.cause else logged_cause.unknown
         return Incident(
             time=iso_time(draft.fault_at or draft.origin.since, zone),
             nodes=_affected_nodes(draft, cause.node, consequences),
-            resources=_affected_resources(draft, cause.resource, consequences),
-            summary=self.mask(summary(message, logged_cause.fencing, draft, reasons)),
+            resources=_affected_resources(draft, cause.resource, [*consequences, *planned]),
+            summary=self.mask(summary(message, logged_cause.fencing, draft, reasons, planned)),
             intended=is_shown_as_intended,
             cause=IncidentCause(
                 code=cause.code, message=self.mask(message), resource=cause.resource, node=cause.node
@@ -97,6 +117,8 @@ class IncidentFormatter:
             findings=[self.mask(finding) for finding in findings],
             consequences=consequences,
             downtime=[_downtime(outage, zone) for outage in draft.outages],
+            planned=planned,
+            unfenced=self._loose_ends.unfenced_nodes(draft),
             unknown=[*open_questions, *self._doubts_about_downtime(draft)],
             prevention=_distinct(map(self.mask, advice)),
             hints=_distinct(map(shlex.join, verdict.remedies)),
@@ -253,13 +275,23 @@ def _affected_nodes(draft: IncidentDraft, node_of_cause: str, consequences: list
 
 
 def _affected_resources(
-    draft: IncidentDraft, resource_of_cause: str, consequences: list[Consequence]
+    draft: IncidentDraft, resource_of_cause: str, consequences: list[Consequence | PlannedAction]
 ) -> list[str]:
     """List the resources of an incident, beginning with that of its cause."""
     resources = [resource_of_cause]
     resources += [consequence.resource for consequence in consequences]
     resources += [outage.resource for outage in draft.outages]
     return _distinct(resources)
+
+
+def _planned_action(record: ActionRecord) -> PlannedAction:
+    """Make the result model of an action without a logged result."""
+    action = record.event
+    where = node_name(action.node)
+    if action.destination != action.node:
+        where = f"{where} -> {node_name(action.destination)}"
+    message = f"{action.verb} {action.resource} ({where})"  # as the scheduler logs it
+    return PlannedAction(action=action.verb, resource=action.resource, node=action.node, message=message)
 
 
 def _stayed_down(obstacle: SymptomRecord) -> str:

@@ -29,7 +29,8 @@ def read_journal(node: CommandRunner, name: str, since: float) -> LogSource:
     """Fetch the last `since` seconds of a node's journal, with all programs. Raises LabError."""
     command = ["bash", "-c", LAST_BYTES, str(MAX_BYTES), *JOURNAL, f"--since=-{since:.0f}s"]
     content = node.run(command, timeout=SECONDS).stdout.encode()
-    return LogSource(f"{name}:journal", name, time.time(), lambda: io.BytesIO(content))
+    is_cut = len(content) >= MAX_BYTES
+    return LogSource(f"{name}:journal", name, time.time(), lambda: io.BytesIO(content), is_cut)
 
 
 def live_files(

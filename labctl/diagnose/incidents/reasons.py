@@ -207,7 +207,7 @@ class ReasonFinder:
             return self._proves_failure(record, window, step_event)
         if isinstance(step_event, events.DaemonFailed):
             # The kernel keeps only 15 characters of a process's name.
-            names_daemon = symptom.subject == step_event.daemon[:15]
+            names_daemon = symptom.subject == step_event.daemon[:15] and symptom.code not in UNKNOWN_ERRORS
             return is_on_step_node and is_just_before and (names_daemon or symptom.code == "corosync-killed")
         if isinstance(step_event, events.SelfReset):
             code_prefixes = RESET_REASONS.get(step_event.program, ())  # of the program that reset the node

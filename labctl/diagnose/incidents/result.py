@@ -90,6 +90,15 @@ class SavedTransition(Result):
     file: str = Field(description="Its scheduler input; empty if the files lack it.")
 
 
+class PlannedAction(Result):
+    """An action of the scheduler of which the logs show no result."""
+
+    action: str = Field(description="In the scheduler's word, e.g. Stop or Move.")
+    resource: str
+    node: str
+    message: Message
+
+
 class Incident(Result):
     time: str
     nodes: list[str]
@@ -103,6 +112,8 @@ class Incident(Result):
     findings: list[Message] = Field(description="What the scheduler says about the transitions' inputs.")
     consequences: list[Consequence]
     downtime: list[Downtime]
+    planned: list[PlannedAction] = Field(default=[], description="The actions without a logged result.")
+    unfenced: list[str] = Field(default=[], description="The nodes that still await their fencing.")
     unknown: list[Message] = Field(description="What the files cannot tell.")
     prevention: list[Message]
     hints: list[str] = Field(description="Commands for the cluster that remove a confirmed cause.")
@@ -111,17 +122,19 @@ class Incident(Result):
     twin: str = Field(description="The command that imports the state before it; empty without that input.")
 
 
-def impact(incident: Incident) -> tuple[bool, float, int, bool]:
+def impact(incident: Incident) -> tuple[bool, bool, float, int, bool]:
     """Rate an incident for sorting; a larger value is worse.
 
-    The criteria are, in this order: it is a fault that hits a service or a node; its longest downtime; its
-    number of fencings; it is a fault at all, and no intended change.
+    The criteria are, in this order: a node still awaits its fencing; it is a fault that hits a service or a
+    node; its longest downtime, of which one without an end is the longest; its number of fencings; it is a
+    fault at all, and no intended change.
     """
     durations = [math.inf if outage.seconds is None else outage.seconds for outage in incident.downtime]
     fencings = sum(step.kind in ("fenced", "not-fenced") for step in incident.consequences)
     is_fault = not incident.intended
     hits_service_or_node = bool(durations or fencings) or incident.cause.code.startswith("node-")
-    return is_fault and hits_service_or_node, max(durations, default=0), fencings, is_fault
+    is_blocking = bool(incident.unfenced)
+    return is_blocking, is_fault and hits_service_or_node, max(durations, default=0), fencings, is_fault
 
 
 def ranked_incidents(incidents: list[Incident]) -> list[Incident]:

@@ -3,46 +3,49 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.base.context import cancellation
 from labctl.base.host_names import short
-from labctl.base.text import Text
+from labctl.base.not_judged import NotJudged
+from labctl.diagnose.incidents import caveats
+from labctl.diagnose.incidents.accounting import WarningAccount
 from labctl.diagnose.incidents.aftermath import Aftermath
+from labctl.diagnose.incidents.caveats import MAX_CONFIRMED, MAX_FAULTS, MAX_INCIDENTS
 from labctl.diagnose.incidents.confirm import SchedulerVerdict
 from labctl.diagnose.incidents.draft import IncidentDraft
+from labctl.diagnose.incidents.final_state import final_problems
 from labctl.diagnose.incidents.formatter import IncidentFormatter
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.inputs import ClusterFiles, SchedulerInputs
 from labctl.diagnose.incidents.lab_history import apply_history, mark_restores
+from labctl.diagnose.incidents.last_words import with_last_words
 from labctl.diagnose.incidents.linking import find_incidents
 from labctl.diagnose.incidents.masking import PasswordMask
 from labctl.diagnose.incidents.open_outages import add_doubts
 from labctl.diagnose.incidents.other_faults import fault_code, fault_ranks, other_faults
 from labctl.diagnose.incidents.reasons import ReasonFinder, StepReason
 from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault, impact, ranked_incidents
-from labctl.diagnose.incidents.sentences import duration_text
 from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
 from labctl.diagnose.incidents.unknown_errors import notable_errors, strongest_error
 from labctl.diagnose.incidents.warning_lines import warning_lines
 from labctl.diagnose.incidents.windows import fault_windows
+from labctl.diagnose.ranking import RankedProblem
 from labctl.pacemaker.cib.configuration import CLONES, CibConfiguration
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.context import ContextLine
 from labctl.pacemaker.logs.merge import MergedLogs, merge_logs
 from labctl.pacemaker.logs.records import (
-    MAX_RECORDS,
     LogRecord,
     LogSource,
     ParsedLog,
     read_log,
 )
 
-MAX_INCIDENTS, MAX_CONFIRMED = 500, 20  # the newest
-MAX_WORST, MAX_FAULTS, MAX_WARNINGS, MAX_LEFT_OUT = 10, 200, 30, 30
+MAX_WORST, MAX_WARNINGS = 10, 30
 NAMING_A_DEVICE = (
     events.FenceDeviceNamed,
     events.FenceDeviceActed,
@@ -56,7 +59,9 @@ class IncidentReview:
     """All that the files say.
 
     warnings: the other rare ones; if there are incidents, only those after which the cluster has not gone on.
-    left_out: the first lines that were not understood, although they may report a fault or a recovery.
+    diagnosis: what the last status shows to be wrong.
+    left_out: the first lines that are neither explained nor known to be harmless.
+    unaccounted: why there can be no all-clear, if lines are left out or a limit has cut some off.
     notes: what limits the answer.  names: all resources and nodes that the files mention.
     is_at_work: the logs show a working cluster.  is_understood: they do, or they have a fault.
     """
@@ -64,7 +69,9 @@ class IncidentReview:
     incidents: list[Incident]
     faults: list[LoggedFault]
     warnings: list[Evidence]
+    diagnosis: list[RankedProblem]
     left_out: list[Evidence]
+    unaccounted: NotJudged | None
     logs: MergedLogs
     notes: list[str]
     names: list[str]
@@ -90,19 +97,21 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     add_doubts(all_drafts, index)  # marks the open outages that may have ended after all
     wanted_names = _with_members(name, configuration)
     wanted_drafts = [draft for draft in all_drafts if not name or wanted_names & _incident_subjects(draft)]
-    shown_drafts = wanted_drafts[-MAX_INCIDENTS:]
+    shown_drafts = _newest_with_faults_first(wanted_drafts)
 
     # Read the warnings, and derive from them the incidents' reasons and the other faults.
     windows = {draft: fault_windows(draft, index) for draft in all_drafts}
-    # For a lab, `status` tells what is still wrong, so the warnings outside its incidents are not read.
-    nearby_warnings, all_warnings = warning_lines(
-        index, {draft: windows[draft] for draft in shown_drafts}, with_rest=not files.is_live
-    )
     aftermath = Aftermath(index, all_drafts)  # tells whether the cluster went on working after a message
+    account = WarningAccount(index, aftermath, skips_incidents=bool(name))
+    # A lab's diagnosis tells what is still wrong, so the warnings of its other programs are not listed.
+    nearby_warnings, all_warnings = warning_lines(
+        index, {draft: windows[draft] for draft in shown_drafts}, account, with_rest=not files.is_live
+    )
     index.add_symptoms(notable_errors(index, aftermath, all_warnings))
     finder = ReasonFinder(windows, index, devices)
     reasons = {draft: finder.reasons(draft) for draft in shown_drafts}
     for draft in shown_drafts:
+        reasons[draft] = with_last_words(draft.origin, nearby_warnings[draft], reasons[draft])
         reasons[draft] += strongest_error(index, windows[draft], nearby_warnings[draft], reasons[draft])
     all_faults = other_faults(index, all_drafts, finder, aftermath)
     wanted_faults = [repeats for repeats in all_faults if not name or wanted_names & _subjects(repeats[:1])]
@@ -117,15 +126,22 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     incidents = _formatted_incidents(formatter, reasons, nearby_warnings, inputs)
     newest_faults = wanted_faults[-MAX_FAULTS:]
     warnings = [] if name else _other_warnings(all_warnings, incidents, wanted_faults, aftermath)
+    with_fault = [
+        draft for draft, incident in zip(shown_drafts, incidents, strict=True) if not incident.intended
+    ]
+    left_over = account.left_over(explained=(line for draft in with_fault for line in nearby_warnings[draft]))
+    left_out = caveats.left_out_lines(logs, left_over, mask)
     return IncidentReview(
         incidents=ranked_incidents(incidents),
         faults=list(map(formatter.fault, newest_faults, fault_ranks(newest_faults))),
         warnings=[formatter.warning(line) for line in warnings],
-        left_out=_left_out_lines(logs, mask),
+        diagnosis=final_problems(index, mask, wanted_names if name else ()),
+        left_out=left_out,
+        unaccounted=caveats.unaccounted(logs, left_out),
         logs=logs,
         notes=[
-            *_clock_notes(logs),
-            *_limit_notes(logs, len(wanted_drafts), len(wanted_faults)),
+            *caveats.clock_notes(logs),
+            *caveats.limit_notes(logs, len(wanted_drafts), len(wanted_faults)),
             *inputs.notes,
         ],
         names=_all_names(configuration, index),
@@ -216,13 +232,11 @@ def _other_warnings(
     return others[-MAX_WARNINGS:]
 
 
-def _left_out_lines(logs: MergedLogs, mask: PasswordMask) -> list[Evidence]:
-    """Quote the first lines that were not understood, although they may matter."""
-    lines = [(log, line) for log in logs.files for line in log.left_out]
-    return [
-        Evidence(file=log.file, line=line.number, node="", text=mask(line.text))
-        for log, line in lines[:MAX_LEFT_OUT]
-    ]
+def _newest_with_faults_first(drafts: Sequence[IncidentDraft]) -> list[IncidentDraft]:
+    """Keep as many incidents as an answer lists, in their order. A planned change displaces no fault."""
+    changes_first = sorted(drafts, key=lambda draft: not draft.is_faultless_change)
+    kept = set(changes_first[-MAX_INCIDENTS:])
+    return [draft for draft in drafts if draft in kept]
 
 
 def _read(source: LogSource) -> ParsedLog:
@@ -232,11 +246,14 @@ def _read(source: LogSource) -> ParsedLog:
 
 
 def _fence_devices(configuration: CibConfiguration, index: RecordIndex) -> set[str]:
-    """Collect the names of the fence devices, from the CIB and from the fencer's messages."""
+    """Collect the names of the fence devices, from the CIB, the fencer's messages and a status."""
     devices = {device.get("id", "") for device in configuration.fence_devices()}
     for record in index.logs.records:
         if isinstance(record.event, NAMING_A_DEVICE):
             devices.add(record.event.device.partition(":")[0])  # without the number of a clone's instance
+    devices.update(
+        record.event.resource for record in index.all(events.StatusProblem) if record.event.is_fence_device
+    )
     return devices - {""}
 
 
@@ -304,48 +321,3 @@ def _latest_operation_time(cib: ET.Element | None) -> float | None:
         if re.fullmatch("[0-9]{9,10}", changed):
             times.append(float(changed))
     return max(times, default=None)
-
-
-def _clock_notes(logs: MergedLogs) -> Iterator[str]:
-    """Say how the logs' times were converted, and what had to be assumed for that."""
-    for node, seconds in logs.skews.items():
-        if seconds > 0:
-            note = Text(
-                "The clock of {node} was up to {time} ahead of that of {other}, whose times are shown."
-            )
-        else:
-            note = Text("The clock of {node} was up to {time} behind that of {other}, whose times are shown.")
-        yield note.with_values(
-            node=short(node), other=short(logs.reference), time=duration_text(abs(seconds))
-        )
-    has_times = any(record.at for record in logs.records)
-    if has_times and not logs.has_year:
-        yield Text("The logs have no year, so it is taken from the files' dates.")
-    if has_times and not logs.has_zone:
-        yield Text("The logs have no time zone, so times are shown as they were logged.")
-    if logs.summer_time_end:
-        yield Text("Summer time ends in these logs. Later times are shown as if it had continued.")
-
-
-def _limit_notes(logs: MergedLogs, incident_count: int, fault_count: int) -> Iterator[str]:
-    """Say which limits of the answer were exceeded, given the numbers of incidents and other faults."""
-    if fault_count > MAX_FAULTS:
-        yield Text(
-            "Only the newest {count} of {total} other faults are listed.",
-            count=MAX_FAULTS,
-            total=fault_count,
-        )
-    if logs.is_cut:
-        yield Text("Only the newest {count} cluster messages were read.", count=MAX_RECORDS)
-    if incident_count > MAX_INCIDENTS:
-        yield Text(
-            "Only the newest {count} of {total} incidents are listed.",
-            count=MAX_INCIDENTS,
-            total=incident_count,
-        )
-    if incident_count > MAX_CONFIRMED:
-        yield Text(
-            "The scheduler is asked only about the newest {count} incidents and the worst ones. Name a"
-            " resource or node to select others.",
-            count=MAX_CONFIRMED,
-        )

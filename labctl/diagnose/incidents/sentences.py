@@ -66,6 +66,7 @@ STATES: dict[events.StatusState, Text] = {
     "no-quorum": Text("the status shows no quorum"),
     "failed": Text("the status shows {resource} as failed"),
     "blocked": Text("the status shows {resource} as blocked"),
+    "stranded": Text("the status shows {resource} on the unclean node {node}"),
     "stopped": Text("the status shows {resource} as stopped"),
     "unpromoted": Text("the status shows no promoted instance of {resource}"),
 }

@@ -9,13 +9,14 @@ from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage
 from labctl.diagnose.incidents.prevention import is_loop, is_race
 from labctl.diagnose.incidents.reasons import StepReason
+from labctl.diagnose.incidents.result import PlannedAction
 from labctl.diagnose.incidents.sentences import bare_clause, node_list_text, outage_clause, record_clause
 from labctl.diagnose.incidents.symptoms import BAN_CODES, PEER_EFFECTS, SYMPTOM_MEANINGS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 from labctl.pacemaker.logs.severity import names_cause
 
-MAX_FAILURES, MAX_OUTAGES = 2, 3
+MAX_FAILURES, MAX_OUTAGES, MAX_PLANNED = 2, 3, 4
 SIDE_EFFECTS = (*PEER_EFFECTS, "sbd-unhealthy")
 
 
@@ -46,11 +47,18 @@ def with_reason(cause: str, draft: IncidentDraft, reasons: Sequence[StepReason])
     return Joined("; ", [explanation, cause])  # the reason has led to the cause
 
 
-def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons: Sequence[StepReason]) -> str:
+def summary(
+    cause: str,
+    stated: LogRecord | None,
+    draft: IncidentDraft,
+    reasons: Sequence[StepReason],
+    planned: Sequence[PlannedAction],
+) -> str:
     """Sum up an incident in one line: its cause, the main effects, a reason, and the downtime.
 
     cause: the message of the cause.
     stated: the record of a fencing's result that `cause` already reports, if any. It is not repeated.
+    planned: the actions without a logged result.
     """
     major_reasons = [
         reason
@@ -61,6 +69,9 @@ def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons:
     if further_reason := _further_proven_reason(draft, major_reasons):
         parts.append(record_clause(further_reason.record))
     parts += _main_outages(draft)
+    if planned:
+        actions = listed([action.message for action in planned], most=MAX_PLANNED)
+        parts.append(Text("planned, without a logged result: {actions}", actions=actions))
     # At most one unproven reason is mentioned.
     candidates = major_reasons or _fallback_reasons(draft, reasons)
     for reason in candidates:

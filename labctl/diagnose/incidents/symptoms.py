@@ -123,6 +123,11 @@ SYMPTOM_MEANINGS: dict[SymptomCode, SymptomMeaning] = {
     "quorum-client": SymptomMeaning(
         StepKind.QUORUM, Text("the quorum device on {node} lost a client: {words}")
     ),
+    "daemon-error": SymptomMeaning(
+        StepKind.CRASH,
+        _PROGRAM_REPORTED,
+        Text("Correct the error that {subject} reports, and start the cluster on {node} again."),
+    ),
     "corosync-error": SymptomMeaning(
         _MEMBERSHIP | StepKind.CRASH, Text("corosync on {node} reported: {words}")
     ),

@@ -7,12 +7,14 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain
 
+from labctl.diagnose.incidents.accounting import WarningAccount
 from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.index import TIME, RecordIndex
 from labctl.diagnose.incidents.symptoms import StepKind
 from labctl.diagnose.incidents.windows import FaultWindow
 from labctl.pacemaker.logs.context import ContextLine, Window, read_context
 from labctl.pacemaker.logs.events import NodeStarted, OperationSucceeded, Symptom
+from labctl.pacemaker.logs.harmless import Occasion, is_cluster_daemon, occasion_of
 from labctl.pacemaker.logs.messages import event_of
 
 MAX_WINDOWS, MAX_LINES = 4, 40  # of an incident
@@ -24,11 +26,6 @@ ACCOMPANYING = re.compile(
     r"|Stonith/shutdown of|Our (?:DC|peer on the DC)|Input I_\w+ |Blind faith"
     r"|downlist left_list|Token has not|Connection to the CPG API"
 )
-# A first start has no saved CIB, and a node that lacks it gets that of its peers (cib/based_io.c).
-NO_SAVED_CIB = re.compile(
-    r"/cib\.xml(?:\.sig)?(?: not found)?: No such file|Continuing with an empty configuration"
-    r"|Primary configuration corrupt or unusable"
-)
 # The rest of these messages of systemd is a unit's description, which can have words such as "crash".
 UNIT_PROGRESS = re.compile(
     r"(?:Start|Stopp|Mount|Unmount)(?:ing|ed) |Listening on |Reached target |Finished |Closed "
@@ -39,27 +36,29 @@ UNIT_PROGRESS = re.compile(
 def warning_lines(
     index: RecordIndex,
     windows: Mapping[IncidentDraft, Sequence[FaultWindow]],
+    account: WarningAccount,
     *,
     with_rest: bool,
 ) -> tuple[dict[IncidentDraft, list[ContextLine]], list[ContextLine]]:
     """Read the rare warnings in the logs. Returns those near each incident, and those of the whole logs.
 
-    windows: where and when to look, for each incident.  with_rest: also read the whole logs; otherwise the
-    second result is empty.
+    windows: where and when to look, for each incident.  account: is shown every warning.
+    with_rest: also select from the whole logs; otherwise the second result is empty.
     """
     node_windows = {draft: _node_windows(fault_windows, index) for draft, fault_windows in windows.items()}
     # All windows are read with one call.
     all_windows = list(chain.from_iterable(node_windows.values()))
     if with_rest:
         all_windows.append(EVERYTHING)
-    lines_by_window = dict(zip(all_windows, read_context(index.logs, all_windows), strict=True))
+    found = read_context(index.logs, all_windows, account.add)
+    lines_by_window = dict(zip(all_windows, found, strict=True))
 
     near_incident = {}
     for draft, draft_windows in node_windows.items():
         draft_lines = chain.from_iterable(lines_by_window[window] for window in draft_windows)
         near_incident[draft] = _worth_showing(draft_lines)
     of_whole_logs = [line for line in lines_by_window.get(EVERYTHING, []) if _adds_information(line)]
-    return near_incident, of_whole_logs
+    return near_incident, [line for line in of_whole_logs if not account.is_routine(line)]
 
 
 def _worth_showing(lines: Iterable[ContextLine]) -> list[ContextLine]:
@@ -105,7 +104,7 @@ def _adds_information(line: ContextLine) -> bool:
     """Whether a warning may add something to the answer."""
     if line.program == "systemd" and UNIT_PROGRESS.match(line.message):
         return False
-    if NO_SAVED_CIB.search(line.message):
+    if is_cluster_daemon(line.program) and occasion_of(line.message) is Occasion.ALWAYS:
         return False
     # Any recognised event other than a symptom is already shown as a step or a fault.
     event = event_of(line.program, line.message)

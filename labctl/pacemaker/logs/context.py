@@ -6,7 +6,7 @@ import math
 import re
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import lru_cache
 from itertools import accumulate
 from typing import NamedTuple
@@ -57,15 +57,31 @@ class ContextLine(NamedTuple):
     line: int
     text: str
 
+    def shortened(self) -> ContextLine:
+        """Cut the message and the text to the length of a quotation."""
+        return self._replace(message=shortened(self.message), text=shortened(self.text))
 
-def read_context(merged: MergedLogs, windows: Sequence[Window]) -> list[list[ContextLine]]:
-    """List the rare warnings of each window: its last different messages, each at its first occurrence."""
-    if not windows:
+
+def template_of(line: ContextLine) -> Template:
+    """Identify a node's message, so that its copies and repetitions have the same key."""
+    return line.host, line.program, _constant_part(line.message)
+
+
+def read_context(
+    merged: MergedLogs, windows: Sequence[Window], account: Callable[[ContextLine], None] | None = None
+) -> list[list[ContextLine]]:
+    """List the rare warnings of each window: its last different messages, each at its first occurrence.
+
+    account: is called with every warning of the logs, whether rare or not.
+    """
+    if not windows and not account:
         return []
     selection, clock = _Selection(windows), _MergedClock(merged)
     for log in merged.files:
         for line in _warnings(log, clock):
             selection.add(line)
+            if account:
+                account(line)
     return [list(selection.rare(index).values()) for index in range(len(windows))]
 
 
@@ -151,7 +167,7 @@ class _Selection:
 
         If no window with a start contains it, it counts as evidence that its message is routine.
         """
-        template = (line.host, line.program, _constant_part(line.message))
+        template = template_of(line)
         for index in self._unbounded:
             if self._windows[index].contains(line):
                 self._add_to_window(index, template, line)
@@ -175,7 +191,7 @@ class _Selection:
         """Keep the line if it is the window's first with this message. A full window is thinned out."""
         lines = self._lines[index]
         if template not in lines or line.at < lines[template].at - 1:
-            lines[template] = line._replace(message=shortened(line.message), text=shortened(line.text))
+            lines[template] = line.shortened()
         if len(lines) > 2 * self._windows[index].most:
             self._lines[index] = self.rare(index)
 

@@ -9,8 +9,8 @@ from typing import Literal
 FailureSource = Literal["node", "transition", "attribute", "scheduler", "status"]
 PlanVerb = Literal["Start", "Stop", "Move", "Recover", "Restart", "Demote", "Promote", "Migrate"]
 StatusState = Literal[
-    "unclean", "offline", "no-quorum", "failed", "blocked", "stopped", "unpromoted", "standby"
-]
+    "unclean", "offline", "no-quorum", "failed", "blocked", "stranded", "stopped", "unpromoted", "standby",
+]  # fmt: skip
 SymptomCode = Literal[
     "agent-error", "agent-output", "fence-agent-error", "no-fence-device", "fencing-unconfigured",
     "fencing-needs-quorum", "fencing-disabled",
@@ -24,7 +24,7 @@ SymptomCode = Literal[
     "dlm", "drbd-split-brain", "drbd-connection", "drbd-error",
     "multiple-active", "migration-threshold", "hard-failure", "fatal-failure", "operation-timeout",
     "pacemaker-error", "kernel-crash", "kernel-trace", "hardware-error", "system-error", "other-error",
-    "cluster-notice", "system-warning",
+    "cluster-notice", "system-warning", "daemon-error",
 ]  # fmt: skip
 
 UNSEEN = "peer has not been seen by the cluster"
@@ -363,11 +363,12 @@ class AgentRemark(LoggedEvent):
 
 @dataclass(frozen=True)
 class StatusProblem(LoggedEvent):
-    """A state in the output of crm_mon."""
+    """A state in the output of crm_mon. A "stranded" resource is on an unclean node."""
 
     state: StatusState
     node: str = ""
     resource: str = ""
+    is_fence_device: bool = False
 
 
 @dataclass(frozen=True)

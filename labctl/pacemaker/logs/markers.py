@@ -9,7 +9,7 @@ from itertools import groupby
 from labctl.pacemaker.logs.cluster_forms import CLUSTER_FORMS
 from labctl.pacemaker.logs.keywords import KeywordFilter
 from labctl.pacemaker.logs.scan import shape_of
-from labctl.pacemaker.logs.severity import WORDS, names_failure
+from labctl.pacemaker.logs.severity import KEYWORDS, names_failure
 from labctl.pacemaker.logs.symptom_forms import NOTICE_PHRASES, NOTICE_STARTS, SYMPTOM_FORMS
 
 # Frequent messages that begin with a marker, and give no event.
@@ -29,6 +29,8 @@ LOCAL_OPERATION = re.compile(
     r"(?:Requesting local execution of \w+ operation for \S+|Initiating \w+ operation \S+ locally"
     r"|Result of probe operation for \S+) on ([^\s:]+)"
 )
+# Of warnings that differ only in a number, a scan keeps one a second. The number in these names a node.
+NAMING_A_NODE = (" has no active links",)
 MAX_SAMPLES = 20  # of each kind
 # A message follows a colon, a time, a bracket, or the empty fields of RFC 5424.
 BEFORE_MESSAGE = r"(?::00 |:|\]|- |\.0:0+ )\s*+"
@@ -70,12 +72,12 @@ class LineSampler:
 def keywords() -> KeywordFilter:
     """Build the filter that admits every line with a marker, a local operation, or a word of a warning."""
     local_operations = ("Requesting local ", "locally on ")
-    return KeywordFilter([*markers(inner=False), *markers(inner=True), *local_operations, *WORDS])
+    return KeywordFilter([*markers(inner=False), *markers(inner=True), *local_operations, *KEYWORDS])
 
 
 def markers(*, inner: bool) -> list[str]:
     """List the markers of all known messages: those inside a message, or those at its start."""
-    found = set(NOTICE_PHRASES if inner else NOTICE_STARTS)
+    found = set((*NOTICE_PHRASES, *NAMING_A_NODE) if inner else NOTICE_STARTS)
     for forms in (*CLUSTER_FORMS.values(), *SYMPTOM_FORMS.values()):
         for form in forms:
             if form.is_inner == inner:

@@ -86,7 +86,7 @@ def merge_logs(
         spans={host: (records[0].at, records[-1].at) for host, records in hosts.items() if host},
         has_year=all(log.is_dated or not log.undated for log in files),
         has_zone=has_zone,
-        is_cut=any(log.is_cut or log.warnings.is_cut for log in files),
+        is_cut=any(log.is_partial for log in files),
         files=files,
         summer_time_end=summer_end.hour + HOUR if summer_end.hour and not has_zone else 0,
     )
@@ -165,7 +165,6 @@ def _within_limits(logs: Iterable[ParsedLog]) -> list[ParsedLog]:
             largest.shrink(largest.size // 2)
         if sum(len(log.records) for log in files) > MAX_RECORDS + MAX_SYMPTOMS:
             _drop_oldest_records(files)
-            new.is_cut = True
     return files
 
 
@@ -176,6 +175,7 @@ def _drop_oldest_records(files: Sequence[ParsedLog]) -> None:
     others = [record for record in records if not isinstance(record.event, Symptom)]
     kept = {*symptoms[-MAX_SYMPTOMS:], *others[-MAX_RECORDS:]}
     for log in files:
+        log.is_cut |= not kept.issuperset(log.records)
         log.records = [record for record in log.records if record in kept]
         log.undated = [record for record in log.undated if record in kept]
 

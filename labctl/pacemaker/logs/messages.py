@@ -78,7 +78,7 @@ def notice_of(program: str, message: str, *, by_words: bool = False) -> Symptom 
 
     by_words: accept any message with a word such as "failed", instead of the known phrases.
     """
-    words = _quotation(program, message)
+    words = quotation(program, message)
     if by_words:
         is_notice = names_failure(words) and not event_of(program, message)
     else:
@@ -97,7 +97,7 @@ def agent_remark(resource: str, message: str) -> LoggedEvent:
 def unknown_error(program: str, message: str) -> Symptom:
     """Make a symptom of a warning or an error that has no known form. Its program decides the code."""
     name = program.rpartition("/")[2]
-    words = _quotation(program, message)
+    words = quotation(program, message)
     text = f"{OTHER_NAMES.get(name, name)}: {words}"
     for code, pattern in COMPONENTS.items():
         if match := _compiled(pattern).match(text):
@@ -106,7 +106,7 @@ def unknown_error(program: str, message: str) -> Symptom:
     return Symptom("other-error", words, name)
 
 
-def _quotation(program: str, message: str) -> str:
+def quotation(program: str, message: str) -> str:
     """Return the part of a message that the answer quotes: its words without the prefixes.
 
     If a prefix names a secret, as in "password: x", it stays, or the value would no longer be masked.

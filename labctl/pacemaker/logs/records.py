@@ -18,10 +18,12 @@ from labctl.pacemaker.logs.events import (
     StatusRunning,
     Symptom,
 )
+from labctl.pacemaker.logs.harmless import Occasion, is_daemon_warning, occasion_of
 from labctl.pacemaker.logs.lines import DAY, NO_TIME, LogLine, parse_line, parse_without_stamp
 from labctl.pacemaker.logs.markers import LOCAL_OPERATION, SUCCESSFUL_EXIT, LineSampler, has_marker, keywords
 from labctl.pacemaker.logs.messages import agent_remark, event_of, notice_of
 from labctl.pacemaker.logs.scan import LineChoice, LogScan
+from labctl.pacemaker.logs.severity import is_warning
 from labctl.pacemaker.logs.status_text import LeftOutLine, read_status
 from labctl.pacemaker.logs.warning_store import WarningStore
 from labctl.pacemaker.logs.years import YearCount, add_years, first_year, in_real_year, years_until
@@ -67,12 +69,14 @@ class LogSource(NamedTuple):
     """A log that can be opened.
 
     host: for lines that name none.  modified: no line is much later than this.
+    is_cut: a limit has cut off its beginning.
     """
 
     name: str
     host: str
     modified: float
     open: Callable[[], AbstractContextManager[BinaryIO]]
+    is_cut: bool = False
 
 
 @dataclass
@@ -80,6 +84,7 @@ class ParsedLog:
     """The records and warnings of one file.
 
     undated: those of the records whose line has no year.  is_dated: their year is certain.
+    is_cut: a limit has cut off some records.
     unreadable: the number of lines with a time in an unknown format.  status_lines: those of crm_mon.
     left_out: the lines that were not understood, although they may report a fault or a recovery.
     local_nodes: by host name, the nodes that lines without an event call local.
@@ -100,6 +105,11 @@ class ParsedLog:
     local_nodes: dict[str, set[str]] = field(default_factory=dict)
     nodes: dict[str, str] = field(default_factory=dict)
     warnings: WarningStore = field(default_factory=WarningStore)
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether a limit has cut off records or warnings."""
+        return self.is_cut or self.warnings.is_cut
 
     @property
     def has_readable_line(self) -> bool:
@@ -141,6 +151,14 @@ def shortened(text: str) -> str:
     return text.strip()
 
 
+def _is_daemons_complaint(text: str) -> bool:
+    """Whether a line whose time cannot be read has a warning of a cluster daemon that may matter."""
+    line = parse_without_stamp(text)
+    if line is None or not is_warning(line.message) or not is_daemon_warning(line.program, line.message):
+        return False
+    return occasion_of(line.message) is not Occasion.ALWAYS
+
+
 class _UntimedLine(NamedTuple):
     """A line without a time of its own. years: the reader's count at its place in the file."""
 
@@ -172,7 +190,7 @@ class _LogReader:
 
     def __init__(self, source: LogSource, scan: LogScan) -> None:
         self._source, self._scan = source, scan
-        self._log = ParsedLog([], file=source.name, host=source.host)
+        self._log = ParsedLog([], file=source.name, host=source.host, is_cut=source.is_cut)
         self._events: deque[_Entry] = deque(maxlen=MAX_RECORDS)
         self._symptoms: deque[_Entry] = deque(maxlen=MAX_SYMPTOMS)
         self._notices: deque[_Entry] = deque(maxlen=MAX_NOTICES)
@@ -251,7 +269,7 @@ class _LogReader:
         line = None if self._has_times else parse_without_stamp(text)
         if line and isinstance(_event_of(line.program, line.message), Symptom):
             return line
-        if len(self._log.left_out) < MAX_LEFT_OUT and has_marker(text):
+        if len(self._log.left_out) < MAX_LEFT_OUT and (has_marker(text) or _is_daemons_complaint(text)):
             self._log.left_out.append(LeftOutLine(number, shortened(text)))
         return None
 
@@ -271,6 +289,8 @@ class _LogReader:
         """
         by_number = {line.number: line for line in lines}
         entries, left_out = read_status((line.number, line.text) for line in lines)
+        if entries and len(lines) == MAX_UNTIMED:  # the status may continue, or another may follow
+            self._log.is_cut = True
         self._log.left_out += [line._replace(text=shortened(line.text)) for line in left_out]
         for item in entries:
             first_line = by_number[item.numbers[0]]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from functools import cache, lru_cache
 
+from labctl.pacemaker.logs.corosync_lines import is_of_corosync, is_routine
 from labctl.pacemaker.logs.keywords import KeywordFilter
 from labctl.pacemaker.logs.lines import parse_line
 
@@ -33,6 +34,7 @@ WORDS = (
     "can not", "dropping", "not reachable", "not ready", "wrong", "incorrect", "incompatible", "illegal",
     "non-exist", "nonexist",
 )  # fmt: skip
+KEYWORDS = (*WORDS, "corosync")  # a line without any of them is no warning
 FAILURE_WORDS = (
     "error", "fatal", "failed", "failure", "cannot", "can't", "could not", "couldn't", "unable", "denied",
     "refus", "reject", "timed out", "unreachable", "no active", "invalid", "corrupt", "failing", "can not",
@@ -71,6 +73,8 @@ def is_warning(message: str, *, by_words: bool = True) -> bool:
 
     by_words: if it states no severity, a word such as "failed" is enough. Turn it off for a person's text.
     """
+    if is_of_corosync(message):  # only its own log file states the severity, before the subsystem
+        return not is_routine(message)
     lower = message.lower()
     stated = STATED.search(message, 0, STATED_WITHIN)
     if not stated:
@@ -79,6 +83,12 @@ def is_warning(message: str, *, by_words: bool = True) -> bool:
         return True
     # PostgreSQL logs many errors as LOG, and agents pass on their commands' errors as INFO.
     return stated["low"] in ("LOG", "INFO", "notice") and _is_plain_failure(lower[stated.end() :])
+
+
+def states_low_severity(message: str) -> bool:
+    """Whether a message calls itself a notice or less."""
+    stated = not is_of_corosync(message) and STATED.search(message, 0, STATED_WITHIN)
+    return bool(stated and stated["low"])
 
 
 def _is_plain_failure(lower: str) -> bool:
@@ -113,7 +123,7 @@ def names_cause(words: str) -> bool:
 
 @cache
 def _keywords() -> KeywordFilter:
-    return KeywordFilter(WORDS)
+    return KeywordFilter(KEYWORDS)
 
 
 def may_warn(text: str) -> bool:

@@ -8,18 +8,22 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 from labctl.pacemaker.logs.events import Logged, LoggedEvent, StatusProblem, StatusRunning, StatusState
-from labctl.pacemaker.logs.lines import LogLine
+from labctl.pacemaker.logs.status_lines import StatusItem
 
-HEADER = re.compile(r"Last (?:updated|change): |Current DC: |Status of pacemakerd: |\S+ migration-threshold=")
+HEADER = re.compile(r"Last (?:updated|change): |Current DC: |Status of pacemakerd: ")
 # The last form is corosync-quorumtool's.
 NO_QUORUM = re.compile(r"partition WITHOUT\b|\bWITHOUT quorum|^Quorate:\s+No\b")
-UNKNOWN_QUORUM = re.compile(r"Current DC: (?:NONE|.*partition (?!with\b)\w)")
+DOUBTFUL_HEADER = re.compile(
+    r"Current DC: (?:NONE|.*partition (?!with\b)\w)|Status of pacemakerd: '(?!Pacemaker is running|running)"
+)
 NODE = re.compile(r"(?:Remote|Guest)?Node:? (?P<node>[^\s:@]+)\S*?(?: \([\w-]+\))?: (?P<state>[A-Za-z]+)")
 NODE_PROBLEMS: dict[str, StatusState] = {"UNCLEAN": "unclean", "OFFLINE": "offline", "standby": "standby"}
-HEALTHY_NODE_STATES = ("online", "maintenance")
+# What may follow the name of a node that is not at fault. "(on-fail)" and "(health is RED)" may not.
+HEALTHY_NODE = re.compile(
+    r"(?:online|maintenance|standby)(?: \(with active resources\))?(?:, feature set \S+?)?:?$"
+)
 # A list of nodes, after their state or after the role of a clone's instances on them.
 NODE_LIST = re.compile(r"(?P<label>[A-Za-z]+)(?: \((?P<remark>[^)]*)\))?: \[(?= |$)(?P<nodes>[^\]]*)")
 RESOURCE_SET = re.compile(
@@ -40,26 +44,13 @@ LISTS_INACTIVE = re.compile(r"(?i)(?:Full list of|Inactive) resources")
 PRIMARY_ROLES = ("Promoted", "Master", "Masters")
 REPLICA_ROLES = ("Unpromoted", "Slave", "Slaves")
 ACTIVE_ROLES = ("Started", *PRIMARY_ROLES, *REPLICA_ROLES)
-LONE_PRIMARY = re.compile(rf"(?:{'|'.join(PRIMARY_ROLES)}): \[ \S+ \]")
+LONE_INSTANCE = re.compile(rf"(?:Started|{'|'.join(PRIMARY_ROLES)}): \[ \S+ \]")
 INTENDED = re.compile("disabled|target-role")
+DOUBTFUL_FLAG = re.compile("ORPHANED|LOCKED|failure ignored")
 # What only a line with a state has: an agent, the heading of a clone, or a word that crm_mon capitalizes.
 LOOKS_LIKE_STATE = re.compile(
     r"\S+\s*\(\w+:[^)\s]+\):|[\w/]+ \w+: \S+ \[\S+\]|.*\b(?:UNCLEAN|OFFLINE|FAILED)\b"
 )
-
-
-@dataclass
-class StatusItem:
-    """One entry of a status, which can have several lines.
-
-    time: that of the status, or else of its latest failure.  is_dated: the status says when it was taken.
-    """
-
-    numbers: list[int]
-    text: str
-    has_bullet: bool = False
-    time: LogLine | None = None
-    is_dated: bool = False
 
 
 class StateReader:
@@ -67,12 +58,15 @@ class StateReader:
 
     events: each with its item. Healthy nodes and headers give Logged, which only shows the status's time.
     unknown: the items that seem to report a state, each with the clone that it is listed under, if any.
+    seen: the first line numbers of all items that have the form of a state.
     """
 
     def __init__(self) -> None:
         self.events: list[tuple[StatusItem, LoggedEvent]] = []
         self.unknown: list[tuple[StatusItem, str]] = []
+        self.seen: set[int] = set()
         self._previous_text = ""
+        self._running: set[str] = set()  # the primitives that have an active instance
         self._online_nodes: set[str] = set()
         self._clone = ""  # the content of the latest clone, or the id of the latest bundle
         self._first_replicas: dict[str, StatusItem] = {}  # by clone
@@ -81,9 +75,10 @@ class StateReader:
         self._unlisted = 0  # the enabled instances that have not been seen
 
     def read(self, item: StatusItem) -> None:
-        """Read the next item. Text that has nothing to do with a state is ignored."""
+        """Read the next item. One that does not have the form of a state is only left out of `seen`."""
         if item.text.startswith("Last updated"):
             self.end_status()
+        self.seen.add(item.numbers[0])
         self.events += [(item, event) for event in self._events_of(item)]
         self._previous_text = item.text
 
@@ -96,7 +91,7 @@ class StateReader:
             if clone not in self._accounted_for:
                 self.events.append((item, StatusProblem("unpromoted", "", clone)))
         self._clone, self._first_replicas, self._accounted_for = "", {}, set()
-        self._online_nodes = set()
+        self._online_nodes, self._running = set(), set()
 
     def _events_of(self, item: StatusItem) -> Iterator[LoggedEvent]:
         """Yield the events of one item, which the first pattern that matches it decides."""
@@ -104,11 +99,11 @@ class StateReader:
         if NO_QUORUM.search(text):
             yield StatusProblem("no-quorum")
         elif HEADER.match(text):
-            if UNKNOWN_QUORUM.match(text):
+            if DOUBTFUL_HEADER.match(text):
                 self.unknown.append((item, ""))
             yield Logged()
         elif count := RESOURCE_COUNT.match(text):
-            self._count_item, self._unlisted = item, int(count["count"]) - int(count["disabled"] or 0)
+            self._read_count(item, count)
         elif LISTS_INACTIVE.match(text):
             self._count_item = None
         elif node := NODE.match(text):
@@ -123,13 +118,25 @@ class StateReader:
         elif LOOKS_LIKE_STATE.match(text):
             self._add_unknown_instance(item)
             self._clone = ""  # it may be the heading of another clone
+        elif text not in self._online_nodes:  # such a name is the rest of a wrapped line
+            self.seen.remove(item.numbers[0])
+
+    def _read_count(self, item: StatusItem, match: re.Match[str]) -> None:
+        """Read the number of resource instances, each of which the status must then show."""
+        self._count_item, self._unlisted = item, int(match["count"]) - int(match["disabled"] or 0)
+        if re.search(r"[1-9]\d* BLOCKED", item.text):
+            self.unknown.append((item, ""))
 
     def _read_node(self, item: StatusItem, match: re.Match[str]) -> Iterator[LoggedEvent]:
         """Read the state of one node, such as `Node a: standby`."""
-        if match["state"] in NODE_PROBLEMS:
-            yield StatusProblem(NODE_PROBLEMS[match["state"]], match["node"])
-        elif match["state"] not in HEALTHY_NODE_STATES:
+        state = match["state"]
+        if state in NODE_PROBLEMS:
+            yield StatusProblem(NODE_PROBLEMS[state], match["node"])
+        elif state == "online":
+            self._online_nodes.add(match["node"])
+        if state not in ("UNCLEAN", "OFFLINE") and not HEALTHY_NODE.match(item.text, match.start("state")):
             self.unknown.append((item, ""))
+            yield Logged()
 
     def _read_node_list(self, item: StatusItem, match: re.Match[str]) -> Iterator[LoggedEvent]:
         """Read a list such as `OFFLINE: [ a b ]`, or `Promoted: [ a ]` below a clone."""
@@ -155,29 +162,35 @@ class StateReader:
         """Read the nodes on which a clone is stopped. crm_mon lists them after the active instances."""
         if RESOURCE_SET.match(self._previous_text):  # no instance is active
             yield StatusProblem("stopped", "", self._clone)
-        elif LONE_PRIMARY.match(self._previous_text) and self._online_nodes.intersection(nodes):
-            # No replica runs, and the status does not say whether it has failed or is banned from the node.
+        elif LONE_INSTANCE.match(self._previous_text) and self._online_nodes.intersection(nodes):
+            # Only one instance runs, and the status does not say whether another has failed or is banned.
             self.unknown.append((item, ""))
 
     def _read_primitive(self, item: StatusItem, match: re.Match[str]) -> Iterator[LoggedEvent]:
         """Read whether a primitive is blocked, has failed, runs, or is stopped without being disabled."""
         resource, node, state, flags = match["resource"], match["node"] or "", match["state"], match["flags"]
         is_intended = bool(match["target"] or INTENDED.search(flags))
+        is_fence_device = "(stonith:" in item.text
         is_active_twice = flags.lstrip().startswith("[")
         if state != "Stopped":
             self._unlisted -= 1
         if "blocked" in flags:
-            yield StatusProblem("blocked", node, resource)
+            yield StatusProblem("blocked", node, resource, is_fence_device)
         elif "FAILED" in state + flags:
-            yield StatusProblem("failed", node, resource)
+            yield StatusProblem("failed", node, resource, is_fence_device)
         elif state == "Stopped":
             # A clone's active instances are listed first, so only a stopped first one shows that none runs.
             is_further_instance = re.match(rf"{re.escape(resource)}(?::\d+)?\s", self._previous_text)
-            if not is_intended and not is_further_instance:
-                yield StatusProblem("stopped", "", resource)
+            if not is_intended and not is_further_instance and resource not in self._running:
+                yield StatusProblem("stopped", "", resource, is_fence_device)
         elif state not in ACTIVE_ROLES or is_active_twice:  # e.g. a pending action such as Starting
             self._add_unknown_instance(item)
-        elif "UNCLEAN" not in flags:  # on a lost node, it only counts as running until that is fenced
+        elif "UNCLEAN" in flags:  # on a lost node, it only counts as running until that is fenced
+            yield StatusProblem("stranded", node, resource, is_fence_device)
+        else:
+            if DOUBTFUL_FLAG.search(item.text):
+                self.unknown.append((item, ""))
+            self._running.add(resource)
             self._note_role(item, self._clone or resource, state, is_intended=is_intended)
             yield StatusRunning(resource, node, state in PRIMARY_ROLES, item.is_dated)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from itertools import zip_longest
 from typing import NamedTuple
 
 from labctl.pacemaker.logs.events import (
@@ -21,7 +22,8 @@ from labctl.pacemaker.logs.events import (
 from labctl.pacemaker.logs.forms import OPERATION, operation_name
 from labctl.pacemaker.logs.lines import MAX_LINE_BYTES, LogLine, stated_time
 from labctl.pacemaker.logs.pasted import USUAL_WIDTHS
-from labctl.pacemaker.logs.status_states import StateReader, StatusItem
+from labctl.pacemaker.logs.status_lines import StatusItem, is_routine, unexplained
+from labctl.pacemaker.logs.status_states import StateReader
 
 # The prefixes of mail, `cat -n`, `grep -n` and pdsh, and the bullet, which Markdown may turn into a dash.
 LEAD = re.compile(
@@ -52,7 +54,7 @@ FENCING = re.compile(
     r"(?:: (?:delegate=(?P<delegate>[^,]*), )?client=(?P<client>[^,]*))?"
 )
 SUMMARY_NODE = re.compile(r"Node:? ([^\s:]+)")
-FAIL_COUNT = re.compile(r"([^\s:]+)\S* migration-threshold=(\d{1,9}) +fail-count=(\d{1,9})")
+FAIL_COUNT = re.compile(r"(?<!\S)([^\s:]+)\S* migration-threshold=(\d{1,9}) +fail-count=(\d{1,9})")
 FAILURES_HEADING = re.compile(r"(?:Failed|Pending) [\w ]*[Aa]ctions:")
 
 
@@ -79,29 +81,39 @@ class LeftOutLine(NamedTuple):
 def read_status(lines: Iterable[tuple[int, str]]) -> tuple[list[StatusEntry], list[LeftOutLine]]:
     """Read the events in the output of crm_mon from numbered lines, and ignore other text.
 
-    Also returns the lines of the status that look like a state or a failure, but are not understood.
+    Also returns the lines of the status that are neither understood nor known to be routine.
     """
     items = _items({number: LAST_CHANGE.sub("", line) for number, line in lines})
     _add_times(items)
     entries, left_out, states = [], [], StateReader()
     node = ""  # whose fail counts are being listed
-    is_among_failures = False
-    for item in items:
+    for item, following in zip_longest(items, items[1:]):
         if heading := SUMMARY_NODE.match(item.text):
             node = heading[1]
-        is_entry = item.has_bullet or bool(FAILURE.match(item.text))
-        is_among_failures = bool(FAILURES_HEADING.match(item.text)) or (is_among_failures and is_entry)
-        if failure := _failed_action(item.text) or _fencing(item.text) or _reached_threshold(item.text, node):
+        if failure := _failed_action(item.text) or _fencing(item.text) or _reached_threshold(item.line, node):
             entries.append(StatusEntry(failure, item.numbers, item.text, stated_time(item.text) or item.time))
-        elif is_among_failures and not FAILURES_HEADING.match(item.text):
-            left_out.append(LeftOutLine(item.numbers[0], item.text))
+            states.seen.add(item.numbers[0])
+        elif FAILURES_HEADING.match(item.text):
+            states.seen.add(item.numbers[0])
+            if not following or not (following.has_bullet or FAILURE.match(following.text)):
+                left_out.append(LeftOutLine(item.numbers[0], item.text))  # its entries were cut off
+        elif FAIL_COUNT.search(item.line):  # below the threshold
+            entries.append(StatusEntry(Logged(), item.numbers, item.text, item.time))
         else:
             states.read(item)
     states.end_status()
     entries += [StatusEntry(event, item.numbers, item.text, item.time) for item, event in states.events]
-    left_out += [LeftOutLine(item.numbers[0], item.text, clone) for item, clone in states.unknown]
-    if not entries:  # the text is no status
+    if not entries and not left_out:  # the text is no status
         return [], []
+    # The advice of pcs is a part of the status, and must not be read as a log's warning.
+    advice = [item for item in items if "warning" in item.text.lower() and is_routine(item)]
+    entries += [StatusEntry(Logged(), item.numbers, item.text, item.time) for item in advice]
+    left_out += [LeftOutLine(item.numbers[0], item.text, clone) for item, clone in states.unknown]
+    failed = {entry.event.resource for entry in entries if isinstance(entry.event, OperationFailed)}
+    for item in unexplained(items, states.seen):
+        count = FAIL_COUNT.search(item.line)
+        if not count or count[1] not in failed:  # a listed failure explains its fail count
+            left_out.append(LeftOutLine(item.numbers[0], item.text if item.has_bullet else item.line.strip()))
     return sorted(entries, key=lambda entry: entry.numbers[0]), sorted(left_out)
 
 
@@ -138,7 +150,7 @@ def _items(lines: dict[int, str]) -> list[StatusItem]:
         text = line[lead.end() :].replace("**", "").strip()
         begins_item = not text or lead["bullet"] or FAILURE.match(text)
         if begins_item or not items or not _continues_in(items[-1], number):
-            items.append(StatusItem([number], text, has_bullet=bool(lead["bullet"])))
+            items.append(StatusItem([number], text, line, has_bullet=bool(lead["bullet"])))
             continue
         item, before = items[-1], lines[number - 1]
         is_inside_word = is_from_terminal and len(before) == widest and " " not in (before[-1], line[0])
@@ -186,12 +198,12 @@ def _fencing(text: str) -> LoggedEvent | None:
     return FenceResult(fields["target"], executor, fields["action"], client, error)
 
 
-def _reached_threshold(text: str, node: str) -> Symptom | None:
+def _reached_threshold(line: str, node: str) -> Symptom | None:
     """Read an entry of a node's "Migration Summary", if its fail count bans the resource."""
-    match = FAIL_COUNT.match(text)
+    match = FAIL_COUNT.search(line)
     if not match:
         return None
     resource, threshold, fail_count = match.groups()
     if 0 < int(threshold) <= int(fail_count):
-        return Symptom("migration-threshold", text, resource=resource, node=node)
+        return Symptom("migration-threshold", line[match.start() :].rstrip(), resource=resource, node=node)
     return None

@@ -90,7 +90,7 @@ def test_an_error_of_another_program_is_no_fault_of_a_working_cluster(excerpt):
 def test_a_single_line_gives_its_fault(tmp_path, text, code):
     answer = overview_of(tmp_path, text)
     assert [fault.code for fault in answer.other_faults] == [code]
-    assert bool(answer.not_judged) == (code == "other-error")
+    assert bool(answer.not_judged) == (code in ("other-error", "system-warning"))
 
 
 def test_the_most_basic_fault_has_the_first_rank(excerpt):

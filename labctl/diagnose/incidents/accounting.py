@@ -1,0 +1,95 @@
+"""Accounts for each warning and error of the cluster's daemons: it is explained, harmless, or left over."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import lru_cache
+
+from labctl.diagnose.incidents.aftermath import Aftermath
+from labctl.diagnose.incidents.index import TIME, RecordIndex
+from labctl.diagnose.incidents.windows import LOG_DELAY_SECONDS, LOOKBACK_SECONDS
+from labctl.pacemaker.logs import events
+from labctl.pacemaker.logs.context import ContextLine, Template, template_of
+from labctl.pacemaker.logs.harmless import (
+    NO_LINKS,
+    Occasion,
+    is_cluster_daemon,
+    is_daemon_warning,
+    occasion_of,
+)
+from labctl.pacemaker.logs.messages import event_of
+
+MAX_MESSAGES = 1000  # different ones that are kept; more cannot change the verdict
+
+
+class WarningAccount:
+    """Is shown every warning of the logs, and keeps the first occurrence of each that is left over.
+
+    skips_incidents: the warnings near an incident count as a part of it, even if it does not quote them.
+    """
+
+    def __init__(self, index: RecordIndex, aftermath: Aftermath, *, skips_incidents: bool = False) -> None:
+        self._index, self._aftermath, self._skips_incidents = index, aftermath, skips_incidents
+        self._left_over: dict[Template, ContextLine] = {}
+        self._last_member_at: dict[int, float] = {}  # by corosync's node id
+        for members in index.all(events.MembersListed):
+            self._last_member_at.update(dict.fromkeys(members.event.ids, members.at))
+        for ring in index.all(events.RingFormed):
+            for node_id in ring.event.joined:
+                self._last_member_at[node_id] = max(ring.at, self._last_member_at.get(node_id, 0))
+        self._has_lacked_fencing = any(
+            record.event.code == "fencing-unconfigured" for record in index.all(events.Symptom)
+        )
+
+    def add(self, line: ContextLine) -> None:
+        """Account for a warning of any program."""
+        if not _needs_account(line.program, line.message) or len(self._left_over) == MAX_MESSAGES:
+            return
+        template = template_of(line)
+        if template in self._left_over or self._is_harmless(line):
+            return
+        if not (self._skips_incidents and self._aftermath.faulty_incidents_near(line.at)):
+            self._left_over[template] = line.shortened()
+
+    def left_over(self, explained: Iterable[ContextLine]) -> list[ContextLine]:
+        """List the messages that are left over, oldest first. explained: those that an incident quotes."""
+        quoted = set(map(template_of, explained))
+        return sorted((line for key, line in self._left_over.items() if key not in quoted), key=TIME)
+
+    def is_routine(self, line: ContextLine) -> bool:
+        """Whether a warning of any program is a daemon's harmless one, away from all incidents."""
+        is_harmless = is_cluster_daemon(line.program) and self._is_harmless(line)
+        return is_harmless and not self._aftermath.faulty_incidents_near(line.at)
+
+    def _is_harmless(self, line: ContextLine) -> bool:
+        """Whether a warning is listed as harmless, and was logged on the occasion for which it is listed."""
+        if no_links := NO_LINKS.search(line.message):
+            return self._is_absence_explained(int(no_links["id"]), line)
+        if "(with errors)" in line.message:  # the scheduler sums up the errors that it has logged before
+            return self._has_lacked_fencing or bool(self._aftermath.faulty_incidents_near(line.at))
+        occasion = occasion_of(line.message)
+        if occasion is None:
+            return False
+        if occasion is Occasion.ALWAYS:
+            return True
+        if occasion is Occasion.MEMBERSHIP and self._aftermath.is_changing_membership(line.at):
+            return True
+        return bool(self._aftermath.faulty_incidents_near(line.at))
+
+    def _is_absence_explained(self, node_id: int, line: ContextLine) -> bool:
+        """Whether a node to which corosync has no link joins later, or a node has left at that time."""
+        if self._last_member_at.get(node_id, 0) >= line.at - LOG_DELAY_SECONDS:
+            return True
+        start, end = line.at - LOOKBACK_SECONDS, line.at + LOOKBACK_SECONDS
+        if any(node_id in ring.event.left for ring in self._index.between(start, end, events.RingFormed)):
+            return True
+        has_stopped = self._index.between(start, end, events.CorosyncStopped, line.host)
+        return bool(has_stopped or self._aftermath.faulty_incidents_near(line.at))
+
+
+@lru_cache(maxsize=4096)
+def _needs_account(program: str, message: str) -> bool:
+    """Whether a warning is a cluster daemon's, and has no event by which the incidents or faults cover it."""
+    if not is_daemon_warning(program, message):
+        return False
+    return "(with errors)" in message or event_of(program, message) is None

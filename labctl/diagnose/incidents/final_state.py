@@ -1,0 +1,169 @@
+"""What is still wrong at the end of a report, according to the last status in it."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Collection, Sequence
+from typing import NamedTuple
+
+from labctl.base.host_names import short
+from labctl.base.text import Text, listed
+from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, resource_of
+from labctl.diagnose.incidents.sentences import node_list_text, record_clause
+from labctl.diagnose.ranking import RankedProblem, Urgency, ranked
+from labctl.pacemaker.logs import events
+from labctl.pacemaker.logs.records import EventRecord, LogRecord
+
+ProblemRecord = EventRecord[events.StatusProblem]
+MAX_NAMES = 8
+
+
+class StateMeaning(NamedTuple):
+    """How urgent a state is, and what to say. The texts may use `nodes` and `resources`."""
+
+    urgency: Urgency
+    message: Text
+    hint: Text | None = None
+
+
+# Of equally urgent states, the one that can lead to the others is first. A standby is deliberate.
+MEANINGS: dict[events.StatusState, StateMeaning] = {
+    "unclean": StateMeaning(
+        "recovery-blocked",
+        Text("The status shows {nodes} as unclean: lost or failed, and not yet fenced."),
+        Text(
+            "Make the fencing of {nodes} work. Confirm a fencing by hand only after you have seen that the"
+            " machine is off."
+        ),
+    ),
+    "no-quorum": StateMeaning(
+        "recovery-blocked",
+        Text("The status shows no quorum."),
+        Text("Start the cluster on the missing nodes, or repair the network to them."),
+    ),
+    "blocked": StateMeaning(
+        "recovery-blocked",
+        Text("The status shows {resources} as blocked, so the cluster does not recover it."),
+    ),
+    "stranded": StateMeaning(
+        "service-down", Text("{resources} cannot be recovered until {nodes} is fenced.")
+    ),
+    "failed": StateMeaning("service-down", Text("The status shows {resources} as failed.")),
+    "unpromoted": StateMeaning("service-down", Text("The status shows no promoted instance of {resources}.")),
+    "stopped": StateMeaning("service-down", Text("The status shows {resources} as stopped.")),
+    "offline": StateMeaning("degraded", Text("The status shows {nodes} as offline.")),
+}
+FENCE_DEVICES = StateMeaning("degraded", Text("These fence devices are stopped or have failed: {resources}."))
+
+
+def final_problems(
+    index: RecordIndex, mask: Callable[[str], str], names: Collection[str]
+) -> list[RankedProblem]:
+    """Rank the states of the last status that no later message has ended. Equal states are told together.
+
+    mask: removes passwords.  names: only the states of these resources and nodes, unless it is empty.
+    """
+    records = _lasting(index)
+    if names:
+        records = [record for record in records if _concerns(record.event, names)]
+    devices = [record for record in records if record.event.is_fence_device]
+    others = [record for record in records if not record.event.is_fence_device]
+    problems = []
+    for state, meaning in MEANINGS.items():
+        if alike := [record for record in others if record.event.state == state]:
+            problems.append(_problem(state, meaning, alike, mask(_cause(index, alike))))
+    if broken := [record for record in devices if record.event.state != "stranded"]:
+        problems.append(_problem("fence-device", FENCE_DEVICES, broken, mask(_cause(index, broken))))
+    return ranked(problems)
+
+
+def _concerns(problem: events.StatusProblem, names: Collection[str]) -> bool:
+    """Whether a state is that of one of these resources or nodes, or of the whole cluster."""
+    subjects = {problem.resource, problem.node, short(problem.node)} - {""}
+    return not subjects or not subjects.isdisjoint(names)
+
+
+def _lasting(index: RecordIndex) -> list[ProblemRecord]:
+    """List the problems of the last status, without those that a later message of the logs has ended."""
+    problems = index.all(events.StatusProblem)
+    if not problems:
+        return []
+    states: list[LogRecord] = [*problems, *index.all(events.StatusRunning)]
+    last_status_at = max(record.at for record in states)
+    repaired_at = _last_repairs(index)
+    lasting = []
+    for record in problems:
+        event = record.event
+        subject = event.node if event.state == "stranded" else event.resource or event.node
+        is_over = record.at < max(last_status_at, repaired_at.get((event.state, short(subject)), -math.inf))
+        if not is_over or not record.at:  # a status without a time may be the latest
+            lasting.append(record)
+    return lasting
+
+
+def _last_repairs(index: RecordIndex) -> dict[tuple[events.StatusState, str], float]:
+    """Find when the logs last show the end of a state, by the state and the name of its resource or node."""
+    times: dict[tuple[events.StatusState, str], float] = {}
+    for record in index.logs.records:
+        ended: Sequence[events.StatusState] = ()
+        match record.event:
+            case events.OperationSucceeded(operation="start"):
+                ended = ("blocked", "failed", "stopped")
+            case events.OperationSucceeded(operation="promote"):
+                ended = ("unpromoted",)
+            case events.FenceResult(error=""):
+                ended = ("unclean", "stranded")
+            case events.PeerJoined():
+                ended = ("unclean", "stranded", "offline")
+            case events.QuorumGained():
+                times["no-quorum", ""] = record.at
+        for state in ended:
+            times[state, short(resource_of(record) or node_of(record))] = record.at
+    return times
+
+
+def _cause(index: RecordIndex, alike: Sequence[ProblemRecord]) -> str:
+    """Describe the last failure that can account for a state of these resources or nodes; else ""."""
+    state = alike[0].event.state
+    failures: list[LogRecord] = []
+    if state == "unclean":
+        nodes = {record.event.node for record in alike}
+        failures += [
+            record
+            for record in index.all(events.FenceResult)
+            if record.event.error and record.event.target in nodes
+        ]
+    elif state != "stranded":
+        resources = {record.event.resource for record in alike}
+        # The cluster restarts a resource after a failed monitor, so that does not say why it stays down.
+        ignored = ("monitor",) if state in ("stopped", "unpromoted") else ()
+        failures += [
+            record
+            for record in index.all(events.OperationFailed)
+            if record.event.source == "status"
+            and record.event.resource in resources
+            and record.event.operation not in ignored
+        ]
+    return record_clause(max(failures, key=ORDER)) if failures else ""
+
+
+def _problem(code: str, meaning: StateMeaning, alike: Sequence[ProblemRecord], cause: str) -> RankedProblem:
+    """Put equal states of several resources or nodes into words."""
+    nodes = list(dict.fromkeys(record.event.node for record in alike if record.event.node))
+    resources = list(dict.fromkeys(record.event.resource for record in alike if record.event.resource))
+    values = {"nodes": node_list_text(nodes), "resources": listed(resources, most=MAX_NAMES)}
+
+    def filled(template: Text) -> Text:
+        return template.with_values(
+            **{key: value for key, value in values.items() if f"{{{key}}}" in template}
+        )
+
+    return RankedProblem(
+        urgency=meaning.urgency,
+        code=f"status.{code}",
+        message=filled(meaning.message),
+        nodes=nodes,
+        resources=resources,
+        cause=cause,
+        hint=filled(meaning.hint) if meaning.hint else "",
+    )

@@ -295,8 +295,8 @@ def fence_targets(parameters: Mapping[str, str], nodes: Sequence[str]) -> list[s
 
     A device without a list asks its hardware, which is assumed to know every node.
     """
-    is_listed = parameters.get("pcmk_host_check") not in ("none", "dynamic-list", "status")
-    if is_listed and (listed := fence_hosts(parameters)):
+    check, listed = parameters.get("pcmk_host_check", "").lower(), fence_hosts(parameters)
+    if check == "static-list" or (listed and check not in ("none", "dynamic-list", "status")):
         return list(listed)
     if hosts := plugin_hosts(parameters):
         return list(hosts)

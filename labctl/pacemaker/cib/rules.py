@@ -99,6 +99,18 @@ class CibRule:
             )
         return None
 
+    def can_change(self, now: datetime) -> bool:
+        """Whether it tests the date in a way that may have another result later."""
+        if self.element.tag != "date_expression":
+            return any(part.can_change(now) for part in self.parts)
+        if self.element.get("operation") == "date_spec":
+            return True
+        try:
+            start, end = _period(self.element, now)
+        except (ValueError, OverflowError):
+            return True
+        return any(date >= now for date in (start, end) if date)
+
     def attributes(self) -> Iterator[str]:
         """The node attributes that it reads."""
         if (name := self.element.get("attribute")) and "%" not in name:
@@ -159,7 +171,7 @@ def _operand(text: str, kind: str) -> Any:
 
 
 def _date_holds(expression: ET.Element, now: datetime) -> bool | None:
-    start, end = (_date(expression.get(key), now) for key in ("start", "end"))
+    start, end = _period(expression, now)
     operation = expression.get("operation", "in_range")
     if operation == "date_spec":
         fields = (field for spec in expression for field in spec.items() if field[0] != "id")
@@ -168,9 +180,16 @@ def _date_holds(expression: ET.Element, now: datetime) -> bool | None:
         return start is not None and now > start
     if operation == "lt":
         return end is not None and now < end
-    if start and not end and (duration := expression.find("duration")) is not None:
-        end = _after(start, duration)
     return bool(start or end) and (start or now) <= now <= (end or now)
+
+
+def _period(expression: ET.Element, now: datetime) -> tuple[datetime | None, datetime | None]:
+    """The start and the end of a date expression. Only a range can have a duration in place of its end."""
+    start, end = (_date(expression.get(key), now) for key in ("start", "end"))
+    is_range = expression.get("operation", "in_range") == "in_range"
+    if is_range and start and not end and (duration := expression.find("duration")) is not None:
+        end = _after(start, duration)
+    return start, end
 
 
 def _date(text: str | None, now: datetime) -> datetime | None:

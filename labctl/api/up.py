@@ -130,6 +130,24 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
     return _result(outcome, progress, exercise, in_exam=has_exam)
 
 
+@operation
+def asks_for_change(lab: LabHandle, **keywords: Unpack[UpKeywords]) -> bool:
+    """Whether these options of up() name other files, or a later stage, than the existing lab has.
+
+    The stage of an exercise or exam is not compared, because the rest is the student's task.
+    Raises BadFile or UsageError as up() does, e.g. for another number of nodes. Changes nothing.
+    """
+    options, before = UpOptions.checked(**keywords), lab.resolved()
+    asked = asked_for(UpRequest(lab.name, options, until=before.until), before, hypervisor_of(lab.paths))
+    sources = {"file", "overrides", "scenario"}
+    if asked.options.model_dump(include=sources) != before.options.model_dump(include=sources):
+        return True
+    if not options.until or active_exercise(lab) or in_exam(lab):
+        return False
+    in_order = list(Until)
+    return in_order.index(Until(options.until)) > in_order.index(before.until)
+
+
 def continue_course(lab: LabHandle) -> None:
     """Continue the open exercise or exam if the lab has booted since that was last done.
 

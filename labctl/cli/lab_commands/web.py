@@ -58,20 +58,23 @@ def web(
 ) -> None:
     """Serve the lab's web page, with the cluster, terminals and the course, until Ctrl-C.
 
-    The lab is started if it is not running, and keeps running afterwards. The options of `up` have the same
-    effect as there, also on a running lab.
+    The lab is started if it is not running, and keeps running afterwards. A running lab is left as it
+    is, unless the options of `up` name another lab file, another scenario or a later stage.
     """
     from labctl.api.common.server_code import restart_from_copy
 
     restart_from_copy(cli_context(), sys.argv[1:])
+    from labctl.api.up import asks_for_change
     from labctl.web import server
 
     handle, courses = open_lab(lab), [path.absolute() for path in course or ()]
     sources = filter(None, map(invocation.get_parameter_source, options))
     has_options = any(source.name == "COMMANDLINE" for source in sources)
+    # `up` heals faults and undoes the user's changes, so repeating the same options must not run it.
+    needs_up = has_options and (not handle.running or asks_for_change(handle, **options))
     with server.reserved(handle, port) as served:
         if not served.is_ours:
-            if has_options:
+            if needs_up:
                 _bring_up(lab, options)
             console.note(Text("Another `labctl web` already serves lab {lab}.", lab=lab))
             _announce(lab, served.address, as_json=as_json)
@@ -82,7 +85,7 @@ def web(
             handle.course(courses).exercises()  # reports a wrong directory now
         with showing_progress(_title(lab)) as context:
             files = server.libraries(context.say)
-        if has_options:
+        if needs_up:
             _bring_up(lab, options)
         elif not handle.running:
             if handle.exists:

@@ -84,6 +84,9 @@ def _in_container(
 ) -> int:
     """Run a command in a container node. kill: the command that ends it if this process ends first."""
     _require_free_space(lab)
+    if terminal and _is_off(bubble, name):  # podman would print its own error
+        _report_stopped(lab, [name])
+        return NOT_STARTED
     with run.cleanup_on_exit(in_container(bubble, name, kill, stdin=False)) as cleanup:
         if terminal:
             code = run.attach(on_container_terminal(lab.paths, name, command), cleanup=cleanup)
@@ -93,6 +96,12 @@ def _in_container(
     if code == NOT_STARTED:
         _report_stopped(lab, [name])
     return code
+
+
+def _is_off(bubble: Bubble, name: str) -> bool:
+    from labctl.bubble import power_record
+
+    return name in power_record.nodes_off(bubble.root)
 
 
 def _require_free_space(lab: LabHandle) -> None:

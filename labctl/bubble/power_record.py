@@ -40,6 +40,13 @@ def read(bubble_root: Path, node: str) -> PowerRecord | None:
     return POWER_FILE.read(_path(bubble_root, node))
 
 
+def nodes_off(bubble_root: Path) -> list[str]:
+    """Return the nodes whose machines do not run. Unlike the engine's answer, this starts no program."""
+    records = {path.stem: POWER_FILE.read(path) for path in sorted((bubble_root / DIRECTORY).glob("*.json"))}
+    off = (Actual.STOPPED, Actual.MISSING)
+    return [node for node, record in records.items() if record and record.power.actual in off]
+
+
 def write(bubble_root: Path, node: str, record: PowerRecord) -> None:
     """Raises OSError, LabError."""
     (bubble_root / DIRECTORY).mkdir(exist_ok=True)

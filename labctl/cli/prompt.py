@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import readline
 import shlex
 import signal
@@ -84,10 +85,21 @@ OF_COURSE = ("exercise", "check", "hint", "solve", "debrief", "finish", "progres
 ENVIRONMENT = {"PAGER": "cat", "LESSSECURE": "1", console.IN_PAGE: "1"}
 
 
+def _words(line: str) -> list[str]:
+    """Split a line up to its comment. Raises ValueError.
+
+    shlex would also begin a comment in the middle of a word, which a shell does not.
+    """
+    for sign in re.finditer(r"(^|\s)#", line):
+        with contextlib.suppress(ValueError):  # the sign is quoted
+            return shlex.split(line[: sign.start()])
+    return shlex.split(line)
+
+
 def commands_in(line: str) -> list[list[str]]:
     """The arguments of each command of a line; `&&` separates them. Raises UsageError."""
     try:
-        words = shlex.split(line)
+        words = _words(line)
     except ValueError as error:
         raise UsageError(
             Text("Cannot parse the command {command!r}: {error}", command=line, error=error),

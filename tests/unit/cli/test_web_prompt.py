@@ -37,6 +37,9 @@ def check(line):
         ("labctl exercise day1 --reset", [["exercise", "day1", "--reset"]]),
         ("exec node1 -- sh -c 'a | b && c'", [["exec", "node1", "--", "sh", "-c", "a | b && c"]]),
         ("ssh node1 -oProxyCommand=id", [["exec", "node1", "-oProxyCommand=id"]]),
+        ("./lab why node2    # explains the node's state; or not", [["why", "node2"]]),
+        ("exec node1 -- echo a#b ' # c' \\ #d # e", [["exec", "node1", "--", "echo", "a#b", " # c", " #d"]]),
+        ("# a comment", []),
         ("  ", []),
     ],
 )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import time
 from dataclasses import replace
 from typing import Annotated, Literal
 
@@ -12,7 +13,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route, Router
 
-from labctl.api.common.result import Result
+from labctl.api.common.result import Message, Result
 from labctl.api.course.teaching import course_timetable
 from labctl.base.context import Context
 from labctl.base.errors import Busy, LabError
@@ -21,7 +22,7 @@ from labctl.base.text import Text
 from labctl.classroom import exercises, grades, labs, lifecycle, tasks
 from labctl.classroom.local import ThisHost
 from labctl.classroom.place import ClassBackend
-from labctl.classroom.record import Store
+from labctl.classroom.record import ClassRecord, Store
 from labctl.classroom.results import Step, StudentOutcome
 from labctl.web.actions import InjectFault, Word
 from labctl.web.calls import call
@@ -39,6 +40,14 @@ class ClassAction(Incoming):
 
     students: tuple[Word, ...] = ()
 
+    def subject(self, record: ClassRecord, /) -> str:
+        """What the action's result names: the exercise or the fault, or else the chosen students."""
+        chosen = record.select(self.students) if self.students else []
+        return ", ".join(
+            f"{student.id} {student.name}" + (f" ({student.number})" if student.number else "")
+            for student in chosen
+        )
+
 
 class ClassStartAction(ClassAction):
     step: Literal["exercise"]
@@ -48,6 +57,10 @@ class ClassStartAction(ClassAction):
     def task(self) -> labs.Action:
         return tasks.StartExerciseTask(name=self.name, resume=self.resume)
 
+    def subject(self, record: ClassRecord, /) -> str:
+        outline = exercises.outline(record, self.name)
+        return outline.title if outline else self.name
+
 
 class ClassFaultAction(ClassAction):
     step: Literal["fault"]
@@ -56,6 +69,9 @@ class ClassFaultAction(ClassAction):
     def task(self) -> labs.Action:
         options = self.fault.model_dump(exclude={"action", "kind", "nodes"})
         return tasks.Inject(kind=self.fault.kind, nodes=self.fault.nodes, options=options)
+
+    def subject(self, _: ClassRecord, /) -> str:
+        return " ".join([self.fault.kind, *self.fault.nodes])
 
 
 class HealOrReset(ClassAction):
@@ -74,9 +90,15 @@ class LinkRenewal(Incoming):
 
 
 class Job(Result):
-    """The teacher's last action. waiting: the ids of the students whose turn has not ended."""
+    """The teacher's last action.
+
+    subject: see ClassAction.subject().  started: seconds since the epoch.
+    waiting: the ids of the students whose turn has not ended.
+    """
 
     step: Step
+    subject: Message
+    started: float
     waiting: list[str]
     outcomes: list[StudentOutcome] = Field(default_factory=list)
     error: ErrorMessage | None = None
@@ -87,6 +109,7 @@ class Teacher:
 
     def __init__(self, store: Store, place: ClassBackend, context: Context) -> None:
         self._store, self._place, self._context = store, place, context
+        self._language = store.load().language
         self._last_survey: grades.Survey = ({}, None)
         self._survey_task: asyncio.Task[None] | None = None
         self._job: Job | None = None
@@ -120,7 +143,11 @@ class Teacher:
             self._survey_task = asyncio.create_task(survey())
         await asyncio.wait([self._survey_task], timeout=SURVEY_SECONDS)
         status = await call(grades.status, self._context, self._store.name, self._last_survey)
-        extra_fields = {"job": self._job, "on_this_host": isinstance(self._place, ThisHost)}
+        extra_fields = {
+            "job": self._job,
+            "language": self._language,
+            "on_this_host": isinstance(self._place, ThisHost),
+        }
         return json_response({**dict(status), **extra_fields}, language_of(request))
 
     async def _choices(self, request: Request) -> Response:
@@ -178,6 +205,7 @@ class Teacher:
         action = parsed(ACTION, await body_of(request))
         record = self._store.load()
         students = record.select(action.students)
+        subject = await call(action.subject, record)
         has_all_outcomes = self._job is not None and not self._job.waiting  # no student's turn is left
         if self._job_task and has_all_outcomes:
             # The page already shows the previous action as ended. Its thread ends a moment later, so wait for
@@ -185,26 +213,21 @@ class Teacher:
             await asyncio.wait([self._job_task])
         if self._job_task and not self._job_task.done():
             raise Busy(Text("The previous action is still running."), code="class.busy")
-        self._job = Job(step=action.step, waiting=[student.id for student in students])
+        waiting = [student.id for student in students]
+        self._job = job = Job(step=action.step, subject=subject, started=time.time(), waiting=waiting)
         loop = asyncio.get_running_loop()
 
         def on_outcome(outcome: StudentOutcome) -> None:
             loop.call_soon_threadsafe(self._record_outcome, outcome)
 
         def work() -> None:
-            labs.act(
-                self._context,
-                record.name,
-                [student.id for student in students],
-                action.task(),
-                on_outcome=on_outcome,
-            )
+            labs.act(self._context, record.name, waiting, action.task(), on_outcome=on_outcome)
 
         async def run() -> None:
             try:
                 await call(work)
             except LabError as error:
-                self._job = Job(step=action.step, waiting=[], error=ErrorMessage.of(error))
+                self._job = job.model_copy(update={"waiting": [], "error": ErrorMessage.of(error)})
 
         self._job_task = asyncio.create_task(run())
         return json_response(self._job, language_of(request), 202)

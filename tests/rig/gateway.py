@@ -1,4 +1,4 @@
-"""A class of three students whose gateway is running, without their labs."""
+"""A class whose gateway is running, without their labs."""
 
 from __future__ import annotations
 
@@ -11,17 +11,19 @@ from labctl.classroom.roster import RosterEntry
 from tests.rig.classroom import free_port
 
 NAME = "ha"
+THREE = (RosterEntry("=Kim"), RosterEntry("이수민"), RosterEntry("Oh"))
 
 
 @contextlib.contextmanager
-def running_class(state_dir):
+def running_class(state_dir, entries=THREE, **settings):
     made = Context(state_dir=state_dir)
     with made.active():
         store = Store(NAME)
         gateway = GatewaySettings(port=free_port())
-        entries = [RosterEntry("=Kim"), RosterEntry("이수민"), RosterEntry("Oh")]
-        settings = {"gateway": gateway, "lab": LabSettings(nodes=2), "family": "debian"}
+        settings = {"gateway": gateway, "lab": LabSettings(nodes=2), "family": "debian"} | settings
         record = store.change(lambda new: new.with_roster(entries)[0].model_copy(update=settings))
         process.start(store, record, made.say)
-    yield made
-    lifecycle.stop_gateway(made, NAME)
+    try:
+        yield made
+    finally:
+        lifecycle.stop_gateway(made, NAME)

@@ -17,7 +17,8 @@ export async function connect() {
   clearTimeout(timer);
   socket?.close();
   socket = null;
-  const answer = await request("GET", "api/session").then(
+  // Without a language in the request, the answer has that of the server or the class.
+  const answer = await request("GET", "api/session", { query: { lang: "" } }).then(
     (session) => ({ session }),
     (error) => ({ error }),
   );
@@ -81,6 +82,8 @@ function receive(message) {
     case "visitors":
       return update({ visitors: message.count });
     case "operation":
+      // After a reload, the lab's state arrives before the operation that is changing it.
+      if (message.operation.state === "running" && state.live) state.live.foreign = false;
       return receiveOperation(message.operation);
   }
 }
@@ -123,7 +126,8 @@ function observed(live) {
     live.phase === "absent" && (state.removed || (before !== null && before.phase !== "absent"));
   // The page reports its own operations elsewhere.
   const foreign = Boolean(live.busy) && (before?.busy ? before.foreign : !runningOperation());
-  if (before?.foreign && !live.busy && live.phase === "running") {
+  const hasChangedLab = before?.foreign && !before.busy.command.includes("snapshot delete");
+  if (hasChangedLab && !live.busy && live.phase === "running") {
     const text = t("`{command}` has ended. The page shows the lab's new state.", before.busy);
     update({ toast: { code: "changed", text } });
   }

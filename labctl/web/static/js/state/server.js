@@ -28,7 +28,7 @@ export const ofLab = (path) => `api/labs/${encodeURIComponent(state.lab)}/${path
 
 function address(path, query) {
   const url = new URL(path, document.baseURI);
-  for (const [name, value] of Object.entries({ ...query, lang: language() }))
+  for (const [name, value] of Object.entries({ lang: language(), ...query }))
     url.searchParams.set(name, value);
   return url;
 }

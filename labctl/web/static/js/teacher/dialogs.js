@@ -1,38 +1,43 @@
 // The teacher's actions. Each asks first, and shows its command.
 import { t } from "../state/language.js";
 import { useQuery } from "../state/query.js";
-import { download, request } from "../state/server.js";
+import { download } from "../state/server.js";
 import { state, update } from "../state/store.js";
 import { Button, Field, Loading, Notice } from "../ui/controls.js";
 import { Dialog } from "../ui/dialog.js";
 import { html, useState } from "../ui/html.js";
+import { reportFailure, startJob } from "./job.js";
+import { nameOf } from "./students.js";
 
 const close = () => update({ dialog: null });
-const fail = ({ problem }) => update({ toast: { problem } });
 
-export const downloadGrades = () => download("api/grades.csv", `${state.status.name}-grades.csv`).catch(fail);
+export const downloadGrades = () =>
+  download("api/grades.csv", `${state.status.name}-grades.csv`).catch((error) =>
+    reportFailure(t("Grades as CSV"), error),
+  );
 
-/** action: the request; null while it is incomplete. */
-function Confirm({ name, title, action, command, children }) {
+export function classCommand(words) {
+  const name = state.status?.name ?? "class";
+  return `labctl class ${words}${name === "class" ? "" : ` --class ${name}`}`;
+}
+
+/** action: the request; null while it is incomplete.  verb: of the button; by default the title. */
+function Confirm({ name, title, verb = title, action, command, children }) {
   function agree() {
-    update({ dialog: null, toast: null });
-    request("POST", "api/actions", { body: action }).then(
-      (job) => update({ status: { ...state.status, job } }),
-      fail,
-    );
+    close();
+    startJob(title, action);
   }
   const footer = html`
     <${Button} onClick=${close}>${t("Cancel")}<//>
-    <${Button} kind="danger" data-do="agree" disabled=${!action} onClick=${agree}>${title}<//>
+    <${Button} kind="danger" data-do="agree" disabled=${!action} onClick=${agree}>${verb}<//>
   `;
-  const option = state.status.name === "class" ? "" : ` --class ${state.status.name}`;
   return html`
     <${Dialog} name=${name} title=${title} footer=${footer} onClose=${close}>
       ${children}
       ${action &&
       html`
         <div class="command">
-          <pre><code>labctl class ${command}${option}</code></pre>
+          <pre><code>${classCommand(command)}</code></pre>
         </div>
       `}
     <//>
@@ -128,7 +133,7 @@ export function FaultDialog() {
             <${Select} label=${t("Fault")} name="kind" value=${name} onChange=${setName}>
               ${data.faults.map(
                 (offered) => html`
-                  <option value=${offered.kind}>${offered.kind}</option>
+                  <option value=${offered.kind}>${`${offered.kind}: ${offered.about}`}</option>
                 `,
               )}
             <//>
@@ -166,14 +171,13 @@ export function ResetDialog({ student }) {
   return html`
     <${Confirm}
       name="reset"
-      title=${t("Reset")}
+      title=${t("Reset the lab of {name}", { name: nameOf(student) })}
+      verb=${t("Reset")}
       action=${{ step: "reset", students: [student.id] }}
       command=${`reset ${student.id}`}
     >
       <p>
-        ${t("The lab of {name} is reset to the start of the exercise. Grades are kept.", {
-          name: student.name,
-        })}
+        ${t("The lab is reset to the start of the exercise. Grades are kept, and unfinished work is saved.")}
       </p>
     <//>
   `;

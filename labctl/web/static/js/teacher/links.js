@@ -3,40 +3,44 @@ import { t } from "../state/language.js";
 import { useQuery } from "../state/query.js";
 import { request } from "../state/server.js";
 import { update } from "../state/store.js";
-import { Button } from "../ui/controls.js";
-import { CopyButton } from "../ui/copy.js";
+import { Button, Notice } from "../ui/controls.js";
+import { CopyButton, useCopy } from "../ui/copy.js";
 import { Dialog } from "../ui/dialog.js";
 import { html, useState } from "../ui/html.js";
 import { Pending } from "./dialogs.js";
-import { Failure } from "./table.js";
+import { Reason } from "./job.js";
+import { nameOf } from "./students.js";
 
 export function LinksDialog() {
-  const { data, problem, retry } = useQuery("api/links");
-  const [failure, setFailure] = useState(null);
-  function renew(student) {
-    setFailure(null);
-    request("POST", "api/links/renew", { body: { student } }).then(retry, (error) =>
-      setFailure(error.problem),
-    );
-  }
+  const { data, problem } = useQuery("api/links");
+  const [renewed, setRenewed] = useState({}); // the new links by id
+  const students = data?.students.map((student) => renewed[student.id] ?? student);
+  const onRenewed = (student) => setRenewed((before) => ({ ...before, [student.id]: student }));
+  const footer =
+    students &&
+    html`
+      <${CopyAll} students=${students} />
+    `;
+  const close = () => update({ dialog: null });
   return html`
-    <${Dialog} name="links" title=${t("Students' links")} wide onClose=${() => update({ dialog: null })}>
+    <${Dialog} name="links" title=${t("Students' links")} wide footer=${footer} onClose=${close}>
       <p>
         ${t(
           "A link gives access to a lab. Send each student only their own, and do not show this list on a projector.",
         )}
       </p>
-      ${failure &&
-      html`
-        <${Failure} problem=${failure} />
-      `}
-      ${data
+      ${students
         ? html`
             <table class="links">
               <tbody>
-                ${data.students.map(
+                ${students.map(
                   (student) => html`
-                    <${Link} key=${student.id} ...${student} renew=${renew} />
+                    <${Link}
+                      key=${student.id}
+                      student=${student}
+                      isNew=${student.id in renewed}
+                      onRenewed=${onRenewed}
+                    />
                   `,
                 )}
               </tbody>
@@ -49,20 +53,54 @@ export function LinksDialog() {
   `;
 }
 
-function Link({ id, name, url, renew }) {
+/** A spreadsheet takes a cell for a formula if it begins with one of these signs, and `"` for a quotation. */
+const asCell = (text) => text.replace(/\s/g, " ").replace(/^(?= *[=+\-@"])/, "'");
+
+function CopyAll({ students }) {
+  const rows = students.map(({ id, name, number, url }) => [id, name, number, url].map(asCell).join("\t"));
+  const [feedback, copy] = useCopy(rows.join("\n"));
+  return html`
+    <span class="grow small muted" role="status">
+      ${feedback?.label ?? t("One row for each student, to paste into a spreadsheet.")}
+    </span>
+    <${Button} kind="primary" icon="copy" data-do="copy-all" onClick=${copy}>${t("Copy all links")}<//>
+  `;
+}
+
+function Link({ student, isNew, onRenewed }) {
   const [asking, setAsking] = useState(false);
+  const [failure, setFailure] = useState(null);
+  const name = nameOf(student);
   function agree() {
     setAsking(false);
-    renew(id);
+    setFailure(null);
+    request("POST", "api/links/renew", { body: { student: student.id } }).then(
+      ({ students }) => onRenewed(students.find(({ id }) => id === student.id)),
+      ({ problem }) => setFailure(problem),
+    );
   }
+  const result = failure
+    ? html`
+        <${Notice} tone="bad" role="alert" data-revoked="failed">
+          <b>${t("Revoking the link of {name} failed.", { name })}</b>
+          <${Reason} problem=${failure} />
+        <//>
+      `
+    : isNew &&
+      html`
+        <${Notice} tone="good" role="status" data-revoked="done">
+          ${t("The old link is revoked. Send this new one to {name}.", { name })}
+        <//>
+      `;
   return html`
-    <tr data-link=${id}>
-      <th scope="row">${id} ${name}</th>
+    <tr data-link=${student.id}>
+      <th scope="row">${name}</th>
       <td>
         ${asking
-          ? t("The link stops working, and a new one replaces it. The lab is kept.")
+          ? t("The link stops working, and you must send the student a new one. The lab is kept.")
           : html`
-              <span class="url">${url}</span>
+              <span class="url">${student.url}</span>
+              ${result}
             `}
       </td>
       <td>
@@ -73,7 +111,7 @@ function Link({ id, name, url, renew }) {
                 <${Button} kind="danger" data-do="agree" onClick=${agree}>${t("Revoke")}<//>
               `
             : html`
-                <${CopyButton} text=${url} />
+                <${CopyButton} text=${student.url} />
                 <${Button}
                   data-do="revoke"
                   aria-label=${`${t("Revoke")}: ${name}`}

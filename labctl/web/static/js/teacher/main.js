@@ -4,18 +4,21 @@ import { prefer, preferences, themeSwitch } from "../state/preferences.js";
 import { request, takeToken } from "../state/server.js";
 import { onUpdate, state, update } from "../state/store.js";
 import { Badge, Button, Empty, Notice } from "../ui/controls.js";
-import { html, render } from "../ui/html.js";
+import { html, render, useState } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
 import { Prose } from "../ui/prose.js";
-import { ExerciseDialog, FaultDialog, HealDialog, downloadGrades } from "./dialogs.js";
+import { ExerciseDialog, FaultDialog, HealDialog, classCommand, downloadGrades } from "./dialogs.js";
+import { Banner, Reason } from "./job.js";
 import { LinksDialog } from "./links.js";
-import { Failure, StudentTable, isStuck } from "./table.js";
+import { byNeed, groups } from "./students.js";
+import { StudentTable } from "./table.js";
 
 const POLL_MILLISECONDS = 2000;
 
 async function poll() {
   if (!document.hidden) {
     await request("GET", "api/status").then(
-      (status) => update({ status, connection: "open" }),
+      (status) => update({ status, session: { language: status.language }, connection: "open" }),
       (error) => update({ connection: error.status === 401 ? "unauthorized" : "lost" }),
     );
   }
@@ -52,20 +55,26 @@ function Header() {
   `;
 }
 
-function Toolbar({ status }) {
-  const { students, job, time } = status;
-  const stuck = students.filter((student) => isStuck(student, time)).length;
+function Toolbar({ status, shown, onShow }) {
   const opener = (name, Dialog) => ({ "data-do": name, onClick: () => update({ dialog: Dialog }) });
-  const busy = job?.waiting.length > 0;
+  const busy = status.job?.waiting.length > 0;
+  const filter = ([name, { label, has }]) => {
+    const count = status.students.filter(has).length;
+    return html`
+      <${Button}
+        kind=${name === "stuck" && count ? "warn" : ""}
+        data-show=${name}
+        data-count=${count}
+        aria-pressed=${name === shown}
+        onClick=${() => onShow(name)}
+      >
+        ${label(count)}
+      <//>
+    `;
+  };
   return html`
     <div class="row wrap">
-      <${Badge} icon="server">${t("Students: {count}", { count: students.length })}<//>
-      <${Badge} tone="good" icon="done">
-        ${t("Passed: {count}", { count: students.filter((student) => student.passed).length })}
-      <//>
-      <${Badge} tone=${stuck ? "warn" : "neutral"} icon="clock">
-        ${t("May need help: {count}", { count: stuck })}
-      <//>
+      ${Object.entries(groups(status)).map(filter)}
       <div class="grow" />
       <${Button} kind="primary" icon="play" disabled=${busy} ...${opener("exercise", ExerciseDialog)}>
         ${t("Start an exercise")}
@@ -91,58 +100,9 @@ function FreeResources({ free }) {
   `;
 }
 
-/** Whose exercise was still open when the action ended it, by result. */
-function LastGradings({ outcomes }) {
-  const headings = {
-    passed: t("Passed at the last grading"),
-    unfinished: t("Not finished"),
-    not_judged: t("Could not be graded"),
-  };
-  return Object.entries(headings).map(([result, heading]) => {
-    const names = outcomes.filter(({ graded }) => graded?.result === result).map(({ name }) => name);
-    return (
-      names.length > 0 &&
-      html`
-        <p data-graded=${result}>${heading}: ${names.join(", ")}</p>
-      `
-    );
-  });
-}
-
-function Job({ job }) {
-  const failed = job.outcomes.filter((outcome) => outcome.error);
-  const counts = {
-    done: job.outcomes.length - failed.length,
-    total: job.outcomes.length + job.waiting.length,
-  };
-  const phase = job.waiting.length ? "running" : job.error || failed.length ? "failed" : "succeeded";
-  if (job.error)
-    return html`
-      <${Failure} problem=${job.error} data-job=${phase} />
-    `;
-  const [tone, icon] = {
-    running: ["info", "spinner"],
-    failed: ["bad", "failed"],
-    succeeded: ["good", "done"],
-  }[phase];
-  return html`
-    <${Notice} tone=${tone} icon=${icon} role="status" data-job=${phase} data-step=${job.step}>
-      <p>${t("Done for {done} of {total} students.", counts)}</p>
-      <${LastGradings} outcomes=${job.outcomes} />
-      ${failed.map(
-        ({ name, error }) => html`
-          <p>
-            <strong>${name}</strong>
-            : ${error.message}
-          </p>
-        `,
-      )}
-    <//>
-  `;
-}
-
 function Content() {
-  const { status, connection, toast } = state;
+  const { status, connection } = state;
+  const [shown, setShown] = useState("all");
   if (connection === "unauthorized") {
     return html`
       <${Empty} icon="key" tone="warn" title=${t("This page needs its access link")}>
@@ -155,8 +115,12 @@ function Content() {
     html`
       <${Notice} tone="bad" icon="split" role="alert">
         <p>
-          ${t("The server does not answer.")}${" "}
-          <code>labctl class up</code>
+          <${Prose}
+            text=${t(
+              "The server does not answer, so this page is out of date. If the class is powered off, run `{command}`.",
+              { command: classCommand("up") },
+            )}
+          />
         </p>
       <//>
     `;
@@ -171,7 +135,7 @@ function Content() {
     ${lost}
     ${status.problem &&
     html`
-      <${Failure} problem=${status.problem} />
+      <${Notice} tone="bad" role="alert"><${Reason} problem=${status.problem} /><//>
     `}
     ${status.students.some((student) => student.state === "lost") &&
     html`
@@ -185,25 +149,17 @@ function Content() {
         </p>
       <//>
     `}
-    <${Toolbar} status=${status} />
-    ${toast &&
-    html`
-      <${Failure} problem=${toast.problem} />
-    `}
-    ${status.job &&
-    html`
-      <${Job} job=${status.job} />
-    `}
-    <${StudentTable} status=${status} />
+    <${Toolbar} status=${status} shown=${shown} onShow=${setShown} />
+    <${Banner} />
+    <${StudentTable} status=${status} students=${byNeed(status).filter(groups(status)[shown].has)} />
     ${status.on_this_host &&
     html`
-      <${Notice} tone="neutral" icon="alert" data-shared-host>
-        <p class="small">
-          ${t(
-            "These labs run without Incus, so a student can become root on this host and change links and grades.",
-          )}
-        </p>
-      <//>
+      <p class="row small muted" data-shared-host>
+        <${Icon} name="alert" />
+        ${t(
+          "These labs run without Incus, so a student can become root on this host and change links and grades.",
+        )}
+      </p>
     `}
     ${state.dialog &&
     html`
@@ -219,7 +175,7 @@ function draw() {
   render(
     html`
       <${Header} />
-      <main class="stack loose" data-connection=${state.connection}><${Content} /></main>
+      <main class="stack" data-connection=${state.connection}><${Content} /></main>
     `,
     document.getElementById("page"),
   );

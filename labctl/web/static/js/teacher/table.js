@@ -2,35 +2,19 @@
 import { SittingSummary } from "../exam/sitting.js";
 import { t } from "../state/language.js";
 import { tokenFragment } from "../state/server.js";
-import { update } from "../state/store.js";
-import { Badge, Button, Empty, Notice } from "../ui/controls.js";
+import { state, update } from "../state/store.js";
+import { Badge, Empty, IconButton } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { Prose } from "../ui/prose.js";
 import { ResetDialog } from "./dialogs.js";
+import { failingSeconds, isStuck, nameOf } from "./students.js";
 
-const STUCK_SECONDS = 15 * 60;
+const minutes = (seconds) => Math.max(0, Math.floor(seconds / 60));
 
-const minutesSince = (time, now) => Math.max(0, Math.floor((now - time) / 60));
-
-export const isStuck = (student, now) =>
-  student.failing.length > 0 && now - student.failing[0].since > STUCK_SECONDS;
-
-export function Failure({ problem, ...attributes }) {
-  return html`
-    <${Notice} tone="bad" role="alert" ...${attributes}>
-      <p>${problem.message}</p>
-      ${problem.fix &&
-      html`
-        <p><code>${problem.fix}</code></p>
-      `}
-    <//>
-  `;
-}
-
-function LabState({ student, waiting }) {
+function LabState({ lab, waiting }) {
   const [tone, icon, text] = waiting
-    ? ["info", "spinner", t("Waiting for your action")]
+    ? ["info", "spinner", t("Changing")]
     : {
         running: ["good", "play", t("Running")],
         starting: ["info", "spinner", t("Starting")],
@@ -38,16 +22,16 @@ function LabState({ student, waiting }) {
         absent: ["bad", "failed", t("Missing")],
         lost: ["bad", "split", t("Host lost")],
         unknown: ["warn", "alert", t("Unknown")],
-      }[student.state];
+      }[lab];
   return html`
     <${Badge} tone=${tone} icon=${icon}>${text}<//>
   `;
 }
 
-function Progress({ student, now }) {
+function Progress({ student, status }) {
   if (student.exam)
     return html`
-      <${SittingSummary} sitting=${student.exam} now=${now} />
+      <${SittingSummary} sitting=${student.exam} now=${status.time} />
     `;
   if (student.passed)
     return html`
@@ -59,14 +43,14 @@ function Progress({ student, now }) {
     `;
   if (student.progress === "unopened")
     return html`
-      <span class="muted">${t("Exercise not opened")}</span>
+      <span class="muted clipped">${t("Exercise not opened")}</span>
     `;
   if (!student.failing.length) return null;
-  const [{ id, task, expected, since }] = student.failing;
-  const stuck = isStuck(student, now);
+  const [{ id, task, expected }] = student.failing;
+  const stuck = isStuck(student, status);
   return html`
-    <div class="row" data-failing=${id}>
-      <span class="grow">
+    <div class="row grow" data-failing=${id}>
+      <span class="grow clipped" title=${expected?.replaceAll("`", "")}>
         ${task &&
         html`
           <b>${t("Task {number}", { number: task })}${": "}</b>
@@ -74,7 +58,7 @@ function Progress({ student, now }) {
         <${Prose} text=${expected ?? id} />
       </span>
       <${Badge} tone=${stuck ? "warn" : "neutral"} icon=${stuck ? "alert" : "clock"}>
-        ${t("{minutes} min", { minutes: minutesSince(since, now) })}
+        ${t("{minutes} min", { minutes: minutes(failingSeconds(student, status)) })}
       <//>
     </div>
   `;
@@ -85,13 +69,16 @@ function Host({ student: { host, copied }, now }) {
     <div class="row wrap">
       ${host}
       <span class="muted">
-        ${copied ? t("copied {minutes} min ago", { minutes: minutesSince(copied, now) }) : t("no copy")}
+        ${copied ? t("copied {minutes} min ago", { minutes: minutes(now - copied) }) : t("no copy")}
       </span>
     </div>
   `;
 }
 
-function Row({ student, status: { time, job }, withHost }) {
+function Row({ student, status, withHost }) {
+  const { time, job } = status;
+  // Without an answer, the last known state would still say "Running" after `class down`.
+  const lab = state.connection === "open" ? student.state : "unknown";
   const reset = () =>
     update({
       dialog: () => html`
@@ -99,33 +86,36 @@ function Row({ student, status: { time, job }, withHost }) {
       `,
     });
   return html`
-    <tr data-student=${student.id} data-exercise=${student.exercise} data-lab=${student.state}>
+    <tr
+      data-student=${student.id}
+      data-exercise=${student.exercise}
+      data-lab=${lab}
+      data-stuck=${isStuck(student, status)}
+    >
       <th scope="row">
         <div class="row">
           <span class="muted">${student.id}</span>
-          ${student.name}
-          <span class="muted">${student.number}</span>
+          <span class="name clipped" title=${student.name}>${student.name}</span>
+          <span class="name clipped muted" title=${student.number}>${student.number}</span>
         </div>
       </th>
-      <td><${LabState} student=${student} waiting=${job?.waiting.includes(student.id)} /></td>
-      <td data-opened=${student.opened !== null}>
-        ${student.opened === null
-          ? html`
-              <${Badge} tone="warn">${t("Not opened")}<//>
-            `
-          : html`
-              <span class="muted">${t("Opened")}</span>
-            `}
-      </td>
+      <td><${LabState} lab=${lab} waiting=${lab !== "unknown" && job?.waiting.includes(student.id)} /></td>
       ${withHost &&
       html`
         <td><${Host} student=${student} now=${time} /></td>
       `}
-      <td>
-        ${student.exam ? t("Exam") : student.title}
-        <div class="small muted">${student.exam?.exam ?? student.exercise}</div>
+      <td class="exercise clipped" title=${student.exam?.exam ?? student.exercise}>
+        ${student.exam ? t("Exam") : (student.title ?? student.exercise)}
       </td>
-      <td data-progress=${student.progress}><${Progress} student=${student} now=${time} /></td>
+      <td class="progress" data-progress=${student.progress}>
+        <div class="row">
+          ${student.opened === null &&
+          html`
+            <${Badge} tone="warn" icon="key" data-unopened>${t("Link not opened")}<//>
+          `}
+          <${Progress} student=${student} status=${status} />
+        </div>
+      </td>
       <td data-hints=${student.all_hints}>${student.all_hints || ""}</td>
       <td>
         ${student.ever_solved &&
@@ -137,9 +127,9 @@ function Row({ student, status: { time, job }, withHost }) {
       <td>
         <div class="row">
           <a
-            class="button"
+            class="button quiet"
             data-do="join"
-            aria-label=${`${t("Join")}: ${student.name}`}
+            aria-label=${`${t("Join")}: ${nameOf(student)}`}
             href=${`../${student.id}/${tokenFragment()}`}
             target="_blank"
             rel="noopener"
@@ -147,22 +137,21 @@ function Row({ student, status: { time, job }, withHost }) {
             <${Icon} name="terminal" />
             ${t("Join")}
           </a>
-          <${Button}
+          <${IconButton}
             icon="restart"
             data-do="reset"
-            aria-label=${`${t("Reset")}: ${student.name}`}
+            label=${t("Reset the lab of {name}", { name: nameOf(student) })}
             disabled=${job?.waiting.length > 0}
             onClick=${reset}
-          >
-            ${t("Reset")}
-          <//>
+          />
         </div>
       </td>
     </tr>
   `;
 }
 
-export function StudentTable({ status }) {
+/** students: those to show, in their order. */
+export function StudentTable({ status, students }) {
   if (!status.students.length) {
     return html`
       <${Empty} icon="list" title=${t("The class has no students")}>
@@ -174,13 +163,12 @@ export function StudentTable({ status }) {
   const headings = [
     t("Student"),
     t("Lab"),
-    t("Link"),
     ...(withHost ? [t("Host")] : []),
     t("Exercise"),
     status.students.every((student) => student.exam) ? t("Exam") : t("Failing check"),
     t("Hints"),
     t("Solution"),
-    t("Exercises passed"),
+    t("Passes"),
   ];
   return html`
     <div class="card class-table">
@@ -196,7 +184,7 @@ export function StudentTable({ status }) {
           </tr>
         </thead>
         <tbody>
-          ${status.students.map(
+          ${students.map(
             (student) => html`
               <${Row} key=${student.id} student=${student} status=${status} withHost=${withHost} />
             `,

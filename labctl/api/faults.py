@@ -62,6 +62,7 @@ class FaultInfo(Result):
     trouble: str | None = Field(description="The error of the last attempt to heal it.")
     arguments: str = internal("")  # of the equivalent `labctl fault inject`
     lasts: bool = internal(True)  # False for a single event, such as crash
+    prevents_boot: bool = internal(False)
 
     @classmethod
     def of(cls, active: ActiveFault) -> Self:
@@ -83,6 +84,7 @@ class FaultInfo(Result):
             trouble=active.trouble or None,
             arguments=fault.words,
             lasts=fault.kind not in KINDS or KINDS[fault.kind].lasts,  # an unknown kind is assumed to last
+            prevents_boot=fault.kind in KINDS and KINDS[fault.kind].prevents_boot,
         )
 
 

@@ -91,7 +91,7 @@ class FrameFilter(FaultType):
 
 class Cut(FrameFilter):
     name = "cut"
-    description = Text("Drop all traffic of a node, or between two groups of nodes.")
+    description = Text("Split the cluster: drop all traffic of a node, or between two groups of nodes.")
     example = "cut --between node1,node2/node3"
     breaks = "links"
     drill_target = "split"

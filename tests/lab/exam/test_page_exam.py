@@ -132,6 +132,24 @@ def test_the_page_follows_the_exam_from_its_start_to_its_result(tab, context, la
     expect(tab.page.locator("dialog .command")).to_contain_text("exercise day3/apache")
 
 
+def test_the_clock_is_in_every_view_and_the_paper_keeps_its_position(tab, context, labs):
+    begin(labs[0], minutes_ago=30)
+    open_page(tab, context, states.two_sites())
+    tab.see(task="web")
+    last_task = tab.find(task=True).last
+    last_task.scroll_into_view_if_needed()
+    for view in [button.get_attribute("data-go") for button in tab.find(go=True).all()]:
+        tab.go(view)
+        expect(tab.find(clock=True)).to_be_in_viewport()
+    for view in ("course", "exercise"):
+        tab.go(view)
+        expect(tab.see(do="start-next")).to_be_disabled()
+    tab.assert_accessible()
+    tab.press("to-exam")
+    tab.see(view="exam")
+    expect(last_task).to_be_in_viewport()
+
+
 def test_a_late_result_is_marked(tab, context, labs):
     sitting = begin(labs[0], minutes_ago=192)
     open_page(tab, context, states.two_sites())

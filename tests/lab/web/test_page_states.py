@@ -46,6 +46,37 @@ def test_language_and_theme_outlast_a_reload(server, tab):
         tab.page.reload()
 
 
+def test_a_double_click_acts_once_and_confirms_nothing(server, tab):
+    requests = []
+
+    def refuse(route):
+        requests.append(route.request.post_data_json)
+        route.abort()
+
+    show(tab, server, states.one_link_down())
+    tab.page.route("**/operations?*", refuse)
+    tab.go("snapshots")
+    tab.page.fill("[name=name]", "once")
+    tab.find(do="create").dblclick()
+    tab.see(problem="page.unreachable")
+    assert [request["action"] for request in requests] == ["snapshot.create"]
+
+    tab.select_node("node1")
+    tab.press("power-off")
+    box = tab.see(do="agree").bounding_box()  # as if the button that opens the dialog had been there
+    tab.page.mouse.move(box["x"] + 5, box["y"] + 5)
+    tab.page.mouse.down(click_count=2)
+    tab.page.mouse.up(click_count=2)
+    tab.press("decline")
+    assert len(requests) == 1
+
+
+def test_the_navigation_fits_a_laptops_browser(server, tab):
+    tab.page.set_viewport_size({"width": 1366, "height": 620})
+    show(tab, server, states.one_link_down())
+    expect(tab.find(do="help")).to_be_in_viewport(ratio=1)
+
+
 def boxes(locator):
     return [shape.locator("> rect").bounding_box() for shape in locator.all()]
 

@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from playwright.sync_api import expect
 
 from labctl.base.errors import USAGE
 from labctl.base.paths import state_root
@@ -20,7 +21,7 @@ from tests.rig.web import healthy, serving
 pytestmark = [pytest.mark.alone, pytest.mark.usefixtures("image"), pytest.mark.minutes(2)]
 
 
-def test_web_takes_the_options_of_up(make_lab):
+def test_web_takes_the_options_of_up_and_a_restart_changes_nothing(make_lab, browser):
     lab = make_lab("t-web-options")
     options = ["--family", FAMILY, "--nodes", "2", "--storage", "none", "--until", "nodes", "--no-snapshot"]
     with serving(lab.name, *options) as client, client.events() as events:
@@ -30,6 +31,22 @@ def test_web_takes_the_options_of_up(make_lab):
         second = lab("web", "--no-open", "--json", "--until", "all")
         assert json.loads(second.stdout)["port"] == client.port
         events.until("state", healthy)
+
+    lab.on("node1", "pcs", "property", "set", "stonith-enabled=false")
+    lab("fault", "inject", "power-off", "node2")
+    with serving(lab.name, *options) as client, new_tab(browser) as tab:  # a restart changes nothing
+        fencing = lab.on("node1", "crm_attribute", "--name=stonith-enabled", "--query", "--quiet")
+        assert fencing.stdout.split() == ["false"]
+        assert [fault["kind"] for fault in client.get("faults")["active"]] == ["power-off"]
+        tab.open(client.url)
+        rows = tab.terminal("_labctl")
+        tab.type("./lab ssh node2  # it is off")
+        expect(rows).to_contain_text("node2 is powered off")
+        assert "Error" not in rows.inner_text()
+        tab.select_node("node2")
+        tab.press("heal-node")
+        tab.finished("fault.heal")
+        tab.run("node2", "true")
 
 
 @pytest.mark.lab(nodes=2, readonly=True)

@@ -10,6 +10,7 @@ import { ExerciseView } from "./course/exercise.js";
 import { GuideView } from "./course/guide.js";
 import { CourseView } from "./course/listing.js";
 import { Preparation } from "./course/preparation.js";
+import { ExamBar } from "./exam/clock.js";
 import { examIsOpen } from "./exam/sitting.js";
 import { ExamView } from "./exam/view.js";
 import { ConnectionBanner, Gate, VisitorBanner } from "./frame/gate.js";
@@ -63,6 +64,10 @@ function Workspace() {
       <div class="body">
         <${ConnectionBanner} />
         <${VisitorBanner} />
+        ${(view !== "exam" || !preferences.panel) &&
+        html`
+          <${ExamBar} />
+        `}
         <main>
           <section
             class="panel"

@@ -1,5 +1,5 @@
 // Starting a drill, and its result.
-import { seconds, t } from "../state/language.js";
+import { seconds, t, timeOfDay } from "../state/language.js";
 import { lastOperation } from "../state/operations.js";
 import { labRuns, state } from "../state/store.js";
 import { Button, Field, Notice, Section } from "../ui/controls.js";
@@ -150,9 +150,16 @@ function DrillForm({ hidden }) {
 }
 
 function Outcome({ operation }) {
-  const { result, error, log } = operation;
+  const { request, started, result, error, log } = operation;
+  const subject = [
+    request.name,
+    request.resource ?? t("Built-in test service"),
+    request.url,
+    timeOfDay(started),
+  ];
   const faults = result?.faults ?? log.filter((line) => line.kind === "fault").map((line) => line.data);
   return html`
+    <h2 class="small" data-drill=${request.name}>${subject.filter(Boolean).join(" · ")}</h2>
     ${operation.state === "running" &&
     html`
       <${Progress} operation=${operation} title=${t("The drill is running")} />

@@ -96,7 +96,7 @@ function FaultForm({ kinds }) {
           >
             ${kinds.map(
               (offered) => html`
-                <option value=${offered.kind}>${offered.kind}</option>
+                <option value=${offered.kind}>${`${offered.kind}: ${offered.about}`}</option>
               `,
             )}
           </select>

@@ -1,7 +1,7 @@
 // The power buttons of a node.
 import { t } from "../state/language.js";
 import { run } from "../state/operations.js";
-import { update } from "../state/store.js";
+import { state, update } from "../state/store.js";
 import { Button } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { confirm } from "./confirm.js";
@@ -25,6 +25,15 @@ export function PowerButtons({ node: { name, power } }) {
       verb: t("Reset"),
       onStart,
     });
+  const faults = state.live.faults.filter((fault) => fault.prevents_boot && fault.nodes.includes(name));
+  if (faults.length) {
+    const heal = () => run({ action: "fault.heal", ids: faults.map(({ id }) => id) });
+    return html`
+      <${Button} kind="primary" icon="wrench" data-do="heal-node" onClick=${heal}>
+        ${t("Heal the fault and switch on")}
+      <//>
+    `;
+  }
   if (power === "off" || power === "missing") {
     return html`
       <${Button} kind="primary" icon="power" data-do="power-on" onClick=${() => run(action("on"))}>

@@ -96,10 +96,18 @@ export function Question({ exercise }) {
 
 function Explanation({ choices, result: { prediction, answer, events, explanation } }) {
   const isRight = prediction === answer;
+  const choice = (number) => html`
+    <${Prose} text=${choices[number - 1]} />
+  `;
   return html`
     <${Notice} tone=${isRight ? "good" : "info"} role="status" data-prediction=${isRight ? "right" : "wrong"}>
       <b>${isRight ? t("Your prediction was right.") : t("It turned out differently.")}</b>
-      <p><${Prose} text=${choices[answer - 1]} /></p>
+      <${Facts}
+        rows=${[
+          [t("Your prediction"), !isRight && choice(prediction)],
+          [t("What happened"), choice(answer)],
+        ]}
+      />
     <//>
     ${explanation.map(
       (paragraph) => html`

@@ -1,6 +1,5 @@
 // The course: what to do next, the beginners' path, and the days.
 import { t } from "../state/language.js";
-import { runningOperation } from "../state/operations.js";
 import { labRuns, state } from "../state/store.js";
 import { showView } from "../state/views.js";
 import { Badge, Button, Notice, Section } from "../ui/controls.js";
@@ -8,10 +7,9 @@ import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { Panel } from "../ui/panel.js";
 import { Loaded } from "../ui/problem.js";
-import { STARTING, nextOf, startExercise } from "./start.js";
+import { canStart, nextOf, startExercise } from "./start.js";
 
 const passed = (exercises) => exercises.filter((exercise) => exercise.state === "done").length;
-const canStart = () => labRuns() && !runningOperation(...STARTING) && !state.activity?.start;
 
 export function CourseView({ listing }) {
   return html`
@@ -62,10 +60,10 @@ export function PathPassed({ listing: { stages } }) {
 export function NextUp({ listing }) {
   const active = listing.exercises.find((exercise) => exercise.id === listing.active);
   const next = [nextOf(listing, "path"), ...listing.days.map((day) => nextOf(listing, day.id))].find(Boolean);
-  if (active) {
+  if (active && !state.course?.passed) {
     return html`
       <div class="hero stack">
-        <span class="eyebrow">${state.course?.passed ? t("Passed") : t("In progress")}</span>
+        <span class="eyebrow">${t("In progress")}</span>
         <h2>${active.title}</h2>
         <${Button} kind="primary large" icon="forward" onClick=${() => showView("exercise")}>
           ${t("Continue")}

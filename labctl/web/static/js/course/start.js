@@ -1,9 +1,11 @@
 // Starting an exercise, here or in the lab that it needs.
 import { confirm } from "../actions/confirm.js";
+import { examIsOpen } from "../exam/sitting.js";
 import { openLab } from "../state/connection.js";
 import { language, t } from "../state/language.js";
+import { runningOperation } from "../state/operations.js";
 import { ofLab, request } from "../state/server.js";
-import { state, update } from "../state/store.js";
+import { labRuns, state, update } from "../state/store.js";
 import { showView } from "../state/views.js";
 import { LABCTL, selectTerminal } from "../terminal/terminals.js";
 import { Button, Notice } from "../ui/controls.js";
@@ -11,6 +13,9 @@ import { html } from "../ui/html.js";
 import { Prose } from "../ui/prose.js";
 
 export const STARTING = ["course.start", "course.continue"];
+
+export const canStart = () =>
+  labRuns() && !examIsOpen() && !runningOperation(...STARTING) && !state.activity?.start;
 
 // Any earlier, the view would ask for the exercise that the start is ending.
 const onStart = () => showView("exercise");

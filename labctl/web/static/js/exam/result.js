@@ -1,7 +1,6 @@
 // The result of an exam: the points by objective and by task, and the exercises to repeat.
-import { startExercise } from "../course/start.js";
+import { canStart, startExercise } from "../course/start.js";
 import { t } from "../state/language.js";
-import { labRuns } from "../state/store.js";
 import { Badge, Facts, Notice, Section } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
@@ -74,7 +73,7 @@ function Repeat({ exercise }) {
       type="button"
       class="entry row top"
       data-repeat=${exercise.id}
-      disabled=${!exercise.title || !labRuns()}
+      disabled=${!exercise.title || !canStart()}
       onClick=${() => startExercise(exercise)}
     >
       <${Icon} name="play" tone="info" />

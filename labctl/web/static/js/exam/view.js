@@ -3,16 +3,15 @@ import { confirm } from "../actions/confirm.js";
 import { Progress } from "../actions/progress.js";
 import { t } from "../state/language.js";
 import { runningOperation } from "../state/operations.js";
-import { labRuns, serverTime, state } from "../state/store.js";
-import { Badge, Button, Field, IconButton, Loading, Notice } from "../ui/controls.js";
-import { html, useEffect, useState } from "../ui/html.js";
+import { labRuns, state } from "../state/store.js";
+import { Button, Field, IconButton, Loading, Notice } from "../ui/controls.js";
+import { html, useState } from "../ui/html.js";
 import { Panel } from "../ui/panel.js";
 import { Problem } from "../ui/problem.js";
 import { Prose } from "../ui/prose.js";
+import { Clock } from "./clock.js";
 import { ExamResult } from "./result.js";
-import { examIsOpen, secondsLeft } from "./sitting.js";
-
-const WARNING_SECONDS = 10 * 60;
+import { examIsOpen } from "./sitting.js";
 
 export function ExamView({ listing }) {
   const { exam, examProblem } = state;
@@ -183,7 +182,7 @@ function Paper({ exam: { title, intro, tasks, sitting, handed_in: handedIn, stat
       <//>
     `;
   return html`
-    <${Panel} title=${t("Exam")} tools=${tools} footer=${footer}>
+    <${Panel} title=${t("Exam")} tools=${tools} footer=${footer} text=${`exam ${sitting.started}`}>
       ${examState === "expired" &&
       html`
         <${Notice} tone="warn" role="status">
@@ -214,28 +213,6 @@ function Paper({ exam: { title, intro, tasks, sitting, handed_in: handedIn, stat
           `,
         )}
       </ol>
-    <//>
-  `;
-}
-
-function Clock({ sitting }) {
-  const [, setTicks] = useState(0);
-  useEffect(() => {
-    const timer = setInterval(() => setTicks((ticks) => ticks + 1), 1000);
-    return () => clearInterval(timer);
-  }, []);
-  const left = Math.ceil(secondsLeft(sitting, serverTime()));
-  const twoDigits = (value) => String(Math.floor(value)).padStart(2, "0");
-  return html`
-    <${Badge}
-      tone=${left > WARNING_SECONDS ? "info" : "warn"}
-      icon="clock"
-      role="timer"
-      title=${t("Time left")}
-      style=${{ fontVariantNumeric: "tabular-nums" }}
-      data-clock=${left}
-    >
-      ${`${Math.floor(left / 3600)}:${twoDigits((left % 3600) / 60)}:${twoDigits(left % 60)}`}
     <//>
   `;
 }

@@ -13,9 +13,17 @@ const TOAST_MILLISECONDS = 15000;
 const outcomes = () => ({
   running: ["spinner", "info", t("Running")],
   succeeded: ["done", "good", t("Done")],
+  negative: ["alert", "warn", t("Not passed")],
   failed: ["failed", "bad", t("Failed")],
   cancelled: ["stop", "neutral", t("Cancelled")],
 });
+
+/** An action that has run to its end may have a negative result, which must not get a green "Done". */
+function isNegative({ action, result }) {
+  if (action === "course.check") return !result.done;
+  if (action === "exam.submit") return !result.sitting.passed;
+  return ["drill", "validate"].includes(action) && result.failed > 0;
+}
 
 export function StatusBar() {
   const operation = runningOperation() ?? lastOperation();
@@ -40,10 +48,17 @@ export function StatusBar() {
 }
 
 function LastAction({ operation }) {
-  const [icon, tone, word] = outcomes()[operation.state];
+  const outcome = operation.state === "succeeded" && isNegative(operation) ? "negative" : operation.state;
+  const [icon, tone, word] = outcomes()[outcome];
   const running = operation.state === "running";
   return html`
-    <span class="row" role="status" data-action=${operation.action} data-state=${operation.state}>
+    <span
+      class="row"
+      role="status"
+      data-action=${operation.action}
+      data-state=${operation.state}
+      data-outcome=${outcome}
+    >
       <${Icon} name=${icon} tone=${tone} />
       <b>${word}</b>
       <code>${operation.command}</code>

@@ -5,6 +5,18 @@ import { Icon } from "./icons.js";
 
 const TONE_ICONS = { good: "done", warn: "alert", bad: "failed", info: "info", neutral: "info" };
 
+// A double click acts once. Its second click would land on whatever the first has put there, such as a
+// confirmation, or on the page below a dialog that it has closed. `detail` counts the clicks (UI Events).
+addEventListener(
+  "click",
+  (event) => {
+    if (event.detail < 2) return;
+    event.preventDefault();
+    event.stopPropagation();
+  },
+  { capture: true },
+);
+
 /** kind: any of primary, danger, quiet and large. */
 export function Button({ kind = "", icon, children, ...attributes }) {
   return html`

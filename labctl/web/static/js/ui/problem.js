@@ -5,10 +5,13 @@ import { Button, Loading, Notice } from "./controls.js";
 import { html } from "./html.js";
 import { Prose } from "./prose.js";
 
+const BRIEF_DETAILS = 200; // characters; such details are a sentence, e.g. the rule for a refused name
+
 export function Problem({ problem: { code, message, details, fix }, children }) {
+  const isBrief = details && details.length < BRIEF_DETAILS && !details.includes("\n");
   return html`
     <${Notice} tone="bad" role="alert" data-problem=${code}>
-      <p><${Prose} text=${message} /></p>
+      <p><${Prose} text=${isBrief ? `${message} ${details}` : message} /></p>
       ${fix &&
       (isLabctl(fix)
         ? html`
@@ -18,6 +21,7 @@ export function Problem({ problem: { code, message, details, fix }, children }) 
             <p><${Prose} text=${fix} /></p>
           `)}
       ${details &&
+      !isBrief &&
       html`
         <details>
           <summary>${t("Details")}</summary>

@@ -234,8 +234,10 @@ class ClassRecord(Model):
                 )
             student = existing or Student(id=f"{len(students) + 1:02}", name=entry.name)
             token = student.token or new_token()  # the token is empty if `class down` has revoked the link
+            has_lost_zeros = student.number.lstrip("0") == entry.number
+            number = student.number if has_lost_zeros or not entry.number else entry.number
             students[student.id] = student.model_copy(
-                update={"name": entry.name, "number": entry.number or student.number, "token": token}
+                update={"name": entry.name, "number": number, "token": token}
             )
         on_roster = {student.id for student in matches if student}
         absent = [student for student in self.enrolled if student.id not in on_roster]
@@ -246,12 +248,18 @@ class ClassRecord(Model):
 
         Students are recognized by their number, or else by their name. Namesakes are matched in their order.
         """
-        by_number = {
-            _comparable_number(student.number): student
-            for student in reversed(self.students)  # of two with one number, the first counts
-            if student.number
-        }
-        matches = [by_number.get(_comparable_number(entry.number)) for entry in entries]
+        matches: list[Student | None] = [None] * len(entries)
+        # A spreadsheet saves 02701 as 2701. Exact matches come first, because a class may have both numbers.
+        for comparable in (_comparable_number, _without_leading_zeros):
+            by_number = {
+                comparable(student.number): student
+                for student in reversed(self.students)  # of two with one number, the first counts
+                if student.number and student not in matches
+            }
+            matches = [
+                match or by_number.pop(comparable(entry.number), None)
+                for entry, match in zip(entries, matches, strict=True)
+            ]
         matched_ids = {student.id for student in matches if student}
         unmatched_by_name: dict[str, list[Student]] = {}
         for student in self.students:
@@ -275,6 +283,11 @@ def _comparable_number(number: str) -> str:
     return plain_number(number).casefold()
 
 
+def _without_leading_zeros(number: str) -> str:
+    comparable = _comparable_number(number)
+    return comparable.lstrip("0") or "0" if comparable.isdecimal() else comparable
+
+
 FILE = StoredFile(ClassRecord.model_validate, newest=FORMAT, mode=0o600, code="class.damaged")
 
 
@@ -291,6 +304,7 @@ class Store:
         self.name = name
         self.directory = state_root() / "classes" / name
         self.file = self.directory / "class.json"
+        self.assignments = self.directory / "assignments.json"  # labctl.classroom.assignments
 
     def find(self) -> ClassRecord | None:
         """Read the class, or return None if it does not exist. Raises BadFile."""

@@ -34,6 +34,7 @@ NUMBER = ("studentid", "studentnumber", "studentno", "idnumber", "학번", "사�
           "email", "emailaddress", "이메일", "메일")  # fmt: skip
 # Not three zeros: 2.000 is two thousand in many countries.
 ZERO_FRACTION = re.compile(r"([0-9]+)[.,]0{1,2}")
+ROUNDED = re.compile(r"[0-9]([.,][0-9]+)?E\+[0-9]+")  # how Excel saves a number of 12 or more digits as CSV
 DECORATION = re.compile(r"[-=_~`*. ]+")  # a rule, a placeholder, or the fence of a pasted code block
 
 
@@ -85,6 +86,11 @@ def read(path: Path) -> list[RosterEntry]:
             raise _bad_row(path, row_number, Text("the name has more than {most} characters", most=MAX_NAME))
         if not entry.name.strip("? "):  # the file was saved in an encoding that lacks the name's letters
             reason = Text("the name consists of question marks; save the original as CSV UTF-8 or .xlsx")
+            raise _bad_row(path, row_number, reason)
+        if ROUNDED.fullmatch(entry.number):
+            reason = Text(
+                "a spreadsheet has rounded the number to {number}; use the .xlsx file", number=entry.number
+            )
             raise _bad_row(path, row_number, reason)
         first_row = rows_by_number.setdefault(entry.number.casefold(), row_number)
         if entry.number and first_row != row_number:

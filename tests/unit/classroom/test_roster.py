@@ -106,6 +106,29 @@ def test_a_student_number_loses_only_a_zero_fraction(read, saved, number):
     assert read(workbook([["name", "id"], ["Kim", saved]])) == [RosterEntry("Kim", number)]
 
 
+def test_a_number_whose_leading_zeros_were_lost_is_the_same_student():
+    record, _ = ClassRecord(name="c").with_roster([RosterEntry("Kim", "02701"), RosterEntry("Lee", "0042")])
+    assert record.with_roster([RosterEntry("Lee", "42"), RosterEntry("Kim", "2701")]) == (record, [])
+    stripped, _ = ClassRecord(name="c").with_roster([RosterEntry("Kim", "2701")])
+    restored, absent = stripped.with_roster([RosterEntry("Kim", "02701")])
+    assert ([(student.id, student.number) for student in restored.students], absent) == (
+        [("01", "02701")],
+        [],
+    )
+
+
+def test_numbers_that_differ_only_in_leading_zeros_can_be_two_students():
+    record, _ = ClassRecord(name="c").with_roster([RosterEntry("Kim", "02701")])
+    both, _ = record.with_roster([RosterEntry("Lee", "2701"), RosterEntry("Kim", "02701")])
+    assert [(student.id, student.name) for student in both.students] == [("01", "Kim"), ("02", "Lee")]
+    assert both.with_roster([RosterEntry("Lee", "2701"), RosterEntry("Kim", "02701")]) == (both, [])
+
+
+def test_a_number_that_a_spreadsheet_has_rounded_is_refused(read):
+    with raises_code("roster.bad_row"):
+        read("name,id\nKim,2.02701E+11\n")
+
+
 @pytest.mark.parametrize("stored", ["2701", "2701.0"])
 def test_a_stored_number_matches_with_and_without_a_fraction(stored):
     record, _ = ClassRecord(name="c").with_roster([RosterEntry("Kim", stored)])

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import Result, optional
@@ -79,22 +79,39 @@ def _power_off(name: str, context: Context, lock_timeout: float) -> bool:
     """
     from labctl.lab.power_off import power_off  # slow to import
 
-    if lab_paths(name).course.exists() and (lab := LabHandle(name, context)).running:
-        from labctl.api.common import resuming
+    paths = lab_paths(name)
+    if not paths.course.exists():
+        return power_off(name, say=context.say, warn=context.warn, lock_timeout=lock_timeout)
+    from labctl.api.common import resuming
+    from labctl.course.records import progress
 
+    if (lab := LabHandle(name, context)).running:
         resuming.before_power_off(lab)
-    return power_off(name, say=context.say, warn=context.warn, lock_timeout=lock_timeout)
+    progress.keep_time(paths)
+    try:
+        return power_off(name, say=context.say, warn=context.warn, lock_timeout=lock_timeout)
+    finally:
+        progress.keep_time(paths)
 
 
-def _keeping_progress(name: str, *, is_only_lab: bool) -> AbstractContextManager[None]:
-    """Return a context manager around a lab's removal, which saves the course progress stored in that lab.
+@contextmanager
+def _keeping_progress(name: str, *, is_only_lab: bool) -> Iterator[None]:
+    """Wrap a lab's removal: end its open attempt, and save the course progress that an older lab stores.
 
     is_only_lab: no other lab is removed. Only then is the progress credited to the student whom the caller
     has named, instead of to the lab's creator.
     """
     paths = lab_paths(name)
     if not paths.course.exists():
-        return nullcontext()
+        yield
+        return
     from labctl.course import migration
+    from labctl.course.records import progress
 
-    return migration.before_removal(paths, use_named=is_only_lab)
+    with migration.before_removal(paths, use_named=is_only_lab):
+        progress.keep_time(paths, ends=True)
+        try:
+            yield
+        except BaseException:
+            progress.keep_time(paths)  # the lab still exists, so this reopens its attempt
+            raise

@@ -18,6 +18,7 @@ import anyio.to_thread
 from starlette.applications import Starlette
 from starlette.datastructures import Headers
 from starlette.middleware import Middleware
+from starlette.requests import Request
 from starlette.responses import FileResponse
 from starlette.routing import Mount, Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
@@ -25,12 +26,13 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from labctl.base.context import Cancellation, Context
 from labctl.base.errors import LabError, NotPermitted
 from labctl.base.text import Text
-from labctl.classroom import labs, teacher
+from labctl.classroom import labs, private_help, teacher
 from labctl.classroom.place import Page
 from labctl.classroom.record import Store, Student
 from labctl.web.app import ERROR_HANDLERS, STATIC, page_routes
 from labctl.web.calls import call
 from labctl.web.guard import LOOPBACK, SameOrigin, refuse
+from labctl.web.routes import body_of
 
 TEACHER = "teacher"
 RELOAD_SECONDS, MAINTAIN_SECONDS = 1.0, 30.0
@@ -191,6 +193,10 @@ class Gateway:
         if scope["type"] == "websocket":
             connection = StudentSocket(page, token, send, is_events=scope["path"].endswith("/events"))
             return await self._serve_socket(app, app_scope, receive, connection)
+        if token == self._record.token and scope["path"].endswith("/operations"):
+            body = await body_of(Request(scope, receive))
+            private_help.refuse_recorded_help(body)
+            receive = _replaying(body)
         return await app(app_scope, receive, send)
 
     def _page_of(self, student: Student) -> Page:
@@ -240,7 +246,8 @@ class Gateway:
             if connection.token == student.token:
                 with contextlib.suppress(OSError):  # a full disk must not lock the student out
                     self._store.note_opened(student)
-            message = {"type": "student", "id": student.id, "name": student.name}
+            is_teacher = connection.token == self._record.token
+            message = {"type": "student", "id": student.id, "name": student.name, "teacher": is_teacher}
             await _tell(connection, message)
 
     async def _announce_visitors(self, changed: StudentSocket) -> None:
@@ -267,6 +274,15 @@ class Gateway:
 async def _tell(socket: StudentSocket, message: object) -> None:
     with contextlib.suppress(OSError, RuntimeError):  # the socket is closing
         await socket.send({"type": "websocket.send", "text": json.dumps(message)})
+
+
+def _replaying(body: bytes) -> Receive:
+    """Return a `receive` for a request whose body the gateway has already read."""
+
+    async def receive() -> Message:
+        return {"type": "http.request", "body": body}
+
+    return receive
 
 
 def _instance_number(student: Student) -> int | None:

@@ -7,23 +7,34 @@ from collections.abc import Mapping, Sequence
 
 from labctl.api.common.handle import operation
 from labctl.api.course import students as progress
-from labctl.api.course.results import Activity, Export, Record
+from labctl.api.course.results import Export, Record
+from labctl.api.course.students import ExerciseAttempt
 from labctl.api.course.teaching import ExerciseOutline, course_timetable
 from labctl.api.exam.results import Sitting, for_teacher
+from labctl.api.lab import Lab
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.paths import class_flag
 from labctl.base.revision import version_line
 from labctl.base.text import Text
 from labctl.base.times import epoch
-from labctl.classroom import exercises, process
+from labctl.classroom import assignments, exercises, process
+from labctl.classroom.assignments import AssignedWork
 from labctl.classroom.labs import backend_of
 from labctl.classroom.place import ClassBackend, PlacedLab
 from labctl.classroom.record import ClassRecord, Store, Student
-from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, Progress, StudentStatus
+from labctl.classroom.results import (
+    ClassAssignment,
+    ClassGrades,
+    ClassStatus,
+    FailingCheck,
+    Grades,
+    StudentStatus,
+)
 from labctl.classroom.spreadsheet import to_csv
 from labctl.web.protocol import ErrorMessage
 
+NEEDS_HELP_SECONDS = 15 * 60
 Survey = tuple[Mapping[str, PlacedLab], ErrorMessage | None]
 
 
@@ -50,70 +61,74 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
         context.warn(advice.with_values(command=f"labctl class up{class_flag(name)}"))
     backend = backend_of(store, record)
     labs_by_student, problem = labs or survey(context, store, backend)
+    assigned = assignments.load(store)
+    students = [
+        _student_status(
+            context,
+            record,
+            student,
+            labs_by_student.get(student.id, PlacedLab("unknown")),
+            assigned.get(student.id),
+        )
+        for student in record.enrolled
+    ]
     return ClassStatus(
         name=name,
         time=time.time(),
         gateway=gateway.settings.url if gateway else None,
-        students=[
-            _student_status(
-                store, record, student, labs_by_student.get(student.id, PlacedLab("unknown")), context
-            )
-            for student in record.enrolled
-        ],
+        students=students,
+        assignment=_latest_assignment(record, assigned, students),
         problem=problem,
         free=backend.free_resources(),
     )
 
 
 def _student_status(
-    store: Store, class_record: ClassRecord, student: Student, observed: PlacedLab, context: Context
+    context: Context,
+    class_record: ClassRecord,
+    student: Student,
+    observed: PlacedLab,
+    assigned: AssignedWork | None,
 ) -> StudentStatus:
     """Return one student's row of the teacher's table."""
     lab = class_record.lab_of(student)
-    export = progress.record(context, lab)  # the student's results in all exercises and exams
-    exercise, exam = _latest_work(export)
-    # Without an exercise, `attempt` and `activity` are None.
-    attempt = export.exercises.get(exercise)
-    activity = export.activity.get(exercise)
-    stage = _progress(attempt, activity) if attempt else None
-    outline = exercises.outline(class_record, exercise) if attempt else None
-    failing = _failing_checks(activity, outline) if activity and stage == "failing" else []
+    standing = progress.standing(context, lab)
+    attempt, exam, history = standing.attempt, standing.exam, standing.history
+    outline = exercises.outline(class_record, attempt.exercise) if attempt else None
+    failing: list[FailingCheck] = []
+    is_running = observed.state == "running"
+    if attempt and attempt.stage == "failing":
+        if attempt.running and attempt.lab != lab and not class_record.incus:  # it is in a second lab
+            is_running = Lab(attempt.lab, context).running
+        failing = _failing_checks(attempt, outline, is_lab_running=is_running)
+    is_at_work = is_running and attempt is not None and not attempt.ended
     return StudentStatus(
         **student.model_dump(include={"id", "name", "number"}),
         lab=lab,
         **vars(observed),
-        exercise=exercise if attempt else None,
+        exercise=attempt.exercise if attempt else None,
         title=outline.title if outline else None,
-        opened=store.opened(student),
-        started=epoch(attempt.started) if attempt else None,
-        passed=bool(exam.passed) if exam else stage == "passed",
-        progress=stage,
+        opened=Store(class_record.name).opened(student),
+        started=epoch(attempt.opened) if attempt else None,
+        passed=bool(exam.passed if exam else attempt and attempt.passed),
+        progress=attempt.stage if attempt else None,
         failing=failing,
-        # `shown` counts the current attempt's hints, and `helped` says whether it has used the solution.
-        hints=attempt.shown if attempt else 0,
-        solved=bool(attempt and attempt.helped),
-        all_hints=progress.hints_used(export, exercise) if attempt else 0,
-        ever_solved=bool(attempt) and progress.has_used_solution(export, exercise),
-        done=_count_passed(export),
+        needs_help=is_at_work and bool(failing) and failing[0].seconds > NEEDS_HELP_SECONDS,
+        attempts=standing.attempts,
+        hints=history.shown,
+        solved=history.helped,
+        all_hints=history.all_hints,
+        ever_solved=bool(history.solves),
+        done=len(standing.passed),
+        assigned=assigned.name if assigned else None,
+        passed_assigned=assigned is not None and assigned.is_passed(standing.passed),
         exam=exam,
     )
 
 
-def _latest_work(export: Export) -> tuple[str, Sitting | None]:
-    """Return the student's current exercise or their exam, whichever was started later.
-
-    The result is (exercise id, None) or ("", exam), and ("", None) if the student has neither.
-    """
-    exercise = progress.current_exercise(export) or ""
-    exam = for_teacher(export.exams)
-    if exam is None:
-        return exercise, None
-    if exercise and epoch(export.exercises[exercise].started) > epoch(exam.started):
-        return exercise, None
-    return "", exam
-
-
-def _failing_checks(activity: Activity, outline: ExerciseOutline | None) -> list[FailingCheck]:
+def _failing_checks(
+    attempt: ExerciseAttempt, outline: ExerciseOutline | None, *, is_lab_running: bool
+) -> list[FailingCheck]:
     """Return the checks that failed in the last grading, ordered by task. Those without a task come last.
 
     outline: says what each check expects; None if the exercise cannot be read.
@@ -121,32 +136,30 @@ def _failing_checks(activity: Activity, outline: ExerciseOutline | None) -> list
     expected_by_id = outline.points if outline else {}  # a point is a check, described by what it expects
     checks = [
         FailingCheck(
-            id=check_id, task=failure.task, expected=expected_by_id.get(check_id), since=epoch(failure.since)
+            id=check_id,
+            task=failure.task,
+            expected=expected_by_id.get(check_id),
+            since=epoch(failure.since),
+            seconds=attempt.seconds_of(failure, is_lab_running=is_lab_running),
         )
-        for check_id, failure in activity.failing.items()
+        for check_id, failure in attempt.failing.items()
     ]
     return sorted(checks, key=lambda check: (check.task is None, check.task or 0))
 
 
-def _progress(attempt: Record, activity: Activity | None) -> Progress:
-    """Return how far a student is in an exercise.
-
-    "unopened" means that it was never graded, as the student's page does while it is open. "ready" means that
-    the quick checks pass, but the student has not run `labctl check` yet.
-    attempt: the exercise's history, which covers all of the student's attempts at it.
-    activity: its last grading, if there was one.
-    """
-    if not attempt.is_unfinished:
-        return "passed"
-    if activity is None:
-        return "unopened"
-    if activity.failing:
-        return "failing"
-    # `attempt.passed` is the time of the first pass, so it may be from an earlier attempt. A repeated attempt
-    # counts as passed if it has had activity since its start, and no check fails.
-    if attempt.passed and activity.updated > attempt.started:
-        return "passed"
-    return "ready" if activity.ready else "unopened"
+def _latest_assignment(
+    record: ClassRecord, assigned: Mapping[str, AssignedWork], students: Sequence[StudentStatus]
+) -> ClassAssignment | None:
+    """Count the passes of the newest assignment that an enrolled student has."""
+    enrolled = {student.id for student in students}
+    names = [work.name for student_id, work in assigned.items() if student_id in enrolled]
+    if not names:
+        return None
+    name = names[-1]
+    passes = [student.passed_assigned for student in students if student.assigned == name]
+    return ClassAssignment(
+        name=name, title=exercises.title(record, name), passed=sum(passes), total=len(passes)
+    )
 
 
 @operation
@@ -172,9 +185,9 @@ def report(context: Context, name: str) -> ClassGrades:
 def _student_grades(student: Student, export: Export) -> Grades:
     return Grades(
         **student.model_dump(include={"id", "name", "number"}),
-        done=_count_passed(export),
-        hints=sum(progress.hints_used(export, name) for name in export.exercises),
-        solved=[name for name in export.exercises if progress.has_used_solution(export, name)],
+        done=sum(entry.state == "done" for entry in export.exercises.values()),
+        hints=sum(activity.all_hints for activity in export.activity.values()),
+        solved=[name for name, activity in export.activity.items() if activity.solves],
         exercises=export.exercises,
         exam=for_teacher(export.exams),
     )
@@ -228,7 +241,3 @@ def _exam_columns(exams: Sequence[Sitting | None], context: Context) -> list[lis
         return cells + [""] * (len(headings) - len(cells))
 
     return [headings, *map(row, exams)]
-
-
-def _count_passed(export: Export) -> int:
-    return sum(bool(entry.passed) for entry in export.exercises.values())

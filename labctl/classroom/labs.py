@@ -9,12 +9,12 @@ from pathlib import Path
 from pydantic import JsonValue
 
 from labctl.api.common.handle import operation
-from labctl.api.course.teaching import require_known
 from labctl.api.exam.results import MAX_SEED
 from labctl.api.exam.session import random_seed, read_exam, require_valid
 from labctl.base.context import Context, current
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
+from labctl.classroom import assignments, exercises
 from labctl.classroom.incus.place import OnIncus
 from labctl.classroom.local import ThisHost
 from labctl.classroom.place import ClassBackend, outcome
@@ -60,7 +60,9 @@ def act(
     chosen = record.select(students)
     backend = backend_of(store, record)
     if isinstance(action, StartExerciseTask):
-        require_known(action.name, record.courses)
+        work = exercises.work_named(record, action.name)
+        if not dry_run:
+            assignments.assign(store, chosen, work)
     if dry_run:
         outcomes = [outcome(record, student, action.task) for student in chosen]
     elif isinstance(action, SubmitExamTask):
@@ -135,6 +137,7 @@ def start_exam(
     if dry_run:
         outcomes = [outcome(record, student, "exam") for student in chosen]
     else:
+        assignments.assign(store, chosen, None)
         outcomes = backend.for_each(record, chosen, "exam", start)
     return Outcomes(name=name, dry_run=dry_run, students=outcomes)
 

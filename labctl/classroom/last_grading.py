@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from labctl.api.common.exam_rules import in_exam
-from labctl.api.course import students
 from labctl.api.course.following import attempt_state
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
@@ -39,8 +38,7 @@ def grade_open_exercise(lab: Lab, courses: Sequence[Path], *, lock_timeout: floa
         if not exercise_lab.running or not _passes(lab.course(courses)):
             return LastGrading(exercise=attempt.active, result="unfinished")
         # The pass counts only if it was recorded, which fails on a full disk.
-        recorded = students.record(lab.context, lab.name).exercises.get(attempt.active)
-        if recorded and recorded.passed:
+        if attempt_state(lab).passed:
             return LastGrading(exercise=attempt.active, result="passed")
     except Cancelled:
         raise

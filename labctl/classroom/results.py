@@ -94,6 +94,7 @@ class FailingCheck(Result):
     task: int | None
     expected: Message | None = Field(description="What the check expects; null if its exercise is gone.")
     since: float = Field(description="Seconds since the epoch.")
+    seconds: float = Field(description="For how long it has failed while the lab was running.")
 
 
 class StudentStatus(Person):
@@ -111,17 +112,21 @@ class StudentStatus(Person):
         description="When their current link was last opened, in seconds since the epoch."
     )
     started: float | None = Field(description="Seconds since the epoch.")
-    passed: bool
+    passed: bool = Field(description="Whether this attempt, or the exam, has passed.")
     progress: Progress | None = Field(
         description="In that exercise. unopened: it was never graded, as an open page would have done."
         " ready: its quick checks pass, but the student has not run `check`."
     )
     failing: list[FailingCheck] = Field(description="As last graded, in the order of the tasks.")
+    needs_help: bool = Field(description="The lab runs, and the first of them has failed for 15 minutes.")
+    attempts: int = Field(description="Number of attempts at that exercise, including this one.")
     hints: int = Field(description="Shown in this attempt.")
     solved: bool = Field(description="Whether this attempt used the reference solution.")
     all_hints: int = Field(description="Shown in all attempts at that exercise.")
     ever_solved: bool = Field(description="Whether any of them used the reference solution.")
     done: int = Field(description="Number of exercises passed.")
+    assigned: str | None = Field(description="The exercise or day that the teacher last assigned to them.")
+    passed_assigned: bool = Field(description="Whether they have passed it, in any attempt.")
     exam: Sitting | None = Field(
         default=None, description="As in the grades, unless the student has started an exercise after it."
     )
@@ -135,11 +140,23 @@ class FreeResources(Result):
     low: list[Resource] = Field(description="Those that are below the host's allowance.")
 
 
+class ClassAssignment(Result):
+    """The exercise or day that the teacher has assigned last. An exam ends it."""
+
+    name: str
+    title: Message
+    passed: int = Field(
+        description="Number of students who have passed it; of a day, all that fits their lab."
+    )
+    total: int = Field(description="Number of students to whom it is assigned.")
+
+
 class ClassStatus(Result):
     name: str = Field(description="Of the class.")
     time: float = Field(description="Seconds since the epoch.")
     gateway: str | None = Field(description="Its address; null if it is not running.")
     students: list[StudentStatus]
+    assignment: ClassAssignment | None
     problem: ErrorMessage | None = Field(description="Why the labs' states are unknown.")
     free: FreeResources | None = Field(description="Null on Incus, where each instance has its own limits.")
 

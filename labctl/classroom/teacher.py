@@ -19,7 +19,7 @@ from labctl.base.context import Context
 from labctl.base.errors import Busy, LabError
 from labctl.base.language import Code
 from labctl.base.text import Text
-from labctl.classroom import exercises, grades, labs, lifecycle, tasks
+from labctl.classroom import exercises, grades, labs, lifecycle, private_help, tasks
 from labctl.classroom.local import ThisHost
 from labctl.classroom.place import ClassBackend
 from labctl.classroom.record import ClassRecord, Store
@@ -118,6 +118,7 @@ class Teacher:
             [
                 Route("/status", self._status),
                 Route("/choices", self._choices),
+                Route("/help", self._help),
                 Route("/links", self._links),
                 Route("/links/renew", self._renew, methods=["POST"]),
                 Route("/grades.csv", self._grades),
@@ -184,6 +185,11 @@ class Teacher:
                 if isinstance(listing, dict):
                     return {key: listing.get(key, []) for key in ("faults", "nodes")}
         return {}
+
+    async def _help(self, request: Request) -> Response:
+        student = request.query_params.get("student", "")
+        answers = await call(private_help.for_student, self._context, self._store.name, student)
+        return json_response(answers, language_of(request, self._language))
 
     async def _links(self, request: Request) -> Response:
         return json_response(

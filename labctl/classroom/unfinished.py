@@ -6,7 +6,6 @@ from collections import defaultdict
 from collections.abc import Sequence
 
 from labctl.api.common.handle import operation
-from labctl.api.course import students as records
 from labctl.base.context import Context
 from labctl.base.text import Text
 from labctl.classroom import grades
@@ -27,7 +26,7 @@ def unfinished_work(context: Context, name: str, students: Sequence[str] = ()) -
             continue
         if student.exam and not student.exam.submitted:
             in_exam.append(student.name)
-        elif student.exercise and _is_unfinished(context, student.lab, student.exercise):
+        elif student.exercise and not student.passed:
             by_exercise[student.exercise].append(student.name)
     sentences: list[str] = []
     if in_exam:
@@ -37,11 +36,3 @@ def unfinished_work(context: Context, name: str, students: Sequence[str] = ()) -
             Text("Exercise {id} is unfinished for: {students}", id=exercise, students=", ".join(names))
         )
     return sentences
-
-
-def _is_unfinished(context: Context, lab: str, exercise: str) -> bool:
-    """Return whether the student's current attempt at an exercise has no pass yet.
-
-    An earlier attempt's pass does not count, although the teacher's table may show it.
-    """
-    return records.record(context, lab).exercises[exercise].is_unfinished

@@ -21,7 +21,8 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import HOST, Exercise
 from labctl.course.needs import require
 from labctl.course.proofs.runner import await_boot
-from labctl.course.records import progress, record
+from labctl.course.records import lab_clock, progress
+from labctl.course.records.attempts import HelpUsed
 from labctl.course.records.progress import CourseProgress
 from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_preparation, run_steps
@@ -68,9 +69,9 @@ def start(
     backup_name = reset_for(env, paths, exercise, previous=previous, reset=reset, is_new=is_new, say=say)
 
     def activate(known: CourseProgress) -> CourseProgress:
-        with_attempt = known.with_record(exercise.id, **record.changes_at_start(known.of(exercise.id)))
+        with_attempt = known.with_new_attempt(exercise.id)
         absolute_folders = tuple(str(folder.resolve()) for folder in folders)
-        fields = {"active": exercise.id, "folders": absolute_folders, "owner": student, **(lab_state or {})}
+        fields = {"folders": absolute_folders, **(lab_state or {})}
         return with_attempt.model_copy(update=fields).with_case(exercise.id, exercise.case)
 
     progress.change(paths, activate, student)
@@ -281,14 +282,10 @@ def _lab_digest(env: ExerciseEnv) -> str:
     return digest(gather_facts(env, env.node_names))
 
 
-def record_solution_seen(paths: LabPaths, exercise: Exercise) -> None:
-    """Note in the student's record that the current attempt has used the reference solution."""
-
-    def with_solution_used(known: CourseProgress) -> CourseProgress:
-        changes = record.changes_after_help(known.of(exercise.id), solved=True)
-        return known.with_record(exercise.id, **changes)
-
-    progress.change(paths, with_solution_used)
+def record_solution_seen(paths: LabPaths) -> None:
+    """Note in the student's record that the open attempt has used the reference solution."""
+    used = HelpUsed(solutions=1)
+    progress.change(paths, lambda known: known.with_current(lambda attempt: attempt.with_help(used)))
 
 
 def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise, *, clean_up: bool = True) -> None:
@@ -303,7 +300,9 @@ def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise, *, clean_up: b
     lab_digest = _lab_digest(env)
 
     def deactivate(known: CourseProgress) -> CourseProgress:
-        ended = known.with_record(exercise.id, finished=record.now())
+        ended = known.with_current(
+            lambda attempt: attempt.changed(ended=lab_clock.now(), finished=True, running=None)
+        )
         fields = {
             "active": "",
             # The start state and the digest let the next start skip its reset if the lab has not changed.

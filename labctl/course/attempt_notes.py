@@ -12,7 +12,7 @@ from labctl.base.stored_file import StoredFile
 from labctl.course.files.experiment import LessonObservation
 from labctl.course.records import progress
 from labctl.course.records import student as students
-from labctl.course.records.record import Count
+from labctl.course.records.attempts import Count
 from labctl.labfile.sections import Frozen
 
 FORMAT: Final = 2  # adds `began`

@@ -5,8 +5,10 @@ from __future__ import annotations
 import errno
 import json
 import os
+import re
 import stat
-from collections.abc import Iterable, Iterator
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
@@ -15,42 +17,78 @@ from labctl.base.errors import BadFile, LabError, UsageError, summary, unknown
 from labctl.base.stored_file import DamagedFile, NewerFile, StoredFile
 from labctl.base.text import Text
 from labctl.course.catalog import Catalog
-from labctl.course.records import exam_record
+from labctl.course.records import attempts as attempt_list
+from labctl.course.records import exam_record, older_records
 from labctl.course.records import student as students
-from labctl.course.records.gradebook import ACTIVITY, FORMAT, entries, exam_entries, export
-from labctl.course.records.progress import CourseProgress
+from labctl.course.records.attempts import ExerciseAttempt
+from labctl.course.records.exam_record import Sitting
+from labctl.course.records.gradebook import ACTIVITY, FORMAT, entries, export
 from labctl.course.records.record import ExerciseRecord
 from labctl.course.records.student import comparison_key, tidy_name
 
-MAX_BYTES: Final = 4 * 1024 * 1024  # an export has some ten KiB
+MAX_BYTES: Final = 16 * 1024 * 1024  # an export has some ten KiB, and less than one more for each attempt
+# The names that useradd(8) accepts. A host name, which root exports under, is among them.
+MAY_BE_LOGIN: Final = re.compile(r"[A-Za-z0-9_.@$-]+")
 Export = dict[str, Any]
+
+
+@dataclass(frozen=True)
+class ExportFile:
+    """The content of an export.
+
+    named: whether the student has chosen their name. None for labctl 0.7 and earlier, whose exports have no
+    attempts either.
+    """
+
+    student: str
+    named: bool | None
+    host: str
+    lab: str
+    exported: str
+    records: dict[str, ExerciseRecord]
+    has_attempts: bool
+    attempts: tuple[ExerciseAttempt, ...]
+    exams: tuple[Sitting, ...]
+
+    @property
+    def has_chosen_name(self) -> bool:
+        return not MAY_BE_LOGIN.fullmatch(self.student) if self.named is None else self.named
+
+    @property
+    def starts(self) -> list[str]:
+        """When each of its attempts and exams began, in that order. These times tell records apart."""
+        starts = [attempt.started for attempt in self.attempts if attempt.started]
+        return sorted([*starts, *(sitting.started for sitting in self.exams)])
 
 
 @dataclass(frozen=True)
 class ClassResults:
     """The merged progress of a class.
 
-    exports: one per student, by name.
+    exports: one per student, by name. Namesakes are named NAME@HOST.
     damaged: a message for each file that was skipped.
-    mixed: the hosts of each student who has exports from several; these may be different people.
+    mixed: the hosts of each name that has exports from several.
+    namesakes: for each name that several people seem to have, their names in `exports`.
     """
 
     exports: dict[str, Export]
     damaged: tuple[str, ...]
     mixed: dict[str, list[str]]
+    namesakes: dict[str, list[str]]
 
     def only(self, student: str) -> ClassResults:
-        """Restrict the results to one student. Raises UsageError."""
-        name = next((name for name in self.exports if comparison_key(name) == comparison_key(student)), None)
-        if name is None:
-            raise unknown(Text("student"), student, list(self.exports), code="progress.student_not_found")
-        mixed = {name: self.mixed[name]} if name in self.mixed else {}
-        return ClassResults({name: self.exports[name]}, self.damaged, mixed)
+        """Restrict the results to one student, or to all namesakes. Raises UsageError."""
 
-    def records(self) -> Iterator[tuple[str, CourseProgress]]:
-        """Each student's merged progress, sorted by name."""
-        for name, merged in sorted(self.exports.items()):
-            yield name, CourseProgress(lab=str(merged.get("lab", "")), exercises=_records_in(merged))
+        def is_wanted(name: str) -> bool:
+            return comparison_key(name) == comparison_key(student)
+
+        namesakes = {name: people for name, people in self.namesakes.items() if is_wanted(name)}
+        people = [person for people in namesakes.values() for person in people]
+        exports = {name: export for name, export in self.exports.items() if is_wanted(name) or name in people}
+        if not exports:
+            raise unknown(Text("student"), student, list(self.exports), code="progress.student_not_found")
+        mixed = {name: hosts for name, hosts in self.mixed.items() if is_wanted(name)}
+        return ClassResults(exports, self.damaged, mixed, namesakes)
 
 
 def merge(folder: Path) -> ClassResults:
@@ -62,24 +100,28 @@ def merge(folder: Path) -> ClassResults:
         raise UsageError(
             Text("The directory {path} does not exist.", path=folder), code="progress.directory_not_found"
         )
-    exports_by_student: dict[str, list[Export]] = {}
+    files_by_name: dict[str, list[ExportFile]] = {}
     damaged: list[str] = []
     for path in _files_below(folder, damaged):
         try:
-            export = _read_export(path)
+            file = _read_export(path)
         except (OSError, ValueError, LabError) as error:
             damaged.append(_skipped(path, _reason_for_skipping(error)))
             continue
-        exports_by_student.setdefault(comparison_key(export["student"]), []).append(export)
-    merged_exports: dict[str, Export] = {}
-    hosts_if_several: dict[str, list[str]] = {}
-    for student_exports in exports_by_student.values():
-        merged = _merged_export(student_exports)
-        merged_exports[merged["student"]] = merged
-        hosts = _hosts(student_exports)
-        if len(hosts) > 1:
-            hosts_if_several[merged["student"]] = hosts
-    return ClassResults(merged_exports, tuple(damaged), hosts_if_several)
+        files_by_name.setdefault(comparison_key(file.student), []).append(file)
+    exports: dict[str, Export] = {}
+    mixed: dict[str, list[str]] = {}
+    namesakes: dict[str, list[str]] = {}
+    for files in files_by_name.values():
+        files.sort(key=lambda file: file.exported)
+        name, people = files[-1].student, _by_person(files)
+        names = _distinct_names(people, taken=files_by_name) if len(people) > 1 else [name]
+        exports |= {person: _merged_export(own, person) for person, own in zip(names, people, strict=True)}
+        if len(people) > 1:
+            namesakes[name] = names
+        if len(hosts := {file.host for file in files if file.host}) > 1:
+            mixed[name] = sorted(hosts)
+    return ClassResults(exports, tuple(damaged), mixed, namesakes)
 
 
 def on_this_host(course: Catalog) -> ClassResults:
@@ -92,9 +134,82 @@ def on_this_host(course: Catalog) -> ClassResults:
         except BadFile as error:
             damaged.append(error.message)
             continue
-        progress = CourseProgress(lab="", exercises=record.exercises)
-        exports[record.student] = export(course.ids, progress, student=record.student, exams=record.exams)
-    return ClassResults(exports, tuple(damaged), {})
+        exports[record.student] = export(course.ids, record.attempts, record.exams, student=record.student)
+    return ClassResults(exports, tuple(damaged), {}, {})
+
+
+def _by_person(files: Sequence[ExportFile]) -> list[list[ExportFile]]:
+    """Divide the exports of one name, oldest first, among the people who have it.
+
+    Equal login names show nothing, and neither do equal host names: the machines of a classroom are copies of
+    one image. Only an export of an older labctl has nothing but its host to go by.
+    """
+    people: list[list[ExportFile]] = []
+    for file in files:
+        if file.has_attempts:
+            same = [own for own in people if any(_is_same_person(earlier, file) for earlier in own)]
+            joined = [earlier for own in same for earlier in own]
+            people = [*(own for own in people if own not in same), [*joined, file]]
+    for file in files:
+        if not file.has_attempts:
+            candidates = [own for own in people if any(_may_be_same_person(file, other) for other in own)]
+            if len(candidates) > 1:
+                candidates = [own for own in candidates if any(_shares_a_pass(file, other) for other in own)]
+            if len(candidates) == 1:
+                candidates[0].append(file)
+            else:
+                people.append([file])
+    return [sorted(own, key=lambda file: file.exported) for own in people]
+
+
+def _is_same_person(earlier: ExportFile, later: ExportFile) -> bool:
+    """Whether the student has chosen the name of both exports, or the later one continues the earlier."""
+    if earlier == later or (earlier.has_chosen_name and later.has_chosen_name):
+        return True
+    # Copies of an image share the attempts that the image had, so only the last one shows the person.
+    return earlier.host == later.host and bool(earlier.starts) and earlier.starts[-1] in later.starts
+
+
+def _may_be_same_person(older: ExportFile, other: ExportFile) -> bool:
+    return older.host == other.host or (older.has_chosen_name and other.has_chosen_name)
+
+
+def _shares_a_pass(older: ExportFile, other: ExportFile) -> bool:
+    passes = {(name, record.passed) for name, record in other.records.items() if record.passed}
+    return any((name, record.passed) in passes for name, record in older.records.items())
+
+
+def _distinct_names(people: Sequence[Sequence[ExportFile]], taken: Collection[str]) -> list[str]:
+    """Name each of several namesakes after their host, and number those whose hosts have one name."""
+    counts = Counter(list(taken))
+    names = []
+    for files in people:
+        name = f"{files[-1].student}@{files[-1].host or '?'}"
+        counts[comparison_key(name)] += 1
+        number = counts[comparison_key(name)]
+        names.append(name if number == 1 else f"{name} ({number})")
+    return names
+
+
+def _merged_export(files: Sequence[ExportFile], student: str) -> Export:
+    """Merge one student's exports, oldest first, into one that has all their attempts and exams."""
+    attempts: tuple[ExerciseAttempt, ...] = ()
+    for file in files:
+        attempts = attempt_list.merged(attempts, preferred=file.attempts)
+    for file in files:
+        if not file.has_attempts:
+            attempts = older_records.absorbed(attempts, file.records)
+    newest = files[-1]
+    listed = [exercise for file in files for exercise in file.records]
+    return {
+        "format": FORMAT,
+        "student": student,
+        "named": newest.named,
+        "host": newest.host or None,
+        "lab": newest.lab,
+        "exported": newest.exported,
+        **entries(listed, attempts, exam_record.merged(*(file.exams for file in files))),
+    }
 
 
 def _files_below(folder: Path, damaged: list[str]) -> Iterator[Path]:
@@ -115,8 +230,8 @@ def _files_below(folder: Path, damaged: list[str]) -> Iterator[Path]:
                 yield Path(parent, name)
 
 
-def _read_export(path: Path) -> Export:
-    """Read and normalize an export. Raises OSError, ValueError or LabError if the file is not one."""
+def _read_export(path: Path) -> ExportFile:
+    """Read an export. Raises OSError, ValueError or LabError if the file is not one."""
     if not stat.S_ISREG(path.stat().st_mode):  # reading a FIFO would block
         raise ValueError(Text("it is not a regular file"))
     if path.stat().st_size > MAX_BYTES:
@@ -126,27 +241,25 @@ def _read_export(path: Path) -> Export:
     return export
 
 
-def _normalized(export: Export) -> Export:
-    """Return an export with only the known keys. Raises KeyError, TypeError or ValueError for other files."""
-    return {
-        "format": export["format"],
-        "student": tidy_name(export["student"]),
-        **({"host": str(export["host"])} if export.get("host") else {}),
-        "lab": str(export.get("lab", "")),
-        "exported": str(export["exported"]),
-        **entries(_records_in(export)),
-        **exam_entries(_sittings_in(export)),
-    }
+def _parse(export: Export) -> ExportFile:
+    """Raises KeyError, TypeError or ValueError for other files. Keys of a later version are ignored."""
+    if "format" not in export:
+        raise KeyError("format")
+    attempts = [ExerciseAttempt.model_validate(entry, extra="ignore") for entry in export.get("attempts", ())]
+    return ExportFile(
+        student=tidy_name(export["student"]),
+        named=bool(export["named"]) if "named" in export else None,
+        host=tidy_name(export.get("host") or ""),  # early versions did not record one
+        lab=str(export.get("lab", "")),
+        exported=str(export["exported"]),
+        records=_records_in(export),
+        has_attempts="attempts" in export,
+        attempts=tuple(attempts),
+        exams=tuple(Sitting.model_validate(entry, extra="ignore") for entry in export.get("exams", ())),
+    )
 
 
-EXPORT_FILE: Final = StoredFile(_normalized, newest=FORMAT)
-
-
-def _sittings_in(document: Export) -> list[exam_record.Sitting]:
-    """Parse the sittings of an export. Keys that a later version has added are ignored."""
-    return [
-        exam_record.Sitting.model_validate(sitting, extra="ignore") for sitting in document.get("exams", ())
-    ]
+EXPORT_FILE: Final = StoredFile(_parse, newest=FORMAT)
 
 
 def _records_in(export: Export) -> dict[str, ExerciseRecord]:
@@ -187,30 +300,3 @@ def _reason_for_skipping(error: Exception) -> str:
     # A Text is one of labctl's own messages. Any other argument comes from a failed validation.
     message = error.args[0] if error.args else None
     return message if isinstance(message, Text) else Text("a value has the wrong type")
-
-
-def _hosts(exports: Iterable[Export]) -> list[str]:
-    """The hosts that the exports come from. Early versions did not record one."""
-    return sorted({str(export["host"]) for export in exports if export.get("host")})
-
-
-def _merged_export(exports: Iterable[Export]) -> Export:
-    """Merge one student's exports, which may be from several labs.
-
-    The result is the newest export, with the best record of each exercise, and with all exams.
-    """
-    oldest_first = sorted(exports, key=lambda export: str(export["exported"]))
-    best: dict[str, ExerciseRecord] = {}
-    for document in oldest_first:
-        for name, record in _records_in(document).items():
-            if name not in best or _progress_rank(record) >= _progress_rank(best[name]):
-                best[name] = record
-    newest = oldest_first[-1]
-    all_exams = exam_record.merged(*map(_sittings_in, oldest_first))  # a sitting is one attempt at an exam
-    # entries() and exam_entries() return the keys under which an export stores records and exams.
-    return {**newest, **entries(best), **exam_entries(all_exams)}
-
-
-def _progress_rank(record: ExerciseRecord) -> int:
-    """Passed ranks above started, and started above neither."""
-    return 2 if record.passed else 1 if record.started else 0

@@ -8,7 +8,8 @@ from typing import NamedTuple
 from labctl.base.paths import LabPaths
 from labctl.course import attempt_notes
 from labctl.course.files.exercise import Exercise, Hint
-from labctl.course.records import progress, record
+from labctl.course.records import progress
+from labctl.course.records.attempts import HelpUsed
 from labctl.course.records.progress import CourseProgress
 
 
@@ -48,8 +49,8 @@ def reveal(paths: LabPaths, exercise: Exercise, points: Sequence[OpenPoint]) -> 
             return course_progress
         # The attempt's notes say which hints were shown. The student's record only counts them.
         attempt_notes.update(paths, hints=(*shown, fitting[0]))
-        changes = record.changes_after_help(course_progress.of(exercise.id), hints=len(shown) + 1)
-        return course_progress.with_record(exercise.id, **changes)
+        used = HelpUsed(hints=len(shown) + 1)
+        return course_progress.with_current(lambda attempt: attempt.with_help(used))
 
     progress.change(paths, with_hint)
 
@@ -78,5 +79,5 @@ def _revealed(paths: LabPaths, exercise: Exercise, known: CourseProgress) -> lis
     all_indexes = range(len(exercise.hints))
     noted = [index for index in attempt_notes.load(paths).hints if index in all_indexes]
     noted_first = list(dict.fromkeys([*noted, *all_indexes]))
-    used_count = known.of(exercise.id).shown
+    used_count = known.current.help.hints if known.current else 0
     return noted_first[:used_count]

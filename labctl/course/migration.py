@@ -53,12 +53,14 @@ def _migrate(paths: LabPaths, named_student: str) -> None:
         _adopt(paths.lab, old, student)
         ownership = {
             "student": student,  # whose record this is
-            "owner": student if old.exercises else "",  # who has started the lab's last exercise
+            "owner": student
+            if old.exercises or old.active
+            else "",  # who has started the lab's last exercise
             "assigned": bool(named_student),  # the student was named, and is not just the login
         }
         new = old.model_copy(update={**ownership, "format": progress.FORMAT})
         # The new format also keeps the active exercise's attempt, such as its shown hints, in the lab.
-        progress.save(paths, progress.with_attempt(new))
+        progress.save(paths, progress.with_older_attempt(new))
 
 
 @contextlib.contextmanager
@@ -94,13 +96,7 @@ def _adopt(lab: str, old: CourseProgress, student: str) -> None:
     """
     if not old.exercises:
         return
-    # `solves` counts the attempts that used the solution. The old formats only tell whether the passing or
-    # last attempt (`solved`) or the current one (`helped`) did, so the count becomes 0 or 1.
-    converted = {
-        name: record.model_copy(update={"solves": int(record.solved or record.helped)})
-        for name, record in old.exercises.items()
-    }
-    students.change(student, lambda record: record.merged(converted, old.cases))
+    students.change(student, lambda record: record.with_summaries(old.exercises, old.cases))
     copies_dir = students_root() / "migrated"
     copies_dir.mkdir(exist_ok=True)
     progress.FILE.write(copies_dir / f"{lab}.json", old.model_dump(mode="json"), file_format=old.format)

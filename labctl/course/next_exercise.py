@@ -102,7 +102,7 @@ def suggestion_after(course: Catalog, known: CourseProgress, lab: LabSpec, chose
     # Otherwise, infer that from the exercises that they have chosen.
     if chosen.path is None:  # the exercise is not on the path
         return unfinished_day
-    started_off_path = set(known.exercises).difference(exercise.id for exercise in path)
+    started_off_path = {attempt.exercise for attempt in known.attempts} - {exercise.id for exercise in path}
     works_through_day = bool(started_off_path) and _follows_order(same_day, known, lab, chosen)
     return unfinished_day if works_through_day else PATH
 

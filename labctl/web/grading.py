@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 
+from labctl.api.course import last_check
 from labctl.api.course.following import attempt_state
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
@@ -80,6 +81,9 @@ class LiveGrading:
                 self._on_start()
             state = CourseState()
             self.after_command()
+        if attempt.lab and attempt.revision != state.revision:
+            check = await call(last_check.load, Lab(attempt.lab, course.context))
+            state = state.model_copy(update={"last_check": check})
         has_typed = attempt.started is not None and self._last_entered() > attempt.started
         problem = state.problem if attempt.active else None
         return state.model_copy(update={**dict(attempt), "has_typed": has_typed, "problem": problem})

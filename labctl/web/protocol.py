@@ -11,7 +11,7 @@ from pydantic import BaseModel, ConfigDict, Field, TypeAdapter, ValidationError
 
 from labctl.api.common.result import Message, Result
 from labctl.api.course.following import AttemptState
-from labctl.api.course.results import Marks
+from labctl.api.course.results import LastCheck, Marks
 from labctl.base.errors import LabError, UsageError
 from labctl.base.language import Code, load
 from labctl.base.text import Text, translate
@@ -55,6 +55,7 @@ class CourseState(AttemptState):
     """The active exercise and its live grade."""
 
     marks: Marks | None = None
+    last_check: LastCheck | None = None
     has_typed: bool = Field(default=False, description="Whether a command was entered during this attempt.")
     problem: ErrorMessage | None = None
 

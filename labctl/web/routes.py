@@ -48,6 +48,7 @@ QUERIES: Mapping[str, Callable[[Lab, Course, Query], Result | None]] = {
     "course/lab-change": lambda _, course, query: lab_change(course, query.name or None),
     "course/saved-work": lambda _, course, query: course.saved_work(query.name or None),
     "course/hints": lambda _, course, __: course.hints(),
+    "course/attempts": lambda _, course, query: course.attempts(query.name or None),
     "course/debrief": lambda _, course, query: course.debrief(query.name or None),
     "course/next": lambda _, course, query: course.next_steps(query.name or None),
 }

@@ -19,7 +19,7 @@ from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.course import attempt, attempt_notes, shop
 from labctl.course.checks.journal import ExerciseEvent
-from labctl.course.records import progress, record
+from labctl.course.records import progress
 from labctl.lab import resolved
 from labctl.lab.up.options import LabOptions, settled
 from labctl.labfile.load import load_lab
@@ -28,6 +28,7 @@ from labctl.web import instance
 from labctl.web.app import create_app, page_routes
 from labctl.web.server import libraries
 from tests.rig import page_states as states
+from tests.rig.records import record_pass
 from tests.rig.web import SECONDS, Client, served
 
 NODES = states.names(4)
@@ -134,7 +135,7 @@ def _all_missing(course):
 
 
 def _record_pass(lab, exercise, **_):
-    progress.change(lab.paths, lambda now: now.with_record(exercise.id, passed=record.now()))
+    record_pass(lab.paths, exercise.id)
 
 
 @contextlib.contextmanager

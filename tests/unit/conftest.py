@@ -93,7 +93,7 @@ def running_lab(paths, monkeypatch):
     resolved.save(paths, resolved.ResolvedLab(options=LabOptions(), described=lab, lab=lab))
     fake = FakeEngine(on=["node1", "node2", "target"])
     bubble = SimpleNamespace(
-        pid=1, root=paths.root / "bubble", enter=lambda *namespaces: ["nsenter", *namespaces]
+        init=1, root=paths.root / "bubble", enter=lambda *namespaces: ["nsenter", *namespaces]
     )
     monkeypatch.setattr(start, "find", lambda asked: bubble if asked == paths else None)
     monkeypatch.setattr(engine, "engine_of", lambda *_: fake)

@@ -55,6 +55,7 @@ def after_boot(lab: LabHandle, exercise: Exercise | None = None) -> None:
         boot = power_cycle.pending_boot(paths, lab.description())
         if boot is None:  # another process has handled the boot meanwhile
             return
+        progress.keep_time(paths)
         exam = open_exam.load(paths)
         if exam:
             exercise = exam.paper.as_exercise()

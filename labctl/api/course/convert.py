@@ -49,6 +49,7 @@ def exercise_list(
             id=exercise.id,
             title=exercise.title.text,
             state="done" if history.passed else ("open" if is_active else "todo"),
+            repeating=True if history.passed and is_active and record.is_unfinished else None,
             hints=history.hints,
             solved=history.solved,
             needs=needs.unmet_needs(exercise, description) if description else "",

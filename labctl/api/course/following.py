@@ -18,13 +18,12 @@ from labctl.base import files
 from labctl.base.times import epoch
 from labctl.course import shop
 from labctl.course.files import cases
-from labctl.course.records.record import is_unfinished
 
 
 class AttemptState(Result):
     active: str | None = None
     lab: str | None = Field(default=None, description="The lab in which the active exercise runs.")
-    started: float | None = Field(default=None, description="Seconds since the epoch.")
+    started: float | None = Field(default=None, description="Or reopened; in seconds since the epoch.")
     passed: bool = Field(default=False, description="Whether a pass was recorded during this attempt.")
     ready: bool = Field(default=False, description="Whether its quick checks pass, but it has no pass yet.")
     revision: str = Field(default="", description="Changes with the progress, but not with a live grade.")
@@ -38,18 +37,18 @@ def attempt_state(home: LabHandle) -> AttemptState:
     """
     lab = other_labs.working_lab(home)
     record = selection.load_record(lab)
-    history = record.of(record.active)
-    started = history.started if record.active else ""
+    attempt = record.current
     # The revision is a hash that shows the caller whether the progress has changed. It leaves out the fields
-    # that every live grading may change.
-    stable_json = record.model_dump_json(exclude={"exercises": {"__all__": {"failing", "ready", "updated"}}})
+    # that a live grading may change.
+    stable = [(entry.key, entry.opened, entry.ended, entry.help, entry.checks) for entry in record.attempts]
+    text = record.model_dump_json() + repr(stable)
     return AttemptState(
         active=record.active or None,
         lab=lab.name if record.active else None,
-        started=epoch(started) if started else None,
-        passed=bool(started) and not is_unfinished(history),  # only a pass finishes an attempt
-        ready=history.ready,
-        revision=hashlib.sha256(stable_json.encode()).hexdigest()[:12],
+        started=epoch(attempt.opened) if attempt and attempt.opened else None,
+        passed=bool(attempt and attempt.passed),
+        ready=bool(attempt and attempt.ready and not attempt.passed),
+        revision=hashlib.sha256(text.encode()).hexdigest()[:12],
     )
 
 

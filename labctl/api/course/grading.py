@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from labctl.api.common import resuming
 from labctl.api.common.exercise_env import connected
 from labctl.api.common.handle import LabHandle
-from labctl.api.course import convert, marks
+from labctl.api.course import convert, last_check, marks
 from labctl.api.course.results import Grade
 from labctl.api.course.selection import load_record, require_active
 from labctl.base import internal_failures
@@ -18,9 +18,9 @@ from labctl.course.checks.fact_checks import PointResult
 from labctl.course.checks.scheduler_checks import ineffective_constraints_on
 from labctl.course.files.exercise import Exercise
 from labctl.course.grade import grade
-from labctl.course.records import progress, record
+from labctl.course.records import progress
+from labctl.course.records.attempts import ExerciseAttempt
 from labctl.course.records.progress import CourseProgress
-from labctl.course.records.record import ExerciseRecord
 from labctl.diagnose.checks.result import CheckStatus, after_internal_failure, not_judged
 
 
@@ -32,15 +32,16 @@ def preview(lab: LabHandle, exercise: Exercise) -> Grade:
     if refusal := _refusal_if_preparation_lost(lab, exercise):  # e.g. a reboot has undone a prepared fault
         return refusal
     notes: list[str] = []
+    started = progress.of_lab(lab.paths).attempt.started
     with connected(lab) as env:
         checks = grade(env, exercise, proofs=False, wait=False, warn=notes.append)
     course_progress = load_record(lab)
     require_active(lab, course_progress, exercise)
     _remember_solved_checks(lab, exercise, checks)
-    stored = course_progress.of(exercise.id)
-    stored_fields = {"failing": stored.failing, "ready": stored.ready}
-    if _remaining_work_fields(stored, checks) != stored_fields:  # write the record only if it changes
-        _change_record(lab, exercise, lambda latest: _remaining_work_fields(latest, checks))
+    attempt = course_progress.current
+    # Write the record only if it changes, and not if the exercise was restarted meanwhile.
+    if attempt and attempt.started == started and _with_results(attempt, checks) != attempt:
+        _change_attempt(lab, exercise, started, lambda latest: _with_results(latest, checks))
     task_marks = marks.of_checks(env, exercise, checks)
     return convert.grade(lab.name, exercise.id, checks, marks=task_marks, notes=notes)
 
@@ -56,6 +57,7 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     if refusal := _refusal_if_preparation_lost(lab, exercise):
         return refusal
     notes: list[str] = []
+    started = progress.of_lab(lab.paths).attempt.started
     with internal_failures.watching(lab.paths) as watch, connected(lab) as env:
         checks = grade(env, exercise, proofs=proofs, say=lab.context.say, warn=notes.append)
         failure_messages = [point.message for point in checks if point.failed]
@@ -71,21 +73,25 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     notes += [note for note in constraint_notes if not any(note in message for message in failure_messages)]
     task_marks = marks.of_checks(env, exercise, checks)
     result = convert.grade(lab.name, exercise.id, checks, marks=task_marks, notes=notes)
-    _record_grade(lab, exercise, result, checks)
+    if proofs or result.done:  # before the record, whose change makes an open page read this
+        with suppress_full_disk():
+            last_check.save(lab.paths, started, result)
+    _record_grade(lab, exercise, started, result, checks)
     _remember_solved_checks(lab, exercise, checks)
     return result
 
 
-def _record_grade(lab: LabHandle, exercise: Exercise, result: Grade, checks: Sequence[PointResult]) -> None:
-    """Store a grade in the exercise's record, or warn that the disk is full."""
+def _record_grade(
+    lab: LabHandle, exercise: Exercise, started: str, result: Grade, checks: Sequence[PointResult]
+) -> None:
+    """Store a grade in the attempt with this start, or warn that the disk is full."""
 
-    def record_changes(history: ExerciseRecord) -> dict[str, object]:
-        changes = record.changes_after_grading(
-            history, right=result.passed, wrong=result.failed, done=result.done
+    def graded(attempt: ExerciseAttempt) -> ExerciseAttempt:
+        return _with_results(attempt, checks).graded(
+            right=result.passed, wrong=result.failed, done=result.done
         )
-        return changes | _remaining_work_fields(history.model_copy(update=changes), checks)
 
-    is_recorded = _change_record(lab, exercise, record_changes)
+    is_recorded = _change_attempt(lab, exercise, started, graded)
     if not is_recorded:
         lab.context.warn(
             Text(
@@ -107,33 +113,25 @@ def _remember_solved_checks(lab: LabHandle, exercise: Exercise, checks: Sequence
         preparation.record_grade(lab.paths, exercise, checks)
 
 
-def _remaining_work_fields(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, object]:
-    """Return the record's fields `failing` and `ready`, which tell a teacher what is left to do.
-
-    `failing` has the failed checks that are not a consequence of another one. `ready` means that all checks
-    were judged and none is failing, but the attempt has no pass yet.
-    history: the exercise's record so far.
-    """
+def _with_results(attempt: ExerciseAttempt, checks: Sequence[PointResult]) -> ExerciseAttempt:
+    """Note what is left to do, for a teacher: the failed checks that are not a consequence of another one."""
     failed = {result.id: result.task for result in checks if result.failed and not result.cause}
     skipped = {result.id for result in checks if result.status is CheckStatus.SKIPPED}
-    is_judged = not any(result.not_judged for result in checks)
-    return {
-        "failing": record.failing_checks(history, failed, skipped),
-        "ready": is_judged and not failed and record.is_unfinished(history),
-    }
+    noted = attempt.with_results(failed, skipped)
+    return noted.changed(ready=False) if any(result.not_judged for result in checks) else noted
 
 
-def _change_record(
-    lab: LabHandle, exercise: Exercise, how: Callable[[ExerciseRecord], dict[str, object]]
+def _change_attempt(
+    lab: LabHandle, exercise: Exercise, started: str, how: Callable[[ExerciseAttempt], ExerciseAttempt]
 ) -> bool:
-    """Change the exercise's record, and return True; or False if the disk is full.
+    """Change the attempt with this start, and return True; or False if the disk is full.
 
-    how: gets the exercise's current record, and returns the fields to change.
+    Raises UsageError if that attempt is no longer open.
     """
 
     def changed(course_progress: CourseProgress) -> CourseProgress:
-        require_active(lab, course_progress, exercise)
-        return course_progress.with_record(exercise.id, **how(course_progress.of(exercise.id)))
+        require_active(lab, course_progress, exercise, started)
+        return course_progress.with_current(how)
 
     with suppress_full_disk():
         progress.change(lab.paths, changed)

@@ -15,7 +15,6 @@ from labctl.base.text import Text
 
 if TYPE_CHECKING:
     from labctl.base.yamlfile.mistake import Mistake
-    from labctl.course.records.progress import CourseProgress
 
 
 def valid_language(name: str) -> Code:
@@ -94,7 +93,6 @@ def class_report(
     """
     from labctl.api.course.selection import load_catalog
     from labctl.course import class_report as exports
-    from labctl.course.records.gradebook import state_of
 
     context = context or current()
     course = load_catalog(context, [*map(Path, courses)])
@@ -108,38 +106,41 @@ def class_report(
         context.warn(problem)
     if student is not None:
         merged = merged.only(student)
-    for name, hosts in merged.mixed.items():
+    for name, people in merged.namesakes.items():
         context.warn(
             Text(
-                "{student} has exports from several hosts ({hosts}). If these are different people, they"
-                " should export with --student.",
+                "The exports of {student} may be of different people, so they are listed separately:"
+                " {people}. One person joins theirs by exporting each with `--student NAME`.",
                 student=name,
-                hosts=", ".join(hosts),
+                people=", ".join(people),
             )
         )
-    records = dict(merged.records())
+    students = [results.Export.model_validate(export) for export in merged.exports.values()]
     # The report covers the course, and any other exercise that a student has started, such as a teacher's.
     started = [
-        name
-        for record in records.values()
-        for name, entry in record.exercises.items()
-        if state_of(entry) != "todo"
+        name for export in students for name, entry in export.exercises.items() if entry.state != "todo"
     ]
     exercises = list(dict.fromkeys([*(exercise.id for exercise in course.exercises), *started]))
     return results.ClassReport(
-        students=[results.Export.model_validate(export) for export in merged.exports.values()],
+        students=students,
         damaged=list(merged.damaged),
         mixed=merged.mixed,
-        summaries=[_summary(name, record, exercises) for name, record in records.items()],
+        summaries=[
+            _summary(export, exercises) for export in sorted(students, key=lambda export: export.student)
+        ],
     )
 
 
-def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> results.StudentSummary:
+def _summary(export: results.Export, exercises: Sequence[str]) -> results.StudentSummary:
     """Summarize one student's progress for the class report. exercises: the ids of all that count."""
     from labctl.course.catalog import LESSONS
+    from labctl.course.records.record import summaries
+
+    records = summaries(export.attempts)
 
     def score(names: Sequence[str]) -> results.Score:
-        return results.Score(done=sum(bool(record.of(name).passed) for name in names), total=len(names))
+        done = sum(name in records and bool(records[name].passed) for name in names)
+        return results.Score(done=done, total=len(names))
 
     exercises_by_day: dict[str, list[str]] = {}
     for name in exercises:
@@ -147,21 +148,19 @@ def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> 
         exercises_by_day.setdefault(day, []).append(name)
     # The lessons count in the overall score, but get no column: it would not fit a terminal.
     exercises_by_day.pop(LESSONS, None)
-    unpassed_start_times = {
-        name: entry.started for name, entry in record.exercises.items() if entry.started and not entry.passed
-    }
-    current_exercise = max(unpassed_start_times, key=lambda name: unpassed_start_times[name], default=None)
-    failing = record.of(current_exercise).failing if current_exercise else {}
+    # An exercise is left to do if it has no pass, or if the student is repeating it.
+    left_to_do = [
+        attempt.exercise
+        for attempt in export.attempts
+        if attempt.started and (not records[attempt.exercise].passed or attempt.result == "open")
+    ]
+    current_exercise = left_to_do[-1] if left_to_do else None
     return results.StudentSummary(
-        student=student,
+        student=export.student,
         overall=score(exercises),
         days={day: score(names) for day, names in exercises_by_day.items()},
-        hints=sum(entry.hints for entry in record.exercises.values()),
+        hints=sum(record.hints for record in records.values()),
         current=current_exercise,
-        # The reference solution was used in any attempt (`solves`), in the one that counts (`solved`), or in
-        # the current one (`helped`).
-        solved=[
-            name for name, entry in record.exercises.items() if entry.solves or entry.solved or entry.helped
-        ],
-        failing=dict(failing),
+        solved=[name for name in export.exercises if name in records and records[name].solves],
+        failing=dict(records[current_exercise].failing) if current_exercise else {},
     )

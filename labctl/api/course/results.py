@@ -13,9 +13,9 @@ from labctl.base.events import Event
 from labctl.base.language import Code, load
 from labctl.base.text import Text, translate
 from labctl.course.files.experiment import Measurements
+from labctl.course.records.attempts import AttemptResult, ExerciseAttempt
+from labctl.course.records.attempts import Failure as Failure  # noqa: PLC0414 - a public name
 from labctl.course.records.exam_record import Sitting
-from labctl.course.records.record import Failure as Failure  # noqa: PLC0414 - a public name
-from labctl.course.records.record import is_unfinished
 from labctl.course.step_output import StepOutput as StepOutput  # noqa: PLC0414 - a public name
 
 State = Literal["todo", "open", "done"]
@@ -33,7 +33,10 @@ class ExerciseInfo(Result):
 
     id: str
     title: Message
-    state: State = Field(description="`open` is the active exercise.")
+    state: State = Field(description="`done` once it is passed; before that, `open` while it is active.")
+    repeating: bool | None = optional(
+        description="True if it is `done`, and active in a new attempt that has no pass yet; else missing."
+    )
     hints: int = Field(description="Number of hints used.")
     solved: bool = Field(description="Whether the learner ran or read the reference solution.")
     needs: EnglishMessage = Field(description="What the lab lacks for this exercise; empty if nothing.")
@@ -157,6 +160,11 @@ class Started(Result):
     continued: str | None = optional(description="The snapshot from which unfinished work continues.")
 
 
+class OtherSave(Result):
+    snapshot: str
+    created: str
+
+
 class SavedWork(Result):
     """Unfinished work on an exercise that another command has replaced."""
 
@@ -164,6 +172,7 @@ class SavedWork(Result):
     exercise: str = Field(description="Its id; empty for an exam.")
     snapshot: str
     created: str = Field(description="When it was saved; UTC, ISO 8601.")
+    others: list[OtherSave] = Field(default=[], description="The exercise's other saves, newest first.")
 
 
 class Suggestion(Result):
@@ -274,6 +283,15 @@ class Grade(CheckReport):
         report.write_junit(cases, path, suite)
 
 
+class LastCheck(Result):
+    """The result of an attempt's last full check."""
+
+    time: float = Field(description="Seconds since the epoch.")
+    done: bool
+    marks: Marks | None
+    notes: list[Message]
+
+
 # Hints and solutions
 
 
@@ -285,7 +303,7 @@ class Hints(Result):
     hints: list[Message]
     total: int
     exhausted: bool = Field(description="All hints had been revealed before this call.")
-    notice: Message | None = optional(description="Only if no hint was revealed, because none fits.")
+    notice: Message | None = optional(description="Only if no hint was recorded, and why.")
 
 
 class SolutionStep(Result):
@@ -418,13 +436,29 @@ class Record(Result):
     shown: int = Field(description="Hints used in the current attempt.")
     helped: bool = Field(description="Whether the current attempt used the reference solution.")
     checks: int = Field(description="Number of gradings.")
-    right: int
-    wrong: int
+    right: int = Field(description="Checks that passed in the last grading.")
+    wrong: int = Field(description="Checks that failed in it.")
 
-    @property
-    def is_unfinished(self) -> bool:
-        """Whether the last attempt has started and has no pass."""
-        return is_unfinished(self)
+
+class AttemptInfo(Result):
+    """One attempt at an exercise, up to its pass. Times are seconds since the epoch."""
+
+    exercise: str
+    started: float | None = Field(description="Null if an older labctl has recorded only its pass.")
+    ended: float | None = Field(description="When it passed, or else was left; null while it is open.")
+    seconds: float | None = Field(description="How long its lab ran; null if an older labctl began it.")
+    result: AttemptResult
+    hints: int
+    solved: bool = Field(description="Whether it used the reference solution.")
+    right: int | None = Field(description="Checks that passed in its last grading; null after a pass.")
+    wrong: int | None
+
+
+class AttemptList(Result):
+    """A student's attempts, oldest first."""
+
+    student: str
+    attempts: list[AttemptInfo]
 
 
 class Activity(Result):
@@ -433,7 +467,7 @@ class Activity(Result):
     failing: dict[str, Failure] = Field(description="The checks that fail in the current attempt, by id.")
     solves: int = Field(description="Number of attempts that used the reference solution.")
     updated: str = Field(description="Time of the last start, hint, solution or grading.")
-    all_hints: int = Field(default=0, description="Hints used in all attempts; 0 in older exports.")
+    all_hints: int = Field(default=0, description="Hints used in all attempts.")
     ready: bool = Field(default=False, description="Whether the quick checks pass, but no pass is recorded.")
 
 
@@ -442,11 +476,17 @@ class Export(Result):
 
     format: int
     student: str
+    named: bool | None = optional(
+        description="Whether the student has chosen that name. Missing in exports of 0.7 and earlier."
+    )
     host: str | None = optional(description="Missing in exports of early versions.")
     lab: str
     exported: str
     exercises: dict[str, Record]
     activity: dict[str, Activity] = Field(default={}, description="Only for exercises that were started.")
+    attempts: list[ExerciseAttempt] = Field(
+        default=[], description="Oldest first. `exercises` and `activity` summarize them."
+    )
     exams: list[Sitting] = Field(
         default=[], exclude_if=lambda exams: not exams, description="Oldest first; missing if there are none."
     )
@@ -478,7 +518,7 @@ class ClassReport(Result):
 
     students: list[Export]
     damaged: list[Message] = Field(description="The files that were skipped, each with the reason.")
-    mixed: dict[str, list[str]] = Field(description="Students with exports from several hosts.")
+    mixed: dict[str, list[str]] = Field(description="The hosts of each name that has exports from several.")
     summaries: list[StudentSummary] = internal([])
 
 

@@ -13,14 +13,14 @@ from labctl.api.common.handle import LabHandle
 from labctl.api.course import other_labs
 from labctl.api.course.selection import load_record
 from labctl.api.course.unfinished import obsolete_saves
-from labctl.api.course.untouched import is_untouched
+from labctl.api.course.untouched import work_done
 from labctl.api.up import continue_course
 from labctl.base.deadline import Deadline
 from labctl.base.errors import Cancelled, LabError, add_details, is_full
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.course import saved_attempt
-from labctl.course.records import progress, record
+from labctl.course.records import lab_clock, progress
 from labctl.lab import lock, power_off
 from labctl.lab.power_cycle import POWER_OFF_FILE
 from labctl.lab.progress import UpProgress
@@ -47,13 +47,17 @@ def locked(lab: LabHandle, command: str, lock_timeout: float) -> Iterator[None]:
 def _label_of_current_work(lab: LabHandle) -> WorkLabel | None:
     """Return the label under which the lab's content would be saved, or None if it holds no work."""
     if in_exam(lab):
-        return WorkLabel(exercise="", created=record.now())  # an empty id stands for the exam
+        return WorkLabel(exercise="", created=lab_clock.now())  # an empty id stands for the exam
     course_progress = load_record(lab)
-    if not saved_attempt.is_unfinished(course_progress) or is_untouched(lab, course_progress):
+    work = work_done(lab, course_progress) if course_progress.is_unfinished else "none"
+    if work == "none":
         return None
-    case = course_progress.cases.get(course_progress.active, "")  # the variant of the exercise, if any
     return WorkLabel(
-        exercise=course_progress.active, case=case, student=course_progress.student, created=record.now()
+        exercise=course_progress.active,
+        case=course_progress.cases.get(course_progress.active, ""),  # the variant of the exercise, if any
+        student=course_progress.student,
+        created=lab_clock.now(),
+        only_typed=work == "only_typed",
     )
 
 
@@ -79,7 +83,7 @@ class Replacement:
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:
         """Wrap the replacement: commit it if the block succeeds, and roll it back otherwise."""
-        with undo.running(self._transaction):
+        with undo.running(self._transaction), self._keeping_time():
             try:
                 self._begin()
                 yield
@@ -90,6 +94,19 @@ class Replacement:
             finally:
                 self._report_save()
         self._delete_obsolete_saves()
+
+    @contextlib.contextmanager
+    def _keeping_time(self) -> Iterator[None]:
+        """Record the time and the end of the replaced attempt, and start the clock of the open one."""
+        paths = self._lab.paths
+        previous_owner = progress.of_lab(paths).owner
+        progress.keep_time(paths)
+        try:
+            yield
+        finally:
+            progress.keep_time(paths)
+            if previous_owner not in ("", progress.of_lab(paths).owner):
+                progress.keep_time(paths, previous_owner)
 
     def _begin(self) -> None:
         """Open the transaction that keeps the lab's files, if an exercise or exam is open."""

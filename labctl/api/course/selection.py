@@ -26,7 +26,7 @@ def load_record(lab: LabHandle, student: str = "") -> CourseProgress:
     recovery.recover(lab)
     with suppress_full_disk():  # on a full disk, the record is read in its old format
         migration.migrate(lab.paths)
-    return progress.load(lab.paths, student).model_copy(update={"lab": lab.name})
+    return progress.load(lab.paths, student)
 
 
 def student_of(lab: LabHandle) -> str:
@@ -103,9 +103,9 @@ def find_previous(lab: LabHandle, directories: Sequence[Path], record: CoursePro
         return None
 
 
-def require_active(lab: LabHandle, record: CourseProgress, exercise: Exercise) -> None:
-    """Raise UsageError if another caller has ended or replaced the exercise."""
-    if record.active != exercise.id:
+def require_active(lab: LabHandle, record: CourseProgress, exercise: Exercise, started: str = "") -> None:
+    """Raise UsageError if another caller has ended the exercise, or the attempt with this start."""
+    if record.active != exercise.id or started not in ("", record.attempt.started):
         raise UsageError(
             Text("Exercise {id} is no longer active, so this grade is not recorded.", id=exercise.id),
             fix=f"labctl exercise {exercise.id}{lab.flag}",

@@ -12,9 +12,9 @@ from typing import Any
 from labctl.api.common.exam_rules import refuse_during_exam
 from labctl.api.common.exercise_env import connected, environment_of, refresh_advice
 from labctl.api.common.handle import LabHandle, operation
-from labctl.api.course import convert, examples, grading, other_labs, results, selection, starting
+from labctl.api.course import convert, examples, grading, history, other_labs, results, selection, starting
 from labctl.api.course.offline import valid_language
-from labctl.api.course.students import revision_of
+from labctl.api.course.visitors import is_visitor
 from labctl.base.errors import ActionFailed, LabError, UsageError
 from labctl.base.text import Text
 from labctl.course import attempt, attempt_notes, hints, mirror, next_exercise, shell_history
@@ -23,7 +23,8 @@ from labctl.course.files.check_types import Proof
 from labctl.course.files.exercise import Exercise
 from labctl.course.records import gradebook, progress
 from labctl.course.records.progress import CourseProgress
-from labctl.course.records.student import ROOT, path_of
+from labctl.course.records.standing import revision_of
+from labctl.course.records.student import ROOT, named_student_name, path_of
 from labctl.course.records.student import load as load_student
 from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_solution_step
@@ -197,9 +198,16 @@ class Course:
 
     @operation
     def hint(self) -> results.Hints:
-        """Reveal one more hint, for a check that fails now, and record that."""
+        """Reveal one more hint, for a check that fails now, and record that.
+
+        Anybody but the student who has started the exercise gets all hints, and nothing is recorded.
+        """
         lab, exercise = self._active()
         self._refuse_in_lesson(exercise)
+        if is_visitor(lab):
+            all_hints = convert.hints(environment_of(lab), exercise, range(len(exercise.hints)))
+            notice = Text("Another student has started this exercise, so these hints count against nobody.")
+            return all_hints.model_copy(update={"notice": notice})
         shown_before = hints.revealed(lab.paths, exercise)
         had_none_left = len(shown_before) == len(exercise.hints)
         if not had_none_left:
@@ -258,11 +266,13 @@ class Course:
     def solve(self, *, run: bool = True) -> results.Solution:
         """Run the reference solution, or with run=False only return it. Either is recorded as help.
 
+        If anybody but the student who has started the exercise only reads it, that is not recorded.
         While it runs, the context receives a StepStarted and a StepFinished event for each step and node.
         """
         lab, exercise = self._active(running=True)
         self._refuse_in_lesson(exercise)
-        attempt.record_solution_seen(lab.paths, exercise)
+        if run or not is_visitor(lab):
+            attempt.record_solution_seen(lab.paths)
         with connected(lab) as env:
             if run:
                 attempt.await_pcsd_everywhere(env)  # the learner may have just rebooted a node
@@ -298,17 +308,22 @@ class Course:
 
     @operation
     def debrief(self, name: str | None = None) -> results.Debrief:
-        """Review a passed exercise, by default the active one. Raises UsageError (exercise.not_passed)."""
+        """Review a passed exercise, by default the active one.
+
+        Raises UsageError (exercise.not_passed), also while it is being repeated: the review has the solution.
+        """
         lab, exercise = self._active(name)
         record = selection.load_record(lab)
         is_active = record.active == exercise.id
         if not is_active:  # the active exercise may be another student's, so load the caller's own record
             record = selection.load_record(lab, selection.student_of(lab))
-        if not record.of(exercise.id).passed:
+        if not record.of(exercise.id).passed or (is_active and record.is_unfinished):
             # The active exercise is checked in the lab that holds it. Any other is started from this lab.
             fix = f"labctl check{lab.flag}" if is_active else f"labctl exercise {exercise.id}{self.lab.flag}"
             raise UsageError(
-                Text("Exercise {id} has not been passed yet.", id=exercise.id),
+                Text("This attempt at exercise {id} has not passed yet.", id=exercise.id)
+                if is_active
+                else Text("Exercise {id} has not been passed yet.", id=exercise.id),
                 fix=fix,
                 code="exercise.not_passed",
             )
@@ -395,10 +410,26 @@ class Course:
         """
         record = selection.load_record(self.lab, selection.student_of(self.lab))
         course = selection.load_catalog(self.context, self.directories)
+        is_named = bool(named_student_name()) or (record.assigned and record.belongs_to(record.student))
         default_name = socket.gethostname() if record.student == ROOT else record.student
-        exams = load_student(record.student).exams
-        export = gradebook.export(course.ids, record, student=student or default_name, exams=exams)
+        export = gradebook.export(
+            course.ids,
+            record.attempts,
+            load_student(record.student).exams,
+            student=student or default_name,
+            named=bool(student) or (is_named and record.student != ROOT),
+            lab=record.lab,
+        )
         return results.Export.model_validate(export)
+
+    @operation
+    def attempts(self, name: str | None = None) -> results.AttemptList:
+        """Return the student's attempts at the exercise with this id, or at all. The lab need not exist."""
+        record = selection.load_record(other_labs.working_lab(self.lab), selection.student_of(self.lab))
+        chosen = [entry for entry in record.attempts if name in (None, entry.exercise)]
+        return results.AttemptList(
+            student=record.student, attempts=history.listed(gradebook.up_to_now(chosen))
+        )
 
     @operation
     def set_language(self, language: str) -> None:
@@ -440,7 +471,8 @@ def _open_points(lab: LabHandle, exercise: Exercise) -> list[hints.OpenPoint]:
     if lab.running and has_targeted_hints:
         with contextlib.suppress(ActionFailed):  # a broken lab is no reason to withhold a hint
             current_grade = grading.preview(lab, exercise).marks
-    failed_last_time = progress.load(lab.paths).of(exercise.id).failing
+    open_attempt = progress.load(lab.paths).current
+    failed_last_time = open_attempt.failing if open_attempt else {}
     points = hints.points_of(exercise)
     if current_grade is None:  # any point may be open, so begin with those that failed last time
         return sorted(points, key=lambda point: point.check not in failed_last_time)

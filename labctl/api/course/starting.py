@@ -14,6 +14,7 @@ from labctl.api.common.exercise_env import connected, environment_of, mirror_ref
 from labctl.api.common.handle import LabHandle
 from labctl.api.course import convert, other_labs, results, selection
 from labctl.api.course.start_report import StartReport, preparation_steps, reset_steps
+from labctl.api.course.visitors import is_in_class
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
 from labctl.course import attempt, catalog, needs, next_exercise
@@ -22,7 +23,6 @@ from labctl.course.files.exercise import Exercise
 from labctl.course.records import progress
 from labctl.course.records import student as students
 from labctl.course.records.progress import CourseProgress
-from labctl.lab.up import defaults
 
 
 @dataclass(frozen=True)
@@ -92,8 +92,10 @@ def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, 
         return Choice(home, lab, student, directories, exercise)
 
     choice = Choice(home, home, student, directories, exercise=None, track=name, day=course.of_day(name))
-    # The student continues an unfinished exercise of the day in its second lab.
-    if working is not home and not reset and not record.of(record.active).passed:
+    # The student continues an unfinished exercise of the day, also a repeated one or one in a second lab.
+    is_passed = bool(record.of(record.active).passed)
+    is_repeating = is_passed and record.is_unfinished
+    if not reset and (is_repeating or (working is not home and not is_passed)):
         for exercise in choice.day:
             if exercise.id == record.active:
                 return replace(choice, lab=working, exercise=exercise)
@@ -464,7 +466,7 @@ def _begin_attempt(
     other_labs.release(choice.home, keep=lab.name)  # unlinks any other second lab from the home lab
     cleared = _to_clear(choice) if options.reset else set()
     if cleared:  # this comes last, so that a start that fails deletes no progress
-        progress.change(lab.paths, lambda now: now.cleared(cleared, started=now.active))
+        progress.change(lab.paths, lambda now: now.cleared(cleared))
     return {
         "exercise": convert.assignment(env, exercise),
         "backup": backup or None,
@@ -475,19 +477,11 @@ def _begin_attempt(
 
 def _to_clear(choice: Choice) -> set[str]:
     """Return the exercises whose records a reset of a day deletes. In a class, none are deleted."""
-    if choice.day and _is_in_class(choice.student):  # `day` is empty if a single exercise was named
+    if choice.day and is_in_class(choice.student):  # `day` is empty if a single exercise was named
         note = Text("In a class, your results are kept. To repeat another exercise, start it by its name.")
         choice.home.context.note(note)
         return set()
     return {exercise.id for exercise in choice.day}
-
-
-def _is_in_class(student: str) -> bool:
-    """Whether the student belongs to a teacher's class.
-
-    Such a student has the same name as their lab, and only the labs of a class have stored defaults for `up`.
-    """
-    return defaults.exist(lab=student)
 
 
 def _track_and_home_fields(

@@ -2,52 +2,43 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 from labctl.api.common.handle import operation
 from labctl.api.course import results
 from labctl.base.context import Context
-from labctl.base.paths import lab_paths
-from labctl.course.records import gradebook, progress, student
-from labctl.course.records.progress import CourseProgress
-from labctl.lab.down import labs
+from labctl.course.records import gradebook, student
+from labctl.course.records.attempts import ExerciseAttempt as ExerciseAttempt  # noqa: PLC0414 - for callers
+from labctl.course.records.standing import Standing as Standing  # noqa: PLC0414 - for callers
+from labctl.course.records.standing import revision_of
 
 
 @operation
 def record(_context: Context, name: str) -> results.Export:
     """Return the student's record of the started exercises. Raises UsageError, BadFile."""
     stored = student.load(student.valid_name(name))
-    course_progress = CourseProgress(lab="", exercises=stored.exercises)  # the record belongs to no lab
-    unstarted_exercises = ()  # an export can also list exercises that were never started
-    export = gradebook.export(
-        unstarted_exercises, course_progress, student=stored.student, exams=stored.exams
-    )
+    export = gradebook.export((), stored.attempts, stored.exams, student=stored.student, named=True)
     return results.Export.model_validate(export)
 
 
-def current_exercise(export: results.Export) -> str | None:
-    """Return the id of the exercise that was started last, unless it was finished."""
-    started = {name: entry for name, entry in export.exercises.items() if entry.started}
-    name = max(started, key=lambda name: started[name].started, default=None)
-    return None if name is None or started[name].finished else name
-
-
-def hints_used(export: results.Export, name: str) -> int:
-    """Count the hints that were used in all attempts at an exercise of the export."""
-    entry, activity = export.exercises[name], export.activity.get(name)
-    return max(entry.hints, entry.shown, activity.all_hints if activity else 0)
-
-
-def has_used_solution(export: results.Export, name: str) -> bool:
-    """Whether any attempt at an exercise of the export has used the reference solution."""
-    entry, activity = export.exercises[name], export.activity.get(name)
-    return entry.solved or entry.helped or bool(activity and activity.solves)
+@operation
+def standing(_context: Context, name: str) -> Standing:
+    """Return where the student is in the course. Its cost does not grow with their attempts."""
+    return student.standing_of(student.valid_name(name))
 
 
 @operation
-def dump(_context: Context, name: str) -> bytes:
-    """Return the whole record as bytes, for merge() on another host."""
-    return student.load(student.valid_name(name)).model_dump_json().encode()
+def last_case(_context: Context, name: str, exercise: str) -> str:
+    """Return the case (variant) in which the student last started an exercise, or "" if it has none."""
+    return student.load(student.valid_name(name)).cases.get(exercise, "")
+
+
+@operation
+def dump(_context: Context, name: str, *, as_summaries: bool = False) -> bytes:
+    """Return the whole record as bytes, for merge() on another host.
+
+    as_summaries: in the format of labctl 0.7, which has no attempts.
+    """
+    stored = student.load(student.valid_name(name))
+    return (stored.as_summaries() if as_summaries else stored).model_dump_json().encode()
 
 
 @operation
@@ -55,19 +46,13 @@ def merge(_context: Context, name: str, dumped: bytes, *, is_source: bool) -> No
     """Merge a student's record from another host into this host's. No pass is lost. Raises BadFile.
 
     dumped: the other host's record, as dump() returns it.
-    is_source: whether the other host is the one on which the student works. If so, its entry wins if both
-    have changed in the same second. If not, this host's labs are also updated with the hints and solutions
-    that the merged record shows as used.
+    is_source: whether the other host is the one on which the student works. If so, its copy of an attempt
+    wins unless this one was updated later.
     """
     other_record = student.parse_received(dumped)
     student.change(
         student.valid_name(name), lambda current: current.synchronized(other_record, other_wins=is_source)
     )
-    if is_source:
-        return
-    for paths in map(lab_paths, labs()):
-        if paths.course.exists():
-            progress.catch_up(paths, name)
 
 
 @operation
@@ -80,19 +65,3 @@ def revision(_context: Context, name: str) -> str:
 def delete(_context: Context, name: str) -> bool:
     """Delete the student's record. Returns whether there was one."""
     return student.delete(student.valid_name(name))
-
-
-def revision_of(*paths: Path) -> str:
-    """Return a value that changes whenever one of these files is written or deleted.
-
-    Every write replaces the file, so its inode or its time differs afterwards.
-    """
-
-    def revision_of_file(path: Path) -> str:
-        try:
-            status = path.stat()
-        except FileNotFoundError:
-            return "none"
-        return f"{status.st_ino:x}.{status.st_mtime_ns:x}"
-
-    return "-".join(map(revision_of_file, paths))

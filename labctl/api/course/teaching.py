@@ -96,7 +96,7 @@ def course_timetable(*, courses: Iterable[Path | str] = (), context: Context | N
         days=[
             TimetableDay(
                 id=day.id,
-                title=catalog.TITLES[day.id].text if day.id in catalog.TITLES else day.id,
+                title=day_title(day.id) or day.id,
                 minutes=sum(exercise.minutes or 0 for exercise in day.core),
                 core=[*map(_entry, day.core)],
                 optional=[*map(_entry, day.optional)],
@@ -184,11 +184,39 @@ def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> Exer
     return ExerciseOutline(title=exercise.title.text, points=points)
 
 
-def require_known(name: str, courses: Iterable[Path | str] = ()) -> None:
-    """Raise UsageError unless the name is that of an exercise, a day or "path"."""
+def exercises_named(
+    name: str, lab: LabSpec, courses: Iterable[Path | str] = ()
+) -> tuple[str, tuple[str, ...]]:
+    """Return the full name of an exercise, a day or "path", and the ids of its exercises. Raises UsageError.
+
+    Of a day, these are the ones that such a lab can run, if there are any.
+    """
     course = load_catalog(current(), [*map(Path, courses)], only=[name])
     if not course.is_day(name):
-        course.find(name)
+        exercise_id = course.find(name).id
+        return exercise_id, (exercise_id,)
+    day = course.of_day(name)
+    fitting = [exercise for exercise in day if not unmet_needs(exercise, lab)]
+    return name, tuple(exercise.id for exercise in fitting or day)
+
+
+def day_title(name: str) -> str | None:
+    return catalog.TITLES[name].text if name in catalog.TITLES else None
+
+
+def answers_in_lab(name: str, case: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> Answers:
+    """Return an exercise's hints and solution for a student with such a lab, and with this case of it.
+
+    If the exercise needs a second lab, they have that lab's names and addresses. Raises UsageError.
+    """
+    exercise = load_catalog(current(), [*map(Path, courses)], only=[name]).find(name)
+    exercise = exercise.in_case(case) if case in exercise.cases else exercise
+    if unmet_needs(exercise, lab):
+        exercise = sizes.smallest(exercise)
+        variables = printed_variables(lab.family, scenario_of(exercise) or None)
+    else:
+        exercise, variables = sizes.fitted(exercise, lab), described_variables(lab)
+    return _answers(exercise, _sheet_variables(exercise, variables))
 
 
 def _extra_needs_text(exercise: Exercise) -> str:
@@ -210,28 +238,38 @@ def _with_case_placeholders(exercise: Exercise, variables: Mapping[str, str]) ->
     return {**variables, "case.name": "CASE", "case.names": ", ".join(sorted(exercise.cases))}
 
 
-def _printable_sheet(
-    exercise: Exercise, variables: Mapping[str, str], *, answers: bool, with_examples: bool
-) -> Sheet:
-    """Return an exercise for printing, with these variables inserted into its texts and commands."""
-    variables = {**_with_case_placeholders(exercise, variables), "cluster.size": str(len(exercise.nodes))}
+def _sheet_variables(exercise: Exercise, variables: Mapping[str, str]) -> dict[str, str]:
+    return {**_with_case_placeholders(exercise, variables), "cluster.size": str(len(exercise.nodes))}
 
+
+def _answers(exercise: Exercise, variables: Mapping[str, str]) -> Answers:
     def text(words: str) -> Text:
         return convert.fill_after_translation(words, variables)
 
     def steps(source: Iterable[ExplainedStep]) -> list[results.SolutionStep]:
         return convert.printed_steps(exercise, source, variables)
 
-    debrief = convert.lesson(exercise, text)  # the key point and the question that follow the exercise
-    # A note is printed if it is for any kind of node, or for the kind that the exercise runs on.
-    note_modes = ("any", "vm" if needs_vms(exercise) else "container")
-    answer_key = Answers(
+    return Answers(
         hints=[text(hint.text) for hint in exercise.hints],
         solution=steps(exercise.solution),
         cases={name: steps(case.solution) for name, case in exercise.cases.items() if case.solution},
-        lesson=debrief,
+        lesson=convert.lesson(exercise, text),
         choice=exercise.experiment.answer if exercise.experiment else None,
     )
+
+
+def _printable_sheet(
+    exercise: Exercise, variables: Mapping[str, str], *, answers: bool, with_examples: bool
+) -> Sheet:
+    """Return an exercise for printing, with these variables inserted into its texts and commands."""
+    variables = _sheet_variables(exercise, variables)
+
+    def text(words: str) -> Text:
+        return convert.fill_after_translation(words, variables)
+
+    debrief = convert.lesson(exercise, text)  # the key point and the question that follow the exercise
+    # A note is printed if it is for any kind of node, or for the kind that the exercise runs on.
+    note_modes = ("any", "vm" if needs_vms(exercise) else "container")
     return Sheet(
         id=exercise.id,
         title=exercise.title.text,
@@ -246,5 +284,5 @@ def _printable_sheet(
         links=list(exercise.links),
         has_example=bool(exercise.worked_example),
         example=examples.of_exercise(exercise, variables) if with_examples else None,
-        answers=answer_key if answers else None,
+        answers=_answers(exercise, variables) if answers else None,
     )

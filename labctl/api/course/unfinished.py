@@ -13,7 +13,7 @@ from labctl.base.text import Text
 from labctl.course import needs
 from labctl.course.files.exercise import Exercise
 from labctl.course.records import student as students
-from labctl.course.saved_attempt import is_unfinished
+from labctl.course.records.record import has_passed_since
 from labctl.lab.snapshots import saved_work
 from labctl.lab.snapshots.saved_work import WorkLabel
 from labctl.labfile.model import LabSpec
@@ -39,26 +39,40 @@ def unfinished_work(lab: LabHandle) -> list[str]:
 def _unfinished_exercises(lab: LabHandle) -> list[str]:
     """Return the ids of the unfinished exercises, the active one first. Raises UsageError, BadFile."""
     record = selection.load_record(lab)
-    active = [record.active] if is_unfinished(record) else []
+    active = [record.active] if record.is_unfinished else []
     saved = [label.exercise for label in _unpassed_saves(lab).values()]
     return list(dict.fromkeys([*active, *saved]))
 
 
 def to_continue(lab: LabHandle, exercise: Exercise, student: str) -> results.SavedWork | None:
-    """Return the saved work from which the student can continue an exercise: their latest snapshot of it.
+    """Return the saved work from which the student can continue an exercise, and their other saves of it.
 
-    Returns None if there is no such snapshot, or if the student has that exercise active.
+    That is the latest save with changes, so that a look at a restarted exercise does not hide earlier work.
+    Returns None if there is no save, or if the student has that exercise active.
     """
     record = selection.load_record(lab, student)
     if record.active == exercise.id and record.belongs_to(student):
         return None
-    # A snapshot's label says whose work it holds, and on which exercise.
-    for name, label in reversed(_unpassed_saves(lab).items()):
-        # If no particular case of the exercise is asked for, the work on any case will do.
-        is_wanted = label.exercise == exercise.id and exercise.case in ("", label.case)
-        if is_wanted and _belongs_to(label, student):
-            return results.SavedWork(lab=lab.name, exercise=exercise.id, snapshot=name, created=label.created)
-    return None
+    # If no particular case of the exercise is asked for, the work on any case will do.
+    newest_first = {
+        name: label
+        for name, label in reversed(_unpassed_saves(lab).items())
+        if label.exercise == exercise.id and exercise.case in ("", label.case) and _belongs_to(label, student)
+    }
+    if not newest_first:
+        return None
+    chosen = min(newest_first, key=lambda name: newest_first[name].only_typed)
+    return results.SavedWork(
+        lab=lab.name,
+        exercise=exercise.id,
+        snapshot=chosen,
+        created=newest_first[chosen].created,
+        others=[
+            results.OtherSave(snapshot=name, created=label.created)
+            for name, label in newest_first.items()
+            if name != chosen
+        ],
+    )
 
 
 def saved_exercises(home: LabHandle, exercises: Iterable[Exercise], description: LabSpec | None) -> set[str]:
@@ -98,5 +112,6 @@ def _unpassed_saves(lab: LabHandle) -> dict[str, WorkLabel]:
 
 
 def _is_passed_since(label: WorkLabel) -> bool:
-    history = students.load(label.student).exercises.get(label.exercise) if label.exercise else None
-    return history is not None and history.passed >= label.created
+    if not label.exercise:  # the work on an exam
+        return False
+    return has_passed_since(students.load(label.student).attempts, label.exercise, label.created)

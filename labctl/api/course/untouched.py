@@ -7,6 +7,7 @@ that does not answer, therefore counts as a change.
 from __future__ import annotations
 
 import logging
+from typing import Literal
 
 from labctl.api.common.exercise_env import connected
 from labctl.api.common.handle import LabHandle
@@ -18,6 +19,7 @@ from labctl.course import attempt_notes, preparation
 from labctl.course.causes import work
 from labctl.course.grade import grade
 from labctl.course.records.progress import CourseProgress
+from labctl.guest.scripts.student_work import ONLY_TYPED
 from labctl.lab.snapshots import saved_work, snapshot
 
 log = logging.getLogger(__name__)
@@ -25,13 +27,14 @@ log = logging.getLogger(__name__)
 INSPECTION_SECONDS = 15.0  # a lab is often reset because it hangs
 
 
-def is_untouched(lab: LabHandle, record: CourseProgress) -> bool:
-    """Return whether the lab is unchanged since the start of the active exercise. Never raises LabError.
+def work_done(lab: LabHandle, record: CourseProgress) -> Literal["none", "only_typed", "changes"]:
+    """Return what has been done in the lab since the start of the active exercise. Never raises LabError.
 
-    A lab that is off cannot be inspected, and counts as changed.
+    "only_typed" means commands without a change that labctl can find. A lab that is off cannot be inspected,
+    and counts as changed.
     """
     if not lab.running:
-        return False
+        return "changes"
     with ThreadPool(1) as pool:  # in a thread, so that a lab that hangs can be given up after a timeout
         try:
             # A new handle uses the worker thread's context, which pool.cancel() can interrupt.
@@ -41,7 +44,9 @@ def is_untouched(lab: LabHandle, record: CourseProgress) -> bool:
             pool.cancel()
             change = repr(error)  # in doubt, assume a change, so that no work is lost
     log.info("first change in %s: %s", record.active, change or "none")
-    return not change
+    if not change:
+        return "none"
+    return "only_typed" if change == ONLY_TYPED else "changes"
 
 
 def _first_change(lab: LabHandle, record: CourseProgress) -> str:
@@ -52,13 +57,14 @@ def _first_change(lab: LabHandle, record: CourseProgress) -> str:
     if change := _change_on_host(lab):
         return change
     with connected(lab) as env:
-        if change := work.first_change(env):
+        change = work.first_change(env)
+        if change not in ("", ONLY_TYPED):
             return change
         # Some tasks leave no trace in a file, e.g. a repaired firewall rule. Their checks show the progress.
         exercise = selection.find_started(lab, directories=(), record=record)
         results = grade(env, exercise, proofs=False, wait=False)
     solved_since_start = preparation.solved_checks(exercise, results, before=())  # ignore earlier gradings
-    return ", ".join(sorted(solved_since_start))
+    return ", ".join(sorted(solved_since_start)) or change
 
 
 def _change_on_host(lab: LabHandle) -> str:

@@ -12,7 +12,6 @@ from labctl.api.common.exam_rules import refuse_after_submission
 from labctl.api.common.exercise_env import connected, environment_of, refresh_advice, variable_names
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course import other_labs, selection
-from labctl.api.course.students import revision_of
 from labctl.api.exam import convert
 from labctl.api.exam.results import ExamStatus
 from labctl.base import files
@@ -26,6 +25,7 @@ from labctl.course.exam.open_exam import OpenExam
 from labctl.course.records import progress
 from labctl.course.records import student as students
 from labctl.course.records.exam_record import MAX_MINUTES, MAX_SEED, Sitting
+from labctl.course.records.standing import revision_of
 from labctl.course.steps import StepFailed
 
 __all__ = ["Exam", "LabExam", "random_seed", "read_exam", "require_valid"]

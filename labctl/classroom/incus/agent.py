@@ -35,9 +35,10 @@ class InstanceAgent:
         self._channel, self._context = channel, Context()
         self._running: set[asyncio.Task[None]] = set()
         self._sent_revision = ""
+        self._gateways_record = b""
 
     async def handle(self, kind: FrameKind, number: int, payload: bytes) -> None:
-        """Handle the gateway's setup, or a stream's first frame. A stream is served in the background.
+        """Handle the gateway's record or setup, or start to serve a stream in the background.
 
         number: the number of the stream to which the frame belongs.
         """
@@ -46,7 +47,9 @@ class InstanceAgent:
             FrameKind.SOCKET: self._serve_socket,
             FrameKind.TASK: self._serve_task,
         }.get(kind)
-        if kind is FrameKind.SETUP:
+        if kind is FrameKind.RECORD:  # it precedes the setup
+            self._gateways_record = payload
+        elif kind is FrameKind.SETUP:
             try:
                 self._set_up(Setup.model_validate_json(payload))
             except Exception as error:
@@ -79,7 +82,7 @@ class InstanceAgent:
         self._name = setup.lab  # of both the lab and the student's record
         self._spec = material.unpack(setup.spec, setup.material, state_root() / "class")
         # The student works in this instance, so the gateway's record is a copy, and not the source.
-        students.merge(self._context, self._name, setup.record, is_source=False)
+        students.merge(self._context, self._name, self._gateways_record or setup.record, is_source=False)
         # Replies to the student travel in text frames. A changed record is sent before each of those, and the
         # gateway stores it before it reads the next frame. So a grade is stored before the student sees it.
         self._channel.before_text = self._send_record

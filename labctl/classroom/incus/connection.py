@@ -66,11 +66,14 @@ class AgentConnection:
     async def open(self) -> None:
         """Start the agent, and wait until both ends have the student's record. Raises LabError."""
         setup = await call(self._setup_payload)  # in a thread, because it reads files
+        record = await call(students.dump, self._context, self._target.lab)
         gateway_end, agent_end = socket.socketpair()
         with agent_end:  # converse() starts the agent with this socket as its standard input and output
             process = converse(self._target.argv, agent_end.fileno(), env=self._target.env)
         reader, self._writer = await asyncio.open_unix_connection(sock=gateway_end)
         self.channel = Multiplexer(reader, self._writer.transport)
+        # An instance keeps its labctl. Up to 0.7, that ignores this frame, and reads the setup's summaries.
+        self.channel.write(FrameKind.RECORD, stream=0, payload=record)
         self.channel.write(FrameKind.SETUP, stream=0, payload=setup)
         self._serving = asyncio.create_task(self._serve(process))
         await self._answered_or_ended.wait()
@@ -108,7 +111,7 @@ class AgentConnection:
 
     def _setup_payload(self) -> bytes:
         spec, archive = material.pack(self._target.spec)
-        record = students.dump(self._context, self._target.lab)
+        record = students.dump(self._context, self._target.lab, as_summaries=True)
         return (
             Setup(lab=self._target.lab, spec=spec, material=archive, record=record).model_dump_json().encode()
         )

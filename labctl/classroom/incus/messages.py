@@ -1,4 +1,4 @@
-"""The payloads that the gateway and the agent exchange. Both are the same version of labctl."""
+"""The payloads that the gateway and the agent exchange. The agent may be an older labctl."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class Setup(Payload):
     """The gateway's first message to an agent.
 
     spec: its paths are relative to `material`, a tar archive.
-    record: the student's grades, as the gateway has stored them.
+    record: the student's grades without their attempts, which an earlier RECORD frame has.
     """
 
     lab: str

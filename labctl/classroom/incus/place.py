@@ -434,8 +434,7 @@ def _missed_exercise(lab: str, instance: StudentInstance) -> str | None:
     instance.as_of is the time of the copy from which the instance was made, 0 for the image, and None if the
     instance is up to date.
     """
-    export = progress.record(current(), lab)
-    name = progress.current_exercise(export)
-    if name is None or instance.as_of is None:
+    attempt = progress.standing(current(), lab).attempt
+    if attempt is None or instance.as_of is None:
         return None
-    return name if epoch(export.exercises[name].started) > instance.as_of else None
+    return attempt.exercise if epoch(attempt.opened) > instance.as_of else None

@@ -165,11 +165,14 @@ def status(
     elif watch:
         with console.watch() as show:
             while True:
-                show(*class_output.status_table(result), Joined("\n", class_output.status_warnings(result)))
+                notes = [*class_output.assignment_summary(result), *class_output.status_warnings(result)]
+                show(*class_output.status_table(result), Joined("\n", notes))
                 time.sleep(WATCH_SECONDS)
                 result = grades.status(cli_context(), name)
     else:
         console.table(*class_output.status_table(result))
+        for sentence in class_output.assignment_summary(result):
+            console.prose(sentence)
         for warning in class_output.status_warnings(result):
             console.warning(warning)
 

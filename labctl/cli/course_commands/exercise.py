@@ -141,11 +141,15 @@ def _print_days(result: ExerciseList) -> None:
                 remarks.append(Text("  (needs virtual machines)"))
             if exercise.solved and exercise.state == "done":
                 remarks.append(Text("  (used the solution)"))
+            if exercise.repeating:
+                remarks.append(Text("  (passed before)"))
             if exercise.saved:
                 remarks.append(HAS_SAVED_WORK)
-            console.labelled(
-                f"  {MARKS[exercise.state]} {exercise.id:24} ", Joined("", [exercise.title, *remarks])
-            )
+            console.labelled(f"  {_mark(exercise)} {exercise.id:24} ", Joined("", [exercise.title, *remarks]))
+
+
+def _mark(exercise: ExerciseInfo) -> str:
+    return MARKS["open" if exercise.repeating else exercise.state]
 
 
 def _print_path(result: ExerciseList) -> None:
@@ -166,7 +170,7 @@ def _print_path(result: ExerciseList) -> None:
         if stage := headings.get(exercise.id):
             console.heading(Joined("  ", ["", stage.title, _count_done(stage.exercises)]))
         minutes = Text("{minutes:3} min", minutes=exercise.minutes) if exercise.minutes else " " * 7
-        prefix = f"{number:4} {MARKS[exercise.state]} {exercise.id:{width}} "
+        prefix = f"{number:4} {_mark(exercise)} {exercise.id:{width}} "
         title = Joined("", [exercise.title, HAS_SAVED_WORK]) if exercise.saved else exercise.title
         console.labelled(Joined("", [prefix, minutes, "  "]), title)
 

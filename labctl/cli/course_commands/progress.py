@@ -21,12 +21,17 @@ from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import JsonOption, LabOption, cli_context
 
 if TYPE_CHECKING:
-    from labctl.api.course.results import Export, Failure, StudentSummary
+    from labctl.api.course.results import AttemptInfo, Export, Failure, StudentSummary
 
 STATES = {"done": Text("done"), "open": Text("open"), "todo": Text("to do")}
+ATTEMPT_RESULTS = {"passed": Text("passed"), "open": Text("open"), "unfinished": Text("not finished")}
 StudentOption = Annotated[
     str | None,
-    typer.Option("--student", metavar="NAME", help="Student's name in the export (default: the user name)."),
+    typer.Option(
+        "--student",
+        metavar="NAME",
+        help="Your name in the export. It joins your exports from several hosts (default: the user name).",
+    ),
 ]
 
 
@@ -60,7 +65,7 @@ def show(
     lang: LangOption = None,
     course: CourseOption = None,
 ) -> None:
-    """Show your progress in every exercise."""
+    """Show your progress in every exercise, and your attempts."""
     if student and not as_json:
         raise UsageError(
             Text("--student only sets the name in an export; it selects no student."),
@@ -115,8 +120,9 @@ def report(
     if as_json:
         console.document(result.document())
     elif student is not None:
-        console.heading(result.students[0].student)
-        _print_exercises(result.students[0])
+        for namesake in result.students:
+            console.heading(namesake.student)
+            _print_exercises(namesake)
     elif result.summaries:
         _print_class(result.summaries)
         _print_exams(result.students)
@@ -131,19 +137,55 @@ def _print_exercises(result: Export) -> None:
         [
             name,
             STATES[record.state],
-            f"{record.right}/{record.right + record.wrong}" if record.checks else "",
+            f"{record.right}/{record.right + record.wrong}" if record.checks and not record.passed else "",
             str(record.hints or ""),
             Text("used") if record.solved else Text("seen") if _solves(result, name) else "",
         ]
         for name, record in result.exercises.items()
     ]
     console.table([Text("exercise"), Text("state"), Text("checks"), Text("hints"), Text("solution")], rows)
+    _print_attempts(result)
     for name, activity in result.activity.items():
         if activity.failing and result.exercises[name].state == "open":
             console.labelled(f"{name}: ", _failures(activity.failing))
     for sitting in result.exams:
         label = Text("exam {exam}, seed {seed}: ", exam=sitting.exam, seed=sitting.seed)
         console.labelled(console.translate(label), exam_output.summary(sitting, time.time()))
+
+
+def _print_attempts(result: Export) -> None:
+    from labctl.api.course import history
+
+    rows = [
+        [
+            time.strftime("%Y-%m-%d %H:%M", time.localtime(date)) if (date := _date_of(attempt)) else "",
+            attempt.exercise,
+            "" if attempt.seconds is None else _duration(attempt.seconds),
+            _result_of(attempt),
+            str(attempt.hints or ""),
+            Text("used") if attempt.solved else "",
+        ]
+        for attempt in history.listed(result.attempts)
+    ]
+    if rows:
+        console.line("")
+        headings = [Text("attempt"), Text("exercise"), Text("time"), Text("result")]
+        console.table([*headings, Text("hints"), Text("solution")], rows)
+
+
+def _date_of(attempt: AttemptInfo) -> float | None:
+    return attempt.started or attempt.ended
+
+
+def _duration(seconds: float) -> Text:
+    return Text("{seconds} s", seconds=int(seconds)) if seconds < 60 else exam_output.duration(seconds)
+
+
+def _result_of(attempt: AttemptInfo) -> Text:
+    result = ATTEMPT_RESULTS[attempt.result]
+    if attempt.right is None or attempt.wrong is None:
+        return result
+    return Joined(" ", [result, f"{attempt.right}/{attempt.right + attempt.wrong}"])
 
 
 def _print_exams(exports: list[Export]) -> None:

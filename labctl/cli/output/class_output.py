@@ -183,6 +183,22 @@ def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
     return [*headings, *([Text("host"), Text("age of copy")] if has_hosts else [])], rows
 
 
+def assignment_summary(result: ClassStatus) -> list[str]:
+    """Return a sentence on who has passed the assigned exercise, if there is one."""
+    assignment = result.assignment
+    if assignment is None:
+        return []
+    values = {"name": assignment.name, "passed": assignment.passed, "total": assignment.total}
+    left = [
+        student.id
+        for student in result.students
+        if student.assigned == assignment.name and not student.passed_assigned
+    ]
+    if not left:
+        return [Text("{name}: passed by {passed} of {total}.", **values)]
+    return [Text("{name}: passed by {passed} of {total}. Not yet: {ids}", **values, ids=", ".join(left))]
+
+
 def status_warnings(result: ClassStatus) -> Iterator[str]:
     if result.problem:
         yield result.problem.message
@@ -225,7 +241,7 @@ def _progress(student: StudentStatus, now: float) -> str:
         return PROGRESS.get(student.progress or "", "")
     first = student.failing[0]
     return Text(
-        "{check}, for {minutes:.0f} min", check=first.expected or first.id, minutes=_minutes(first.since, now)
+        "{check}, for {minutes:.0f} min", check=first.expected or first.id, minutes=first.seconds / 60
     )
 
 

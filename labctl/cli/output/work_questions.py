@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from labctl.base.paths import lab_flag
 from labctl.base.text import Text
 from labctl.base.times import epoch
 from labctl.cli.output import console
@@ -65,10 +66,23 @@ def may_remove(unfinished: Sequence[str], keep_command: str) -> bool:
 
 
 def wants_to_continue(work: SavedWork) -> bool:
+    for other in work.others:
+        command = f"labctl snapshot restore {other.snapshot}{lab_flag(work.lab)}"
+        console.note(
+            Text(
+                "To return to other work on it, saved at {time}: `{command}`",
+                time=_local(other.created),
+                command=command,
+            )
+        )
     question = Text(
         "Your unfinished work on {id} was saved at {time}. Without an answer in a minute, the exercise starts"
         " from the beginning. Continue that work?",
         id=work.exercise,
-        time=time.strftime("%Y-%m-%d %H:%M", time.localtime(epoch(work.created))),
+        time=_local(work.created),
     )
     return bool(console.confirm_within(question, ANSWER_SECONDS, default=True))
+
+
+def _local(created: str) -> str:
+    return time.strftime("%Y-%m-%d %H:%M", time.localtime(epoch(created)))

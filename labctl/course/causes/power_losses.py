@@ -62,10 +62,10 @@ def of_attempt(env: ExerciseEnv, observed: ExerciseFacts, *, reads_logs: bool) -
     reads_logs: also search the VMs' journals for such resets.
     """
     paths = lab_paths(env.lab.name)
-    started = progress.of_lab(paths).attempt.started
-    if not started:
+    attempt = progress.load(paths).current
+    if attempt is None or not attempt.opened:
         return {}
-    began = dt.datetime.fromisoformat(started).timestamp()
+    began = dt.datetime.fromisoformat(attempt.opened).timestamp()
     losses = {name: last_recorded(paths, name, Writes.LOST) for name in env.node_names}
     for name, facts in observed.facts_by_responding_node.items():
         has_rebooted = time.time() - facts.uptime > began

@@ -22,6 +22,7 @@ from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise
 from labctl.guest import scripts
+from labctl.guest.scripts import student_work
 from labctl.nodes.probe_client import MonitorRunner
 from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.schema import CommandRunner
@@ -181,15 +182,19 @@ def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
 
 
 def first_change(env: ExerciseEnv) -> str:
-    """Describe one change on any node since record_start(), for the log. Returns "" if there is none."""
+    """Describe one change on any node since record_start(), for the log. Returns "" if there is none.
+
+    The result is student_work.ONLY_TYPED if no node has any other sign of work.
+    """
 
     def change_on(name: str) -> str:
         change = _run_node_script(env.node(name), {"first_change": True}).get(
             "first_change", "it does not answer"
         )
-        return f"{name}: {change}" if change else ""
+        return change if change in ("", student_work.ONLY_TYPED) else f"{name}: {change}"
 
-    return next(filter(None, in_parallel(change_on, env.node_names)), "")
+    changes = filter(None, in_parallel(change_on, env.node_names))
+    return min(changes, key=lambda change: change == student_work.ONLY_TYPED, default="")
 
 
 def read_work(

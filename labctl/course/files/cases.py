@@ -114,7 +114,7 @@ def is_active(exercise: Exercise, known: CourseProgress) -> bool:
     If the user has named a case, as in day4/break-fix/firewall, `exercise` has only that case. It is then
     active only in that case.
     """
-    if known.active != exercise.id or known.of(exercise.id).finished:
+    if known.active != exercise.id:
         return False
     active_case = known.cases.get(exercise.id, "")
     selected = in_last_started_case(exercise, known)  # unchanged if it lacks the active case

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import datetime as dt
 import json
 import socket
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any, Final
 
 from labctl.base import output_file
+from labctl.base.paths import LabPaths, labs_root
 from labctl.base.text import Text
+from labctl.course.records import lab_clock
+from labctl.course.records.attempts import ExerciseAttempt
 from labctl.course.records.exam_record import Sitting
-from labctl.course.records.progress import CourseProgress
-from labctl.course.records.record import ExerciseRecord, now
+from labctl.course.records.record import ExerciseRecord, summaries
 from labctl.diagnose.checks.result import CheckResult, failed, passed, skipped
 
 FORMAT: Final = 1
@@ -25,31 +28,45 @@ def state_of(record: ExerciseRecord) -> str:
 
 
 def export(
-    exercises: Iterable[str], known: CourseProgress, *, student: str, exams: Iterable[Sitting] = ()
+    exercises: Iterable[str],
+    attempts: Sequence[ExerciseAttempt],
+    exams: Iterable[Sitting] = (),
+    *,
+    student: str,
+    named: bool = False,
+    lab: str = "",
 ) -> dict[str, Any]:
     """Return a learner's progress as the JSON document that labctl.course.class_report merges.
 
     exercises: the ids to list even if they were never started.
+    named: the learner has chosen the name `student`, which is not just that of a login or a host.
     """
     return {
         "format": FORMAT,
         "student": student,
+        "named": named,
         "host": socket.gethostname(),
-        "lab": known.lab,
-        "exported": now(),
-        **entries({**dict.fromkeys(exercises, ExerciseRecord()), **known.exercises}),
-        **exam_entries(exams),
+        "lab": lab,
+        "exported": dt.datetime.now(dt.UTC).isoformat(timespec="seconds"),
+        **entries(exercises, up_to_now(attempts), exams),
     }
 
 
-def exam_entries(exams: Iterable[Sitting]) -> dict[str, Any]:
-    """Return the key `exams` of an export, or nothing if the learner has taken no exam."""
+def up_to_now(attempts: Iterable[ExerciseAttempt]) -> list[ExerciseAttempt]:
+    """Return the attempts, with the running time of those in this host's labs brought up to date."""
+
+    def timed(attempt: ExerciseAttempt) -> ExerciseAttempt:
+        return attempt.timed(lab_clock.read(LabPaths(attempt.lab, labs_root() / attempt.lab)))
+
+    return [timed(attempt) if attempt.running else attempt for attempt in attempts]
+
+
+def entries(
+    exercises: Iterable[str], attempts: Sequence[ExerciseAttempt], exams: Iterable[Sitting]
+) -> dict[str, Any]:
+    """Return an export's attempts and exams, and the summaries that `exercises` and `activity` divide."""
+    records = dict.fromkeys(exercises, ExerciseRecord()) | summaries(attempts)
     sittings = [sitting.model_dump(mode="json") for sitting in exams]
-    return {"exams": sittings} if sittings else {}
-
-
-def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:
-    """Return the keys `exercises` and `activity` of an export, which divide each record's fields."""
     return {
         "exercises": {
             name: {"state": state_of(record), **record.model_dump(mode="json", exclude=ACTIVITY)}
@@ -60,6 +77,9 @@ def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:
             for name, record in records.items()
             if any(getattr(record, field) for field in ACTIVITY)
         },
+        # A reading of the clock is valid only on its own host.
+        "attempts": [attempt.changed(running=None).model_dump(mode="json") for attempt in attempts],
+        **({"exams": sittings} if sittings else {}),
     }
 
 

@@ -6,35 +6,49 @@ that file also holds the record; labctl.course.migration moves it. See docs/adr/
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Final, Literal
 
 from pydantic import Field
 
-from labctl.base.errors import UsageError
+from labctl.base.errors import LabError, UsageError
 from labctl.base.paths import LabPaths
 from labctl.base.stored_file import DamagedFile, StoredFile
 from labctl.base.text import Text
+from labctl.base.times import epoch, timestamp
+from labctl.course.records import lab_clock
 from labctl.course.records import student as students
-from labctl.course.records.record import Count, ExerciseRecord
+from labctl.course.records.attempts import Count, ExerciseAttempt, HelpUsed
+from labctl.course.records.record import ExerciseRecord, summary
 from labctl.course.records.student import StudentRecord
 from labctl.labfile.sections import Frozen
+
+log = logging.getLogger(__name__)
 
 FORMAT: Final = 3
 OF_STUDENT: Final = {"student", "exercises", "cases"}  # not stored in the lab
 
 
-class Attempt(Frozen):
-    """The current attempt at a lab's active exercise. The fields are those of ExerciseRecord, and its case.
+class AttemptCopy(Frozen):
+    """Names the attempt that is open in a lab, by its start, and repeats its help and its case.
 
-    The lab stores its own copy, because the student may be doing the same exercise in another lab.
+    The student's record may have lost that attempt, and saved work must be able to return to it.
+    shown, helped: its number of hints, and whether it used the reference solution.
     """
 
     started: str = ""
     shown: Count = 0
     helped: bool = False
     case: str = ""
+
+    @property
+    def help(self) -> HelpUsed:
+        return HelpUsed(hints=self.shown, solutions=int(self.helped))
+
+    def is_of(self, attempt: ExerciseAttempt, exercise: str) -> bool:
+        return (attempt.exercise, attempt.started) == (exercise, self.started) and not attempt.is_totals
 
 
 class CourseProgress(Frozen):
@@ -49,7 +63,8 @@ class CourseProgress(Frozen):
     assigned: that student was named explicitly, and is not just the user who was logged in.
     track: the day that the student follows, or `path` for the beginners' path.
     home: the lab whose course commands are passed on to this one.
-    student, exercises, cases: these come from the student's record, and are not stored in the lab.
+    student, attempts, cases: these come from the student's record, and are not stored in the lab.
+    exercises: only in formats 1 and 2, which stored the record in the lab. Use of() instead.
     """
 
     format: int = FORMAT
@@ -63,33 +78,70 @@ class CourseProgress(Frozen):
     assigned: bool = False
     track: str = ""
     home: str = ""
-    attempt: Attempt = Attempt()
+    attempt: AttemptCopy = AttemptCopy()
     student: str = ""
+    attempts: tuple[ExerciseAttempt, ...] = Field(default=(), exclude=True)
     exercises: Mapping[str, ExerciseRecord] = Field(default_factory=dict)
     cases: Mapping[str, str] = Field(default_factory=dict)
 
     def of(self, exercise: str) -> ExerciseRecord:
-        """Return the student's record of an exercise, which is empty if they have not started it."""
-        return self.exercises.get(exercise, ExerciseRecord())
+        """Return the summary of the student's attempts at an exercise, which is empty without any."""
+        return summary([attempt for attempt in self.attempts if attempt.exercise == exercise])
 
-    def with_record(self, exercise: str, **changes: object) -> CourseProgress:
-        """Return a copy in which these fields of an exercise's record are changed."""
-        record = ExerciseRecord.model_validate(self.of(exercise).model_dump() | changes)
-        return self.model_copy(update={"exercises": {**self.exercises, exercise: record}})
+    @property
+    def current(self) -> ExerciseAttempt | None:
+        """The attempt that is open in this lab. None if there is none, or if it is another student's."""
+        if not self.active or not self.belongs_to(self.student):
+            return None
+        matching = (
+            attempt for attempt in reversed(self.attempts) if self.attempt.is_of(attempt, self.active)
+        )
+        return next(matching, None)
+
+    @property
+    def is_unfinished(self) -> bool:
+        """Whether the student has an attempt open that has no pass, even if an earlier one has."""
+        current = self.current
+        return current is not None and not current.passed
+
+    def with_current(self, how: Callable[[ExerciseAttempt], ExerciseAttempt]) -> CourseProgress:
+        """Return a copy in which the open attempt is changed, if there is one."""
+        current = self.current
+        attempts = tuple(how(attempt) if attempt is current else attempt for attempt in self.attempts)
+        return self.model_copy(update={"attempts": attempts})
+
+    def with_new_attempt(self, exercise: str) -> CourseProgress:
+        """Return a copy in which the student has just started this exercise."""
+        started = lab_clock.now()
+        starts = {attempt.started for attempt in self.attempts}
+        while started in starts:  # the start identifies an attempt
+            started = timestamp(epoch(started) + 0.002)
+        return self.with_opened(ExerciseAttempt(exercise=exercise, started=started, updated=started))
+
+    def with_opened(self, attempt: ExerciseAttempt) -> CourseProgress:
+        """Return a copy in which this attempt is the student's latest, and replaces the lab's open one."""
+        others = [
+            other for other in self.with_current(ExerciseAttempt.left).attempts if other.key != attempt.key
+        ]
+        fields = {
+            "active": attempt.exercise,
+            "owner": self.student,
+            "attempt": AttemptCopy(started=attempt.started),
+            "attempts": (*others, attempt.changed(lab=self.lab, ended="", finished=False)),
+        }
+        return self.model_copy(update=fields)
 
     def with_case(self, exercise: str, case: str) -> CourseProgress:
         """Return a copy that remembers the case started last. case: "" for an exercise without cases."""
         return self.model_copy(update={"cases": {**self.cases, exercise: case}}) if case else self
 
-    def cleared(self, exercises: Collection[str], *, started: str) -> CourseProgress:
-        """Return a copy without the records of these exercises.
-
-        started: the id of the exercise that has just been started. Its record keeps only its start time.
-        """
-        others = {name: record for name, record in self.exercises.items() if name not in exercises}
-        start_time = self.of(started).started
-        fresh_record = ExerciseRecord(started=start_time)
-        return self.model_copy(update={"exercises": {**others, started: fresh_record}})
+    def cleared(self, exercises: Collection[str]) -> CourseProgress:
+        """Return a copy without the attempts at these exercises, except the open one."""
+        current = self.current
+        kept = [
+            attempt for attempt in self.attempts if attempt.exercise not in exercises or attempt is current
+        ]
+        return self.model_copy(update={"attempts": tuple(kept)})
 
     def belongs_to(self, student: str) -> bool:
         """Whether the lab's exercises are this student's, or nobody has started one."""
@@ -125,7 +177,7 @@ def of_lab(paths: LabPaths) -> CourseProgress:
         # locked() reads the file again, in case it was just replaced, and moves it aside if still damaged.
         with locked(paths) as state:
             return state
-    return stored or CourseProgress(lab=paths.lab)
+    return _named(stored, paths)
 
 
 def load(paths: LabPaths, student: str = "") -> CourseProgress:
@@ -142,21 +194,45 @@ def load(paths: LabPaths, student: str = "") -> CourseProgress:
 def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress], student: str = "") -> None:
     """Change the lab's state and the student's record together, under the locks of both files.
 
+    Each change also brings the open attempt's running time up to date.
     how: gets the lab's state joined with the student's record, and returns the changed copy.
     student: by default the one who started the active exercise, or else the caller.
     Raises UsageError if there is no lab.
     """
     with locked(paths) as state:
         name = student or _default_student(state)
+        reading = lab_clock.read(paths)
         changed = state  # apply() replaces it
+
+        def timed(attempt: ExerciseAttempt) -> ExerciseAttempt:
+            return attempt if attempt.ended else attempt.timed(reading)
 
         def apply(record: StudentRecord) -> StudentRecord:
             nonlocal changed
-            changed = how(_joined(state, record, name))
-            return record.model_copy(update={"exercises": changed.exercises, "cases": changed.cases})
+            # The second call starts the clock of an attempt that `how` has opened.
+            changed = how(_joined(state, record, name).with_current(timed)).with_current(timed)
+            return record.model_copy(update={"attempts": changed.attempts, "cases": changed.cases})
 
         students.change(name, apply)
-        save(paths, with_attempt(changed).model_copy(update={"format": FORMAT}))
+        new_state = _with_attempt_copy(changed).model_copy(update={"format": FORMAT})
+        if _document(new_state) != _document(state):
+            save(paths, new_state)
+
+
+def keep_time(paths: LabPaths, student: str = "", *, ends: bool = False) -> None:
+    """Update the running time in the student's record. Call it before and after a lab stops or boots.
+
+    It also records the end of an attempt that is no longer open in the lab. A failure is only logged, because
+    a lab must be able to stop with a full disk or an unreadable record.
+    student: by default the one who started the lab's last exercise.
+    ends: the lab is about to be removed, which ends its attempt.
+    """
+    try:
+        state = of_lab(paths)
+        if state.format == FORMAT and (name := student or state.owner):
+            change(paths, lambda known: known.with_current(ExerciseAttempt.left) if ends else known, name)
+    except (LabError, OSError) as error:
+        log.info("cannot record the running time of lab %s: %s", paths.lab, error)
 
 
 def update(paths: LabPaths, **fields: object) -> None:
@@ -165,31 +241,13 @@ def update(paths: LabPaths, **fields: object) -> None:
         save(paths, state.model_copy(update=fields))
 
 
-def catch_up(paths: LabPaths, student: str) -> None:
-    """Update the lab's count of hints, and its use of the solution, from the student's record.
-
-    The record is newer if the lab was restored from a copy.
-    """
-    with locked(paths) as state:
-        attempt = state.attempt
-        recorded = students.load(student).exercises.get(state.active)
-        if recorded is None or recorded.started != attempt.started or not state.belongs_to(student):
-            return  # the record is not about the lab's attempt
-        hints_shown = max(attempt.shown, recorded.shown)
-        used_solution = attempt.helped or recorded.helped
-        updated = attempt.model_copy(update={"shown": hints_shown, "helped": used_solution})
-        if updated != attempt:
-            save(paths, state.model_copy(update={"attempt": updated}))
-
-
 @contextmanager
 def locked(paths: LabPaths) -> Iterator[CourseProgress]:
     """Lock and read the lab's state. Take this lock before a student's. Raises UsageError, BadFile."""
     try:
         paths.logs.mkdir(mode=0o700, exist_ok=True)  # without `parents`, so a removed lab is not recreated
         with students.locked(paths.course):
-            stored = students.read_or_set_aside(FILE, paths.course)
-            yield stored or CourseProgress(lab=paths.lab)
+            yield _named(students.read_or_set_aside(FILE, paths.course), paths)
     except (FileNotFoundError, FileExistsError):  # mkdir() raises the latter if `down` runs meanwhile
         raise UsageError(
             Text("There is no lab {lab!r}.", lab=paths.lab),
@@ -199,25 +257,41 @@ def locked(paths: LabPaths) -> Iterator[CourseProgress]:
 
 
 def save(paths: LabPaths, state: CourseProgress) -> None:
-    """Write the lab's state. The caller must hold its lock.
-
-    The student's record is left out, unless the state has an older format, which keeps it in this file.
-    """
-    excluded = OF_STUDENT if state.format == FORMAT else None
-    FILE.write(paths.course, state.model_dump(mode="json", exclude=excluded), file_format=state.format)
+    """Write the lab's state. The caller must hold its lock."""
+    FILE.write(paths.course, _document(state), file_format=state.format)
 
 
-def with_attempt(view: CourseProgress) -> CourseProgress:
-    """Return a copy whose `attempt` is taken from the student's record of the active exercise.
+def with_older_attempt(state: CourseProgress) -> CourseProgress:
+    """Return a state of format 1 or 2 with the `attempt` that its own record of the active exercise shows."""
+    if not state.active:
+        return state
+    record = state.exercises.get(state.active, ExerciseRecord())
+    case = state.cases.get(state.active, "")
+    attempt = AttemptCopy(started=record.started, shown=record.shown, helped=record.helped, case=case)
+    return state.model_copy(update={"attempt": attempt})
 
-    view: a lab's state, joined with the record of `view.student`, who also becomes the lab's owner.
-    Nothing changes if no exercise is active, or if another student has started it.
-    """
-    if not view.active or not view.belongs_to(view.student):
+
+def _named(stored: CourseProgress | None, paths: LabPaths) -> CourseProgress:
+    """Return the stored state, or an empty one, under the lab's present name."""
+    return stored.model_copy(update={"lab": paths.lab}) if stored else CourseProgress(lab=paths.lab)
+
+
+def _document(state: CourseProgress) -> dict[str, object]:
+    """Leave out the student's record, unless the state has an older format, which keeps it in this file."""
+    return state.model_dump(mode="json", exclude=OF_STUDENT if state.format == FORMAT else None)
+
+
+def _with_attempt_copy(view: CourseProgress) -> CourseProgress:
+    """Update the lab's copy of its open attempt. That attempt's student also becomes the lab's owner."""
+    current = view.current
+    if current is None:
         return view
-    record = view.of(view.active)
-    case = view.cases.get(view.active, "")
-    attempt = Attempt(started=record.started, shown=record.shown, helped=record.helped, case=case)
+    attempt = AttemptCopy(
+        started=current.started,
+        shown=current.help.hints,
+        helped=bool(current.help.solutions),
+        case=view.cases.get(view.active, ""),
+    )
     return view.model_copy(update={"attempt": attempt, "owner": view.student})
 
 
@@ -228,22 +302,40 @@ def _default_student(state: CourseProgress) -> str:
 def _joined(state: CourseProgress, record: StudentRecord, student: str) -> CourseProgress:
     """Combine the lab's state with a student's record.
 
-    For the active exercise, the lab's own attempt replaces the one in the record, which may be from another
-    lab.
+    The lab decides which attempt is open in it, because a start that fails puts back only the lab's files.
     """
     if state.format < FORMAT:
         # The lab's file could not be migrated, e.g. on a full disk, so it still holds records of exercises.
-        record = record.merged(state.exercises, state.cases)
-        # The old format has no `attempt`, so derive it from those records.
-        state = with_attempt(state.model_copy(update={"student": student}))
-    joined = state.model_copy(
-        update={"student": student, "exercises": record.exercises, "cases": record.cases}
-    )
+        record = record.with_summaries(state.exercises, state.cases)
+        state = with_older_attempt(state)
+    view = state.model_copy(update={"student": student, "attempts": record.attempts, "cases": record.cases})
     if not state.active or not state.belongs_to(student):
-        return joined
-    attempt = state.attempt
-    # The attempt is open in this lab, even if the student has finished the exercise in another one.
-    joined = joined.with_record(
-        state.active, finished="", started=attempt.started, shown=attempt.shown, helped=attempt.helped
+        return _without_replaced_attempts(view)
+    if view.current is None:  # the record was deleted, or an older labctl kept only a later attempt
+        missing = ExerciseAttempt(exercise=state.active, started=state.attempt.started, migrated="attempt")
+        position = sum(attempt.opened <= missing.opened for attempt in view.attempts)
+        attempts = (*view.attempts[:position], missing, *view.attempts[position:])
+        view = view.model_copy(update={"attempts": attempts})
+    view = view.with_current(
+        lambda attempt: attempt.with_help_of(state.attempt.help).changed(
+            lab=state.lab, ended="", finished=False
+        )
     )
-    return joined.with_case(state.active, attempt.case)
+    return _without_replaced_attempts(view).with_case(state.active, state.attempt.case)
+
+
+def _without_replaced_attempts(view: CourseProgress) -> CourseProgress:
+    """End the lab's attempts except its open one, and drop a later one whose start was undone."""
+    current = view.current
+    attempts = []
+    follows_current = False
+    for attempt in view.attempts:
+        if attempt is current:
+            follows_current = True
+        elif attempt.lab == view.lab and not attempt.ended:
+            is_unused = attempt.updated == attempt.started
+            if follows_current and is_unused:
+                continue
+            attempt = attempt.left()  # noqa: PLW2901
+        attempts.append(attempt)
+    return view.model_copy(update={"attempts": tuple(attempts)})

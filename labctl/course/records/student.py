@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import datetime as dt
+import json
 import os
 import unicodedata
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Any, Final, TypeVar
 
 from pydantic import Field
 
@@ -19,31 +20,47 @@ from labctl.base.errors import BadFile, UsageError
 from labctl.base.paths import students_root
 from labctl.base.stored_file import DamagedFile, StoredFile
 from labctl.base.text import Text
-from labctl.course.records import exam_record
+from labctl.course.records import attempts as attempt_list
+from labctl.course.records import exam_record, older_records, standing
+from labctl.course.records.attempts import ExerciseAttempt
 from labctl.course.records.exam_record import ExamReview, Sitting
-from labctl.course.records.record import ExerciseRecord, better_record, merged_copies
+from labctl.course.records.record import ExerciseRecord, summaries
+from labctl.course.records.standing import Standing
 from labctl.labfile.sections import Frozen
 
-FORMAT: Final = 3  # 2 has added exams, and 3 an exercise's `all_hints` and `ready`
+FORMAT: Final = 4  # has `attempts` in place of `exercises`
+LAST_WITH_SUMMARIES: Final = 3  # 2 has added exams, and 3 an exercise's `all_hints` and `ready`
 ROOT: Final = "root"
 MAX_NAME: Final = 32  # characters, as for a login name; in UTF-8 they fit a file name
 # Limits of a record from another host: its exercises, and the characters of an entry and of an id.
 MAX_EXERCISES, MAX_ENTRY, MAX_ID = 1000, 16_000, 200
-MAX_REVIEW = 2_000_000
+MAX_REVIEW, MAX_ATTEMPTS_BYTES = 2_000_000, 8_000_000  # the latter holds some 15,000 attempts
 LOCK_SECONDS: Final = 60.0  # a lock is held only during a write
 Content = TypeVar("Content")
+
+
+class SummaryRecord(Frozen):
+    """A student's file in formats 1 to 3. Incus instances that keep an older labctl still exchange it."""
+
+    format: int = Field(default=LAST_WITH_SUMMARIES, ge=1, le=LAST_WITH_SUMMARIES)
+    student: str
+    exercises: Mapping[str, ExerciseRecord] = Field(default_factory=dict)
+    cases: Mapping[str, str] = Field(default_factory=dict)
+    exams: tuple[Sitting, ...] = ()
+    review: ExamReview | None = None
 
 
 class StudentRecord(Frozen):
     """The content of a student's file.
 
+    attempts: in the order in which they were opened.
     cases: for each exercise, the case that was started last.
     review: the details of the last exam that was graded.
     """
 
-    format: int = Field(default=FORMAT, ge=1, le=FORMAT)
+    format: int = Field(default=FORMAT, ge=FORMAT, le=FORMAT)
     student: str
-    exercises: Mapping[str, ExerciseRecord] = Field(default_factory=dict)
+    attempts: tuple[ExerciseAttempt, ...] = ()
     cases: Mapping[str, str] = Field(default_factory=dict)
     exams: tuple[Sitting, ...] = ()
     review: ExamReview | None = None
@@ -59,56 +76,75 @@ class StudentRecord(Frozen):
         latest = max(reviews, key=lambda candidate: candidate.started, default=None)
         return self.model_copy(update={"exams": exams, "review": latest})
 
-    def merged(self, exercises: Mapping[str, ExerciseRecord], cases: Mapping[str, str]) -> StudentRecord:
-        """Return a copy with these records of exercises, and these last started cases, added.
+    def with_summaries(
+        self, exercises: Mapping[str, ExerciseRecord], cases: Mapping[str, str]
+    ) -> StudentRecord:
+        """Return a copy with an older labctl's records of exercises added. A case known here is kept."""
+        attempts = older_records.absorbed(self.attempts, exercises)
+        return self.model_copy(update={"attempts": attempts, "cases": {**cases, **self.cases}})
 
-        If an exercise has a record here too, the better one is kept. A case that is known here is kept.
-        """
-        best = {
-            name: better_record(self.exercises.get(name, record), record)
-            for name, record in exercises.items()
-        }
-        fields = {"exercises": {**self.exercises, **best}, "cases": {**cases, **self.cases}}
-        return self.model_copy(update=fields)
+    def as_summaries(self) -> SummaryRecord:
+        fields = {name: getattr(self, name) for name in ("student", "cases", "exams", "review")}
+        return SummaryRecord(exercises=summaries(self.attempts), **fields)
 
-    def synchronized(self, other: StudentRecord, *, other_wins: bool) -> StudentRecord:
-        """Merge this record with another host's copy, keeping each exercise's latest attempt and best pass.
+    def synchronized(self, other: StudentRecord | SummaryRecord, *, other_wins: bool) -> StudentRecord:
+        """Merge this record with another host's copy. No attempt, pass or help is lost.
 
         other_wins: prefer the other copy where both changed at the same time.
-        Raises BadFile if the result has too many exercises.
+        Raises BadFile if the result is too large.
         """
-        preferred, fallback = (other, self) if other_wins else (self, other)
-        exercises = {**fallback.exercises, **preferred.exercises}
-        if len(exercises) > MAX_EXERCISES:
+        if isinstance(other, SummaryRecord):
+            attempts = older_records.absorbed(self.attempts, other.exercises)
+        elif other_wins:
+            attempts = attempt_list.merged(self.attempts, preferred=other.attempts)
+        else:
+            attempts = attempt_list.merged(other.attempts, preferred=self.attempts)
+        exercises = {attempt.exercise for attempt in attempts}
+        size = sum(len(attempt.model_dump_json()) for attempt in attempts)
+        if len(exercises) > MAX_EXERCISES or size > MAX_ATTEMPTS_BYTES:
             raise _not_a_record()
-        for name in preferred.exercises.keys() & fallback.exercises.keys():
-            exercises[name] = merged_copies(preferred.exercises[name], fallback.exercises[name])
-        # Some exercises have several cases (variants). Keep the last started case of those with a record.
-        all_cases = {**fallback.cases, **preferred.cases}
+        # Some exercises have several cases (variants). Keep the last started case of those with an attempt.
+        all_cases = {**self.cases, **other.cases} if other_wins else {**other.cases, **self.cases}
         cases = {name: case for name, case in all_cases.items() if name in exercises}
-        combined = self.model_copy(update={"exercises": exercises, "cases": cases})
+        combined = self.model_copy(update={"attempts": attempts, "cases": cases})
         return combined.with_exams(other.exams, other.review)
 
 
-FILE: Final = StoredFile(StudentRecord.model_validate, newest=FORMAT)
+def _in_own_format(document: dict[str, Any]) -> StudentRecord | SummaryRecord:
+    has_summaries = document.get("format", 1) <= LAST_WITH_SUMMARIES
+    return (SummaryRecord if has_summaries else StudentRecord).model_validate(document)
 
 
-def parse_received(dumped: bytes) -> StudentRecord:
+def _migrated(document: dict[str, Any]) -> StudentRecord:
+    record = _in_own_format(document)
+    if isinstance(record, StudentRecord):
+        return record
+    with_exams = StudentRecord(student=record.student, exams=record.exams, review=record.review)
+    return with_exams.with_summaries(record.exercises, record.cases)
+
+
+FILE: Final = StoredFile(_migrated, newest=FORMAT)
+
+
+def parse_received(dumped: bytes) -> StudentRecord | SummaryRecord:
     """Parse and validate a record that another host has sent. Raises BadFile.
 
     The student is root on that host, so the record may contain anything.
     """
     try:
-        record = StudentRecord.model_validate_json(dumped)
-        ids = [*record.exercises, *record.cases.values()]
+        record = _in_own_format(json.loads(dumped))
+        if isinstance(record, SummaryRecord):
+            attempts = older_records.absorbed((), record.exercises)
+        else:
+            attempts = record.attempts
         is_review_small_enough = record.review is None or len(record.review.model_dump_json()) <= MAX_REVIEW
         if (
             is_review_small_enough
-            and all(map(_is_id, ids))
-            and all(map(_is_plausible, record.exercises.values()))
+            and all(map(_is_id, record.cases.values()))
+            and all(map(_is_plausible, attempts))
         ):
             return record
-    except (ValueError, RecursionError):  # pydantic's ValidationError is a ValueError
+    except (ValueError, TypeError, AttributeError, RecursionError):  # a ValidationError is a ValueError
         pass
     raise _not_a_record()
 
@@ -117,17 +153,20 @@ def _is_id(text: str) -> bool:
     return text.isprintable() and len(text) <= MAX_ID
 
 
-def _is_plausible(record: ExerciseRecord) -> bool:
-    """Whether a received entry is small enough, and has valid ids and times with a UTC offset.
+def _is_plausible(attempt: ExerciseAttempt) -> bool:
+    """Whether a received attempt is small enough, and has valid ids and times with a UTC offset.
 
     Raises ValueError if a time cannot be parsed.
     """
-    timestamps = [time for time in (record.started, record.passed, record.finished, record.updated) if time]
-    timestamps += [failure.since for failure in record.failing.values()]
+    timestamps = [
+        time for time in (attempt.started, attempt.reopened, attempt.updated, attempt.ended) if time
+    ]
+    timestamps += [event.time for event in (attempt.passed, attempt.grading) if event and event.time]
+    timestamps += [failure.since for failure in attempt.failing.values()]
     times = map(dt.datetime.fromisoformat, timestamps)
     return (
-        len(record.model_dump_json()) <= MAX_ENTRY
-        and all(map(_is_id, record.failing))
+        len(attempt.model_dump_json()) <= MAX_ENTRY
+        and all(map(_is_id, [attempt.exercise, attempt.lab, *attempt.failing]))
         and all(time.utcoffset() is not None for time in times)
     )
 
@@ -199,6 +238,14 @@ def load(name: str) -> StudentRecord:
     return stored or StudentRecord(student=name)
 
 
+def standing_of(name: str) -> Standing:
+    """Return where a student is in the course, usually without reading their attempts. Raises BadFile."""
+    if cached := standing.cached(path_of(name)):
+        return cached
+    record = load(name)
+    return standing.of(record.attempts, record.exams)
+
+
 def change(name: str, how: Callable[[StudentRecord], StudentRecord]) -> None:
     """Update the record under a lock."""
     path = path_of(name)
@@ -206,7 +253,8 @@ def change(name: str, how: Callable[[StudentRecord], StudentRecord]) -> None:
     with locked(path):
         before = read_or_set_aside(FILE, path) or StudentRecord(student=name)
         if (after := how(before)) != before:
-            FILE.write(path, after.model_dump(mode="json"))
+            FILE.write(path, after.model_dump(mode="json", exclude_defaults=True))
+            standing.store(path, standing.of(after.attempts, after.exams))
 
 
 def delete(name: str) -> bool:
@@ -216,6 +264,7 @@ def delete(name: str) -> bool:
         return False
     with locked(path):
         path.unlink(missing_ok=True)
+        standing.cache_of(path).unlink(missing_ok=True)
         _lock_of(path).unlink()
     return True
 

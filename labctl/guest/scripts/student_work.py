@@ -22,6 +22,7 @@ FORMAT = 1
 START_FILE = "/var/lib/labctl-exercise-start.json"
 CIB_FILE = "/var/lib/pacemaker/cib/cib.xml"
 HISTORY_FILE = "/root/.bash_history"
+ONLY_TYPED = "a command was typed"  # the weakest sign of work, which comes last
 RUNNING_UNITS = "/run/systemd/units"  # has a link for each unit from its start (src/core/unit.c in systemd)
 SEARCHED = ("/etc", "/root", "/home", "/srv", "/opt", "/usr/local", "/usr/lib/ocf/resource.d")
 SCRATCH = ("/tmp", "/var/tmp", "/mnt", "/var/www")  # noqa: S108 - work in them explains no failed check
@@ -121,8 +122,6 @@ def changes_since_start() -> Iterator[str]:
         yield "the start was not recorded"
         return
     began = os.stat(START_FILE).st_mtime
-    if os.path.exists(HISTORY_FILE) and os.stat(HISTORY_FILE).st_mtime > began:
-        yield "a command was typed"
     if CONFIGURATION.findall(start["cib"]) != CONFIGURATION.findall(read(CIB_FILE)):
         yield "the CIB has changed"
     for service, started in service_starts().items():
@@ -138,6 +137,8 @@ def changes_since_start() -> Iterator[str]:
         for path, status in files_below([(directory, NAMED_DEPTH)]).items():
             if status.st_mtime > began and not stat.S_ISDIR(status.st_mode):
                 yield f"{path} has changed"
+    if os.path.exists(HISTORY_FILE) and os.stat(HISTORY_FILE).st_mtime > began:
+        yield ONLY_TYPED
 
 
 def is_unchanged(old_signature: str, status: os.stat_result) -> bool:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 from pathlib import Path
-from typing import Literal
 
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
@@ -19,19 +18,24 @@ from labctl.labfile.sections import Frozen
 
 PREFIX = "unfinished-"
 LABEL = "work.json"
+FORMAT = 2  # adds `only_typed`
 
 
 class WorkLabel(Frozen):
-    """exercise: its id, or "" for an exam.  created: UTC, ISO 8601."""
+    """exercise: its id, or "" for an exam.  created: UTC, ISO 8601.
 
-    format: Literal[1] = 1
+    only_typed: commands were typed, but no change of the lab was found.
+    """
+
+    format: int = FORMAT
     exercise: str
     case: str = ""
     student: str = ""
     created: str
+    only_typed: bool = False
 
 
-LABEL_FILE = StoredFile(WorkLabel.model_validate)
+LABEL_FILE = StoredFile(WorkLabel.model_validate, newest=FORMAT)
 
 
 def label_of(paths: LabPaths, name: str) -> WorkLabel | None:

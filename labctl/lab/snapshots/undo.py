@@ -193,5 +193,5 @@ def _attempt_files(paths: LabPaths) -> tuple[Path, ...]:
     """Return the files that describe the student's current attempt at an exercise."""
     return (
         paths.course, paths.attempt_notes, paths.intent, paths.concealed, paths.loses_writes, paths.prepared,
-        paths.boot, paths.restored,
+        paths.boot, paths.restored, paths.last_check,
     )  # fmt: skip

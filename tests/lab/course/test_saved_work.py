@@ -88,7 +88,7 @@ def test_a_terminal_offers_to_continue_and_a_script_starts_again(lab, work):
         asking.answer("\n")
         assert asking.end() == 0, asking.output
     assert work()
-    assert student.load(NAME).exercises[EXERCISE].shown == 1
+    assert student.load(NAME).attempts[-1].help.hints == 1
     assert document(lab, "finish")["saved"] != saved
     assert "continued" not in document(lab, "exercise", EXERCISE)
     assert not work()

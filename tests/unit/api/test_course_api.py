@@ -18,11 +18,11 @@ from labctl.base.run import RunResult
 from labctl.cli.main import run
 from labctl.course import attempt, catalog
 from labctl.course.records import progress
-from labctl.course.records.record import ExerciseRecord
 from labctl.lab import lock, resolved
 from labctl.nodes.cluster import pcs
 from tests.fakes import recorded
 from tests.fakes.course import FakeLabControl
+from tests.rig import records
 from tests.rig.errors import raises_code, refuses
 
 NAME = "extra/small"
@@ -144,7 +144,7 @@ def test_a_teachers_exercise_replaces_a_built_in_one_only_when_started_from_ther
 def test_resetting_a_day_clears_its_progress_only_if_it_starts(course, host, directory, monkeypatch):
     course.solve()
     course.check()
-    progress.change(course.lab.paths, lambda now: now.with_record("day2/acl", passed="2026-01-01"))
+    records.record_pass(course.lab.paths, "day2/acl")
     teacher = course.lab.course([directory])
 
     def locked(*_, **__):
@@ -338,8 +338,7 @@ def test_next_steps_name_what_is_left(paths):
     course, day1 = Lab("x").course(), [exercise.id for exercise in catalog.load().of_day("day1")]
 
     def after(*names):
-        passed = {name: ExerciseRecord(passed="2026-01-01") for name in names}
-        progress.change(paths, lambda now: now.model_copy(update={"exercises": passed}))
+        records.store("root", *map(records.passed_attempt, names))
         steps = course.next_steps(names[-1])
         return (
             steps.day_complete,

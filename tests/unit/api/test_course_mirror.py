@@ -11,6 +11,7 @@ from labctl.course import catalog, mirror
 from labctl.course.records import progress
 from labctl.course.steps import AS_LOGGED_IN
 from labctl.lab import resolved
+from tests.rig import records
 from tests.rig.errors import raises_code
 from tests.unit.api.test_course_api import answer, directory, engine, exercise, host  # noqa: F401
 
@@ -54,7 +55,7 @@ def test_a_day_continues_without_it_and_says_so(course, offline, seen):
 def test_a_day_is_complete_without_it_until_a_mirror_answers(course, offline, paths):
     course.start("extra")
     for name in ("extra/small", "extra/zother"):
-        progress.change(paths, lambda now, name=name: now.with_record(name, passed="2026-01-01"))
+        records.record_pass(paths, name)
     assert course.start("extra").exercise is None
     assert course.next_steps().day_complete
     answer(offline, TEST)

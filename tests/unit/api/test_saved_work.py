@@ -27,6 +27,7 @@ from labctl.labfile.load import load_lab
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 from tests.rig.kills import CHANGES, killed_at
+from tests.rig.records import record_pass
 from tests.rig.small_course import write_course
 
 FIRST, SECOND, *MORE = (f"extra/{name}" for name in "abcdefg")
@@ -70,10 +71,6 @@ def write(paths, text):
 def state(course):
     """The active exercise, and what the nodes hold."""
     return selection.load_record(course.lab).active, (course.lab.paths.storage / "file").read_text()
-
-
-def record_pass(paths, exercise):
-    progress.change(paths, lambda now: now.with_record(exercise, passed="2999-01-01T00:00:00+00:00"))
 
 
 @pytest.mark.parametrize("command", ["other", "reset", "finish", "restore", "recreate"])

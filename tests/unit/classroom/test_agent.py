@@ -58,6 +58,10 @@ def dumped(**exercises):
     return json.dumps({"student": LAB, "exercises": exercises}).encode()
 
 
+def with_attempt(**fields):
+    return json.dumps({"format": 4, "student": LAB, "attempts": [{"exercise": "one", **fields}]}).encode()
+
+
 def entry(context, name):
     return students.record(context, LAB).exercises[name]
 
@@ -81,7 +85,7 @@ def test_a_lab_from_an_old_copy_does_not_forget_the_help_used(inside):
     with inside.active():
         paths = lab_paths(LAB)
         paths.root.mkdir(parents=True)
-        progress.update(paths, active="one", owner=LAB, attempt=progress.Attempt(started=MONDAY))
+        progress.update(paths, active="one", owner=LAB, attempt=progress.AttemptCopy(started=MONDAY))
         later = {"started": MONDAY, "updated": TUESDAY, "shown": 2, "helped": True}
         students.merge(inside, LAB, dumped(one=later), is_source=False)
         progress.change(paths, lambda same: same)
@@ -129,9 +133,14 @@ def test_the_reason_why_an_agent_cannot_start_reaches_the_teacher(outside, insid
         dumped(one={"started": "2027-03-01T09:00:00"}),
         dumped(one={"failing": {"\x1b[2J": {"since": MONDAY}}}),
         dumped(one={"failing": {"check": {"since": ""}}}),
-        dumped(**{str(number): {} for number in range(2000)}),
+        with_attempt(started="yesterday"),
+        with_attempt(started=MONDAY, lab="\x1b[2J"),
+        with_attempt(started=MONDAY, seconds=float("inf")),
+        with_attempt(started=MONDAY, running={"time": 1e300, "monotonic": 0, "boot": "", "process": 1}),
+        b'{"format": "4"}',
+        dumped(**{str(number): {"started": MONDAY} for number in range(2000)}),
     ],
-    ids=range(6),
+    ids=range(11),
 )
 def test_a_forged_record_cannot_break_the_teachers_table(outside, record):
     students.merge(outside, LAB, dumped(kept={"started": MONDAY}), is_source=True)

@@ -16,7 +16,10 @@ from labctl.classroom.record import Store
 from labctl.classroom.roster import RosterEntry
 from labctl.cli.main import run
 from labctl.cli.output import console
-from labctl.course.records import record, student
+from labctl.course.records import student
+from labctl.course.records.attempts import ExerciseAttempt
+from labctl.course.records.lab_clock import now
+from tests.rig import records
 from tests.rig.errors import refuses
 from tests.rig.exam import built_in_paper, graded, sitting_of, small_exam, write_exam
 
@@ -71,8 +74,7 @@ def test_a_mistake_or_a_dry_run_starts_nothing(sent, tmp_path, capsys):
 def test_class_down_names_whose_work_is_unfinished_and_asks(labs, sent, paths, monkeypatch, capsys):
     for name in labs:
         paths.root.with_name(name).mkdir()
-    begun = {"day1/names": record.ExerciseRecord(started=record.now())}
-    student.change(labs[0], lambda known: known.model_copy(update={"exercises": begun}))
+    records.store(labs[0], ExerciseAttempt(exercise="day1/names", started=now()))
     student.change(labs[1], lambda known: known.with_exams([sitting_of(built_in_paper(), labs[1])]))
     monkeypatch.setattr(console, "can_ask", lambda: True)
     monkeypatch.setattr(console, "confirm_within", lambda *_, default: default)

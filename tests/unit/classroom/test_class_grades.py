@@ -19,8 +19,9 @@ from labctl.classroom.tasks import ClassLabSpec, Reset, StartExerciseTask
 from labctl.classroom.unfinished import unfinished_work
 from labctl.cli.main import run
 from labctl.course.proofs.proof_progress import PROBLEM
-from labctl.course.records import progress, student
-from labctl.course.records.record import ExerciseRecord, now
+from labctl.course.records import student
+from labctl.course.records.lab_clock import now
+from labctl.course.records.record import ExerciseRecord
 from tests.unit.api.test_course_api import NAME, answer, directory, engine, exercise, host, text  # noqa: F401
 
 OTHER, PROVEN = "extra/zother", "extra/zproven"
@@ -164,16 +165,18 @@ def test_no_reset_erases_a_pass_a_hint_or_a_solution(course, engine, target):  #
 
 def test_the_help_in_an_older_record_outlasts_a_restart(course):
     old = ExerciseRecord(started=now(), hints=2, solved=True)
-    student.change("x", lambda record: record.model_copy(update={"exercises": {NAME: old}}))
+    student.change("x", lambda record: record.with_summaries({NAME: old}, {}))
     assert totals() == (0, 2, [NAME])
     assign(NAME)
     assert totals() == (0, 2, [NAME])
 
 
-def test_a_repeated_attempt_is_unfinished_despite_the_earlier_pass(course):
+def test_a_repeated_attempt_is_unfinished_despite_the_earlier_pass(course, engine):  # noqa: F811
     assign(NAME)
-    earlier = {"passed": "2020-01-01T00:00:00+00:00", "updated": "2100-01-01T00:00:00+00:00"}
-    progress.change(course.lab.paths, lambda known: known.with_record(NAME, **earlier), "x")
+    finish_work(engine)
+    assert act(Reset()) == (NAME, "passed")
+    course.hint()
+    assert (row().progress, row().passed, row().attempts, row().done) == ("unopened", False, 2, 1)
     [sentence] = unfinished_work(current(), "class")
     assert NAME in sentence
 

@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 import pytest
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
+from labctl.api.course import students
 from labctl.base.context import Context
 from labctl.base.errors import Busy
 from labctl.classroom import grades, labs, lifecycle, process
@@ -22,7 +23,9 @@ from labctl.classroom.roster import RosterEntry
 from labctl.classroom.teacher import Teacher
 from labctl.cli.output import class_output
 from labctl.course.records import student
-from labctl.course.records.record import ExerciseRecord, Failure, now
+from labctl.course.records.attempts import ExerciseAttempt
+from labctl.course.records.lab_clock import now
+from tests.rig import records
 from tests.rig.classroom import PageClient, new_lab
 from tests.rig.errors import raises_code
 from tests.rig.gateway import NAME, running_class
@@ -131,6 +134,35 @@ def test_the_student_sees_the_teacher_come_and_go(context):
         events.until("visitors", lambda message: message["count"] == 0)
 
 
+def test_a_joined_teacher_reads_the_help_of_the_students_case_in_private(context):
+    teacher, joined = page(context, "teacher"), page(context, "03", as_="teacher")
+    assert teacher.request("GET", "/api/help?student=03").status_code == 404
+    with context.active():
+        records.store(joined.lab, ExerciseAttempt(exercise="day4/break-fix", started=now()))
+        student.change(
+            joined.lab, lambda old: old.model_copy(update={"cases": {"day4/break-fix": "firewall"}})
+        )
+    before = students.revision(context, joined.lab)
+    answers = teacher.get("/api/help?student=03")
+    assert answers["hints"]
+    assert any("nft" in step["command"] for step in answers["solution"])
+    assert page(context, "teacher", as_="03").request("GET", "/api/help?student=03").status_code == 401
+    operations = f"/api/labs/{joined.lab}/operations"
+    for action in (
+        {"action": "course.hint"},
+        {"action": "course.solve"},
+        {"action": "course.solve", "run": True},
+    ):
+        assert joined.request("POST", operations, json=action).json()["error"]["code"] == "class.private_help"
+    assert joined.request("POST", operations, json={"action": "validate"}).status_code == 202
+    assert page(context, "03").request("POST", operations, json={"action": "course.hint"}).status_code == 202
+    assert students.revision(context, joined.lab) == before
+    for client, is_teacher in ((joined, True), (page(context, "03"), False)):
+        with client.events() as events:
+            assert events.until("student")["teacher"] is is_teacher
+    students.delete(context, joined.lab)
+
+
 def test_renewing_a_link_closes_its_page_and_no_other(context):
     old = page(context, "02")
     with old.socket("events") as closed, page(context, "01").socket("events") as kept:
@@ -161,12 +193,9 @@ def test_the_teacher_sees_who_has_opened_their_current_link(context):
 
 def test_a_failing_check_is_described_with_the_labs_values(context):
     lab = grades.status(context, NAME).students[0].lab
-    failing = {"answers": Failure(since=now(), task=2), "gone": Failure(since=now(), task=3)}
-    attempt = ExerciseRecord(started=now(), updated=now(), failing=failing)
+    attempt = ExerciseAttempt(exercise="day4/break-fix", started=now())
     with context.active():
-        student.change(
-            lab, lambda record: record.model_copy(update={"exercises": {"day4/break-fix": attempt}})
-        )
+        records.store(lab, attempt.with_results({"answers": 2, "gone": 3}, ()))
     known, gone = page(context, "teacher").get("/api/status")["students"][0]["failing"]
     assert "http://192.168.90." in known["expected"]
     assert gone["expected"] is None

@@ -20,11 +20,11 @@ from labctl.cli.output import course_output
 from labctl.course import catalog, guide
 from labctl.course.environment import ExerciseEnv
 from labctl.course.records import progress
-from labctl.course.records.record import ExerciseRecord
 from labctl.labfile.load import load_lab
 from labctl.labfile.sections import Mode
 from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
+from tests.rig import records
 from tests.rig.errors import refuses
 
 
@@ -120,10 +120,11 @@ def known(tmp_path: Path) -> Callable[..., LabPaths]:
     def made(*ids: str, active: str = "") -> LabPaths:
         paths = lab_paths("default")
         paths.root.mkdir(parents=True)
-        passed_ones = {exercise_id: ExerciseRecord(passed="2026-01-01") for exercise_id in ids}
-        progress.change(
-            paths, lambda now: now.model_copy(update={"active": active, "exercises": passed_ones})
-        )
+        records.store("root", *map(records.passed_attempt, ids))
+        if active:
+            records.begin(paths, active)
+        if active in ids:
+            records.record_pass(paths, active)
         return paths
 
     return made

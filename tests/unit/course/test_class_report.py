@@ -18,7 +18,10 @@ from labctl.cli.main import run
 from labctl.course import catalog
 from labctl.course.class_report import merge
 from labctl.course.records import gradebook
-from labctl.course.records.progress import CourseProgress
+from labctl.course.records.attempts import ExerciseAttempt
+from labctl.course.records.older_records import absorbed
+from labctl.course.records.record import ExerciseRecord
+from tests.rig.records import passed_attempt
 
 COURSE = catalog.load()
 
@@ -33,8 +36,8 @@ def exported(
     **record: object,
 ) -> None:
     """Write an export. changes: what it says of itself, "" for a key that it lacks."""
-    known = CourseProgress(lab="x").with_record(exercise, **record)
-    document = {**gradebook.export(COURSE.ids, known, student=student), **changes}
+    attempts = absorbed((), {exercise: ExerciseRecord(**record)})
+    document = {**gradebook.export(COURSE.ids, attempts, student=student, named=True, lab="x"), **changes}
     gradebook.write({key: value for key, value in document.items() if value != ""}, folder / name)
 
 
@@ -72,16 +75,69 @@ def test_exports_of_one_student_are_merged_exercise_by_exercise(tmp_path: Path) 
     )
 
 
-def test_one_name_from_two_hosts_is_doubtful(tmp_path: Path) -> None:
-    exported(tmp_path, "a.json", "root", changes={"host": "pc1"})
-    exported(tmp_path, "b.json", "root", changes={"host": "pc2"})
-    exported(tmp_path, "c.json", "kim", changes={"host": "pc1"})
-    exported(tmp_path, "d.json", "kim", changes={"host": ""})  # of an older labctl
-    merged = merge(tmp_path)
-    assert merged.damaged == ()
-    assert merged.mixed == merged.only("root").mixed == {"root": ["pc1", "pc2"]}
-    assert merged.only("kim").mixed == {}
-    assert class_report(tmp_path).document()["mixed"] == merged.mixed
+def day(number):
+    return f"2026-01-{number:02}T00:00:00+00:00"
+
+
+def hand_in(folder, *exports):
+    """Each is a name, a host, whether the name was chosen (None for 0.7), and the days of its passes."""
+    for number, (student, host, named, days) in enumerate(exports):
+        attempts = [passed_attempt(COURSE.ids[passed], day(passed)) for passed in days]
+        document = gradebook.export((), attempts, student=student, named=bool(named))
+        document |= {"host": host, "exported": day(20 + number)}
+        if named is None:
+            del document["named"], document["attempts"]
+        gradebook.write(document, folder / f"{number}.json")
+
+
+@pytest.mark.parametrize(
+    ("exports", "passes"),
+    [
+        ([("user", "pc1", False, [1]), ("user", "pc2", False, [2, 3])], {"user@pc1": 1, "user@pc2": 2}),
+        ([("kim", "pc1", True, [1]), ("Kim", "pc2", True, [2, 3])], {"Kim": 3}),
+        ([("kim", "pc1", True, [1]), ("kim", "pc2", False, [2, 3])], {"kim@pc1": 1, "kim@pc2": 2}),
+        # One machine, exported again; and with a name only the second time.
+        ([("user", "pc", False, [1]), ("user", "pc", False, [1, 2])], {"user": 2}),
+        ([("kim", "pc1", False, [1]), ("kim", "pc2", True, [3]), ("kim", "pc1", True, [1, 2])], {"kim": 3}),
+        # Copies of one image, in which the teacher has tried an exercise.
+        ([("user", "vm", False, [1, 2]), ("user", "vm", False, [1, 3, 4])], {"user@vm": 2, "user@vm (2)": 3}),
+        ([("user", "vm", False, []), ("user", "vm", False, [1])], {"user@vm": 0, "user@vm (2)": 1}),
+        # Exports of 0.7 do not say whether the name was chosen.
+        ([("user", "pc1", None, [1]), ("user", "pc2", None, [2, 3])], {"user@pc1": 1, "user@pc2": 2}),
+        ([("user", "pc", None, [1]), ("user", "pc", None, [2])], {"user": 2}),
+        ([("김철수", "pc1", None, [1]), ("김철수", "pc2", None, [2])], {"김철수": 2}),
+        ([("kim", "pc1", None, [1]), ("kim", "pc1", True, [1]), ("kim", "pc2", True, [2])], {"kim": 2}),
+        # An older export must not join two people who each share its host name.
+        (
+            [("user", "vm", None, [1]), ("user", "vm", False, [1, 2]), ("user", "vm", False, [3])],
+            {"user@vm": 2, "user@vm (2)": 1},
+        ),
+    ],
+)  # fmt: skip
+def test_only_a_chosen_name_or_one_record_joins_exports(tmp_path, exports, passes):
+    hand_in(tmp_path, *exports)
+    assert {row.student: row.overall.done for row in class_report(tmp_path).summaries} == passes
+
+
+def test_namesakes_are_named_and_can_be_selected(tmp_path, capsys):
+    hand_in(tmp_path, ("user", "pc1", False, [1]), ("user", "pc2", False, [2]), ("kim", "pc1", True, []))
+    assert class_report(tmp_path).mixed == {"user": ["pc1", "pc2"]}
+    for wanted, found in (("USER", ["user@pc1", "user@pc2"]), ("user@pc2", ["user@pc2"]), ("kim", ["kim"])):
+        assert [export.student for export in class_report(tmp_path, student=wanted).students] == found
+    assert run(["progress", "report", str(tmp_path)]) == OK
+    assert "user@pc1, user@pc2" in " ".join(capsys.readouterr().err.split())
+
+
+def test_attempts_on_two_machines_add_up(tmp_path):
+    for host, attempt in (
+        ("pc1", passed_attempt("day1/ssh", day(1))),
+        ("pc2", ExerciseAttempt(exercise="day1/ssh", started=day(2))),
+    ):
+        document = gradebook.export((), [attempt], student="kim", named=True)
+        gradebook.write(document | {"host": host}, tmp_path / f"{host}.json")
+    report = class_report(tmp_path)
+    assert [attempt.result for attempt in report.students[0].attempts] == ["passed", "open"]
+    assert (report.summaries[0].overall.done, report.summaries[0].current) == (1, "day1/ssh")
 
 
 def test_exports_are_taken_as_people_save_them(tmp_path: Path) -> None:

@@ -17,6 +17,7 @@ from labctl.course.records.progress import CourseProgress
 from labctl.host import capacity
 from labctl.labfile.load import load_lab
 from tests.rig.errors import refuses
+from tests.rig.records import with_passes
 
 COURSE = catalog.load(variables=variable_names())
 LAB = load_lab("default", environment={})
@@ -40,10 +41,7 @@ pcs cluster start --all
 
 
 def record(*ids: str) -> CourseProgress:
-    known = CourseProgress(lab="default")
-    for exercise_id in ids:
-        known = known.with_record(exercise_id, passed="2026-01-01")
-    return known
+    return with_passes(CourseProgress(lab="default"), *ids)
 
 
 def test_the_commands_of_an_attempt_are_those_typed_since_its_begin() -> None:

@@ -4,6 +4,7 @@ import pytest
 
 from labctl.course import attempt_notes, catalog, hints
 from labctl.course.records import progress
+from tests.rig import records
 
 EXERCISE = catalog.load(only=["day2/first-resource"]).find("first-resource")  # hints for tasks 1, 1, 2, 3
 APACHE = catalog.load(only=["day3/apache"]).find("apache")
@@ -16,6 +17,7 @@ def of_tasks(*tasks):
 @pytest.fixture(autouse=True)
 def _lab_directory(paths):
     paths.root.mkdir(parents=True, exist_ok=True)
+    records.begin(paths, EXERCISE.id)
 
 
 def test_help_for_the_last_task_costs_one_hint(paths):
@@ -32,6 +34,7 @@ def test_no_hint_is_for_a_finished_task_and_none_comes_twice(paths):
 
 
 def test_a_hint_with_checks_is_only_for_those_and_the_closest_comes_first(paths):
+    records.begin(paths, APACHE.id)
     hints.reveal(paths, APACHE, [hints.OpenPoint("boot", 4), hints.OpenPoint("fencing", None)])
     assert hints.revealed(paths, APACHE) == []
     hints.reveal(paths, APACHE, [hints.OpenPoint("starts", 2)])

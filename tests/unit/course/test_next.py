@@ -9,6 +9,7 @@ from labctl.course import catalog, next_exercise
 from labctl.course.exam import reading
 from labctl.course.records.progress import CourseProgress
 from labctl.labfile.load import load_lab
+from tests.rig.records import with_passes
 
 COURSE = catalog.load(variables=variable_names())
 CONTAINERS = load_lab("spike", environment={})
@@ -19,10 +20,7 @@ IN_CONTAINERS = ("day3/apache", "day3/apache-second", "day3/tomcat", "day3/maria
 
 
 def passed(*ids: str, active: str = "") -> CourseProgress:
-    known = NOTHING.model_copy(update={"active": active})
-    for exercise_id in ids:
-        known = known.with_record(exercise_id, passed="2026-01-01")
-    return known
+    return with_passes(NOTHING.model_copy(update={"active": active}), *ids)
 
 
 def test_the_first_that_is_not_passed_comes_next() -> None:
@@ -100,7 +98,7 @@ def test_a_student_who_had_finished_the_path_gets_only_its_new_exercises():
     known = passed(*(exercise.id for exercise in COURSE.of_day("path") if exercise.id not in new))
     for day, expected in enumerate(new, start=2):
         assert next_on_path(known) == expected
-        known = known.with_record(expected, passed=f"2026-01-0{day}")
+        known = with_passes(known, expected, time=f"2026-01-0{day}")
 
 
 def test_a_record_without_lessons_continues_with_stage_2():

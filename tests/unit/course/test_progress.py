@@ -22,13 +22,9 @@ from labctl.course import catalog
 from labctl.course.files.bilingual import HANGUL
 from labctl.course.records import gradebook, progress, student
 from labctl.course.records.progress import CourseProgress
-from labctl.course.records.record import (
-    ExerciseRecord,
-    changes_after_grading,
-    changes_after_help,
-    changes_at_start,
-)
+from labctl.course.records.record import ExerciseRecord
 from labctl.lab import down
+from tests.rig import records
 from tests.rig.errors import raises_code
 
 COURSE = catalog.load(variables=variable_names())
@@ -46,7 +42,8 @@ def test_there_is_none_at_first(paths: LabPaths) -> None:
 
 
 def test_a_change_is_there_for_the_next_call(paths: LabPaths) -> None:
-    progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
+    records.begin(paths, "day1/names")
+    records.record_help(paths, hints=2)
     changed = progress.load(paths)
     assert changed.of("day1/names").hints == 2
     assert changed.of("day1/ssh") == ExerciseRecord()
@@ -56,7 +53,7 @@ def test_a_lab_that_was_taken_down_meanwhile_does_not_come_back(tmp_path: Path) 
     """`check` in one terminal, `down` in another."""
     paths = LabPaths("x", tmp_path / "x")
     with pytest.raises(UsageError, match="no lab 'x'"):
-        progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
+        records.begin(paths, "day1/names")
     assert not paths.root.exists()
 
 
@@ -68,7 +65,7 @@ def test_who_still_writes_does_not_keep_a_lab_that_goes(
 
     def check() -> None:
         for _ in range(10_000):
-            progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
+            progress.change(paths, lambda now: now.with_new_attempt("day1/names").cleared(["day1/names"]))
 
     for _ in range(20):
         paths.logs.mkdir(parents=True)
@@ -81,20 +78,13 @@ def test_who_still_writes_does_not_keep_a_lab_that_goes(
         assert not paths.root.exists()
 
 
-def test_a_record_keeps_what_is_not_changed(paths: LabPaths) -> None:
-    progress.change(paths, lambda now: now.with_record("day1/names", hints=2))
-    progress.change(paths, lambda now: now.with_record("day1/names", solved=True))
-    assert progress.load(paths).of("day1/names") == ExerciseRecord(hints=2, solved=True)
-
-
 def test_calls_at_once_lose_nothing(paths: LabPaths) -> None:
-    def one(number: int) -> None:
-        progress.change(paths, lambda now: now.with_record(f"day1/x{number}", hints=number))
-
+    names = [f"day1/x{number}" for number in range(24)]
     with ThreadPoolExecutor(8) as pool:
-        list(pool.map(one, range(24)))
-    known = progress.load(paths)
-    assert [known.of(f"day1/x{number}").hints for number in range(24)] == list(range(24))
+        list(pool.map(lambda name: records.begin(paths, name), names))
+    attempts = progress.load(paths).attempts
+    assert sorted(attempt.exercise for attempt in attempts) == sorted(names)
+    assert [attempt.result for attempt in attempts] == [*["unfinished"] * 23, "open"]
 
 
 @pytest.mark.parametrize(
@@ -124,20 +114,20 @@ def test_a_damaged_record_is_kept_aside_and_told(paths: LabPaths, content: str, 
 
 def test_a_damaged_record_is_put_aside_by_one_call_only(paths: LabPaths) -> None:
     """The other, which has read the damage, too, must not put aside what the first has written since."""
-    progress.change(paths, lambda now: now)
+    progress.update(paths, lang="en")
     paths.course.write_text("{", encoding="utf-8")
     with ThreadPoolExecutor(1) as pool, (paths.logs / ".course.json.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         second = pool.submit(progress.load, paths)
         wait([second], timeout=0.5)
-        good = CourseProgress(lab="x", lang="ko", student="root")
+        good = CourseProgress(lab=paths.lab, lang="ko", student="root")
         paths.course.write_text(good.model_dump_json(), encoding="utf-8")
         fcntl.flock(lock, fcntl.LOCK_UN)
         assert second.result(timeout=10) == good
     assert progress.load(paths) == good
 
 
-@pytest.mark.parametrize(("whose", "content"), [("lab", '{"format": 4}'), ("student", '{"format": 4}')])
+@pytest.mark.parametrize(("whose", "content"), [("lab", '{"format": 4}'), ("student", '{"format": 5}')])
 def test_a_record_of_a_newer_labctl_is_left_alone(paths: LabPaths, whose: str, content: str) -> None:
     path = paths.course if whose == "lab" else student.path_of("root")
     path.parent.mkdir(parents=True)
@@ -147,37 +137,35 @@ def test_a_record_of_a_newer_labctl_is_left_alone(paths: LabPaths, whose: str, c
     assert path.read_text() == content
 
 
-def test_an_attempt_without_help_takes_the_place_of_one_with_it() -> None:
-    record = ExerciseRecord()
+def test_an_attempt_without_help_takes_the_place_of_one_with_it(paths: LabPaths) -> None:
+    name = "day1/names"
 
-    def then(changes: dict[str, object]) -> ExerciseRecord:
-        return ExerciseRecord.model_validate(record.model_dump() | changes)
+    def grade():
+        record = progress.load(paths).of(name)
+        return bool(record.passed), record.hints, record.solved
 
-    record = then(changes_at_start(record))
-    record = then(changes_after_help(record, hints=2))
-    record = then(changes_after_help(record, solved=True))
-    record = then(changes_after_grading(record, right=1, wrong=1, done=False))
-    assert (record.passed, record.hints, record.solved) == ("", 2, True)
-    record = then(changes_after_grading(record, right=2, wrong=0, done=True))
-    first = record.passed
-    assert (record.hints, record.solved, record.checks) == (2, True, 2)
-    record = then(changes_at_start(record))
-    record = then(changes_after_help(record, hints=1))
-    assert (record.passed, record.hints, record.solved) == (first, 2, True)
-    record = then(changes_after_grading(record, right=2, wrong=0, done=True))
-    assert (record.hints, record.solved) == (1, False)
-    record = then(changes_after_help(then(changes_at_start(record)), solved=True))
-    record = then(changes_after_grading(record, right=2, wrong=0, done=True))
-    assert (record.hints, record.solved) == (1, False), "help does not spoil what was reached without"
+    records.begin(paths, name)
+    records.record_help(paths, hints=2, solutions=1)
+    assert grade() == (False, 2, True)
+    records.record_pass(paths, name)
+    records.begin(paths, name)
+    records.record_help(paths, hints=1)
+    assert grade() == (True, 2, True)
+    records.record_pass(paths, name)
+    records.record_help(paths, solutions=1)
+    assert grade() == (True, 1, False), "reading the solution after the pass does not spoil it"
+    records.begin(paths, name)
+    records.record_help(paths, solutions=1)
+    records.record_pass(paths, name)
+    assert grade() == (True, 1, False), "help does not spoil what was reached without"
+    assert (progress.load(paths).of(name).all_hints, progress.load(paths).of(name).solves) == (3, 3)
 
 
 # -- the teacher's side ----------------------------------------------------------------------------
 
 
 def test_an_export_names_its_host() -> None:
-    assert (
-        gradebook.export(COURSE.ids, CourseProgress(lab="x"), student="kim")["host"] == socket.gethostname()
-    )
+    assert gradebook.export(COURSE.ids, (), student="kim")["host"] == socket.gethostname()
 
 
 def test_an_export_goes_through_a_link_or_a_device_and_leaves_it(tmp_path: Path) -> None:
@@ -188,8 +176,7 @@ def test_an_export_goes_through_a_link_or_a_device_and_leaves_it(tmp_path: Path)
 
 
 def test_an_export_has_what_a_teachers_folder_had() -> None:
-    known = CourseProgress(lab="x").with_record("extra/motd", passed="2026-01-01")
-    told = gradebook.export(COURSE.ids, known, student="kim")["exercises"]
+    told = gradebook.export(COURSE.ids, [records.passed_attempt("extra/motd")], student="kim")["exercises"]
     assert told["extra/motd"]["state"] == "done"
     assert next(iter(told)) == COURSE.ids[0]
 

@@ -16,7 +16,8 @@ from labctl.base.errors import OK
 from labctl.base.paths import lab_paths, students_root
 from labctl.base.stored_file import StoredFile
 from labctl.cli.main import run
-from labctl.course.records import progress, record, student
+from labctl.course.records import attempts, progress
+from tests.rig import records
 from tests.rig.errors import raises_code
 
 RELEASED = Path(__file__).parents[1] / "recorded/0.1.0/labs/course/log/course.json"
@@ -39,25 +40,12 @@ def lab(name, old=None):
 
 
 def begin(paths, exercise=SSH):
-    """What attempt.start() records."""
-    name = progress.student_of(progress.of_lab(paths))
-    fields = {"active": exercise, "owner": name, "assigned": bool(student.named_student_name())}
-    progress.change(
-        paths,
-        lambda now: now.with_record(exercise, **record.changes_at_start(now.of(exercise))).model_copy(
-            update=fields
-        ),
-        name,
-    )
-
-
-def then(paths, how, **values):
-    progress.change(paths, lambda now: now.with_record(now.active, **how(now.of(now.active), **values)))
+    records.begin(paths, exercise)
 
 
 def pass_in(paths, exercise=SSH):
     begin(paths, exercise)
-    then(paths, record.changes_after_grading, right=1, wrong=0, done=True)
+    records.record_pass(paths, exercise)
 
 
 def done(name):
@@ -78,7 +66,7 @@ def test_users_of_one_host_have_their_own_records(monkeypatch):
     monkeypatch.setenv("SUDO_USER", "kim")
     begin(paths)
     monkeypatch.setenv("SUDO_USER", "lee")
-    then(paths, record.changes_after_grading, right=1, wrong=0, done=True)
+    records.record_pass(paths, SSH)
     assert (done("kim"), done("lee")) == ({SSH}, set()), "the grade goes to the student who started it"
     assert progress.student_of(progress.of_lab(paths)) == "lee"
     monkeypatch.delenv("SUDO_USER")
@@ -103,29 +91,30 @@ def test_invalid_student_names(name):
 def test_help_in_one_lab_is_not_cancelled_by_starting_in_another():
     first, second = lab("one"), lab("two")
     begin(first)
-    then(first, record.changes_after_help, hints=2, solved=True)
+    records.record_help(first, hints=2, solutions=1)
     begin(second)
-    assert (progress.load(first).of(SSH).shown, progress.load(second).of(SSH).shown) == (2, 0)
-    then(first, record.changes_after_grading, right=1, wrong=0, done=True)
+    assert (progress.load(first).current.help.hints, progress.load(second).current.help.hints) == (2, 0)
+    records.record_pass(first, SSH)
     history = progress.load(second).of(SSH)
     assert (history.solved, history.hints, history.solves, history.helped) == (True, 2, 1, False)
+    assert (progress.load(first).is_unfinished, progress.load(second).is_unfinished) == (False, True)
 
 
 def test_a_check_fails_since_it_was_first_seen_failing(monkeypatch):
-    history = record.ExerciseRecord()
+    attempt = attempts.ExerciseAttempt(exercise=SSH)
     steps = [({"a": 1, "b": 2}, ()), ({"a": 1}, ["b"]), ({"b": 2}, ()), ({"a": 1, "b": 2}, ())]
     for time, (failed, skipped) in enumerate(steps):
-        monkeypatch.setattr(record, "now", lambda time=time: str(time))
-        history = record.ExerciseRecord(failing=record.failing_checks(history, failed, skipped))
-    assert {name: failure.since for name, failure in history.failing.items()} == {"a": "3", "b": "0"}
+        monkeypatch.setattr(attempts, "now", lambda time=time: str(time))
+        attempt = attempt.with_results(failed, skipped)
+    assert {name: failure.since for name, failure in attempt.failing.items()} == {"a": "3", "b": "0"}
 
 
 def test_the_teacher_sees_failing_checks_and_solutions(tmp_path, capsys):
     paths = lab("kim")
     with Context(student="kim").active():
         begin(paths)
-    then(paths, record.changes_after_help, solved=True)
-    then(paths, lambda now: {"failing": record.failing_checks(now, {"key": 2}, ())})
+    records.record_help(paths, solutions=1)
+    records.change_attempt(paths, lambda attempt: attempt.with_results({"key": 2}, ()))
     Lab("kim").course().progress().write(tmp_path / "kim.json")
     for report in (offline.class_report(), offline.class_report(tmp_path)):
         [kim] = report.summaries
@@ -211,4 +200,6 @@ def test_an_old_export_is_read_whole(tmp_path, host):
     exercises = {SSH: {"state": "done", **OLD["exercises"][SSH]}}
     export = {"format": 1, "student": "kim", **host, "lab": "x", "exported": "2026", "exercises": exercises}
     (tmp_path / "kim.json").write_text(json.dumps(export))
-    assert offline.class_report(tmp_path).document()["students"] == [export | {"activity": {}}]
+    [merged] = offline.class_report(tmp_path).document()["students"]
+    assert {key: merged[key] for key in export} == export
+    assert merged["activity"][SSH]["all_hints"] == exercises[SSH]["hints"]

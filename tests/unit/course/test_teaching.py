@@ -13,6 +13,7 @@ from labctl.base.context import Context
 from labctl.classroom.handout import render
 from labctl.course import catalog
 from labctl.course.files import variables
+from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
 
 
@@ -67,4 +68,4 @@ def test_a_teachers_text_stays_text(tmp_path):
 
 def test_an_unknown_exercise_is_refused():
     with raises_code("exercise.not_found"):
-        teaching.require_known("day1/nmaes")
+        teaching.exercises_named("day1/nmaes", load_lab("x", environment={}))

@@ -10,6 +10,7 @@ import labctl
 from labctl.base.errors import BadFile
 from labctl.bubble.faults import record as faults
 from labctl.bubble.faults.server import FaultServer
+from labctl.classroom import assignments
 from labctl.classroom.record import Store
 from labctl.course import attempt_notes, preparation
 from labctl.course.exam import open_exam
@@ -74,6 +75,10 @@ USES = {
     "labs/x/preparation.json": [preparation.load, preparation.record_start],
     "students/kim.json": [lambda _: student.load("kim"), lambda _: student.change("kim", lambda old: old)],
     "classes/a/class.json": [lambda _: Store("a").find(), lambda _: Store("a").change(lambda old: old)],
+    "classes/a/assignments.json": [
+        lambda _: assignments.load(Store("a")),
+        lambda _: assignments.assign(Store("a"), (), None),
+    ],
     "defaults/x.json": [lambda _: defaults.load("x"), lambda _: defaults.save("x", LabOptions(nodes=2))],
     "images/run/transfer.json": [lambda paths: transfer(paths).clean_up()],
 }

@@ -1,6 +1,8 @@
 # The same on every node. The node's name and addresses come from /etc/patroni_env.conf.
 scope: shop
-etcd3:
+# With `etcd3`, Debian 12's Patroni 3.0.2 can overwrite the new leader's key when a split ends, and lose that
+# leader's writes (https://github.com/patroni/patroni/pull/2689). Use `etcd3` with a current Patroni.
+etcd:
   hosts: db1:2379,db2:2379,witness:2379
 restapi:
   listen: 0.0.0.0:8008

@@ -13,6 +13,7 @@ LEADER = "for node in db1 db2; do curl -sf -m 1 -o /dev/null $node:8008/leader &
 REJOIN = "timeout 180 sh -c 'until curl -sf localhost:8008/sync; do sleep 1; done'"
 ETCD = """\
 ETCD_NAME={name}
+ETCD_ENABLE_V2=true
 ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380
 ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379
 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://{name}:2380

@@ -24,7 +24,8 @@ ASYNCHRONOUS = """
 
     def test_asynchronous_commits_are_lost(lab):
         write = f"PGOPTIONS=-csynchronous_commit=local {example.WRITE}"
-        result = lab.drill("split-brain", client="app", leader=example.LEADER, write=write, read=example.READ)
+        commands = {"leader": example.LEADER, "read": example.READ, "rejoin": example.REJOIN}
+        result = lab.drill("split-brain", client="app", write=write, **commands)
         assert [check.id for check in result.checks if check.status == "failed"] == ["drill.writes"]
         assert result.lost
 """

@@ -28,6 +28,9 @@ class FakeObserver:
     def await_reaction(self, began):
         pass
 
+    def is_idle(self):
+        return True
+
     def await_healthy(self, on_poll):
         return time.time()
 

@@ -155,7 +155,8 @@ class ClusterActions:
 
     def power_restorer(self) -> PowerRestorer:
         """Return a callback for a wait that needs all nodes to be running."""
-        return PowerRestorer(self.members, self.paths, self.switched_on)
+        at_once = self.takeover is not None and self.takeover.fenced_each_other
+        return PowerRestorer(self.members, self.paths, self.switched_on, at_once=at_once)
 
     def stopping(self, *nodes: str) -> contextlib.AbstractContextManager[None]:
         """Restart the cluster services on these nodes if the block, which stops them, is interrupted."""

@@ -7,7 +7,6 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.text import Text
@@ -26,7 +25,7 @@ READY_SECONDS = 30.0
 ELECTION_SECONDS = 60.0  # twice the default lifetime of Patroni's leader key; --max-outage extends it
 MAX_ELECTION_SECONDS = 240.0
 REACTION_SECONDS = 30.0  # a fault that need not move the leader lasts this long
-STEADY_SECONDS = 3.0
+STEADY_SECONDS = 10.0  # a node that returns may take the lead; Patroni's loop runs this often by default
 
 
 class LeaderObserver:
@@ -98,24 +97,38 @@ class LeaderObserver:
             Text("the cluster to react"), lambda leader: leader != self._origin, REACTION_SECONDS
         )
 
+    def is_idle(self) -> bool:
+        """A leader does not show whether its stack is still recovering."""
+        return False
+
     def await_healthy(self, on_poll: Callable[[], None]) -> float | None:
         self._waiting(Text("all nodes to finish booting"))
         self._not_booted = self._members.await_booted(
             self._members.names, timeout=REJOIN_SECONDS, on_poll=on_poll
         )
-        if self._not_booted or not self._await_leader(
-            Text("a leader"), lambda _: True, self._election_seconds
-        ):
-            return None
-        healthy_at = time.time()
-        # A node that returns may disturb the service, which the client should still see.
-        cancellation().sleep(scaled(STEADY_SECONDS, self._members.engine))
-        return healthy_at
+        return None if self._not_booted else self._await_steady_leader()
+
+    def _await_steady_leader(self) -> float | None:
+        """Wait until one node has led for STEADY_SECONDS, and return since when; None after the timeout."""
+        steady_seconds = scaled(STEADY_SECONDS, self._members.engine)
+        last, since = "", 0.0
+
+        def is_steady(leader: str) -> bool:
+            nonlocal last, since
+            if leader != last:
+                last, since = leader, time.time()
+            return time.time() - since >= steady_seconds
+
+        timeout = self._election_seconds + STEADY_SECONDS
+        return since if self._await_leader(Text("a steady leader"), is_steady, timeout) else None
 
     def measure(self, measured: Round) -> Round:
         if measured.healthy_after is not None or measured.interrupted or measured.rejoin_error:
             return measured
-        cause = Text("the command of --leader gave: {output}", output=self._output)
+        if self.locate_service():
+            cause = Text("the leader keeps changing")
+        else:
+            cause = Text("the command of --leader gave: {output}", output=self._output)
         return replace(measured, missing=self._not_booted, causes=() if self._not_booted else (cause,))
 
     def outage(self, measured: Round, end: float) -> Gap:

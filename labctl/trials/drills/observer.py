@@ -32,6 +32,10 @@ class ClusterObserver(Protocol):
         """Give the cluster time to react to a fault that it may also ignore."""
         ...
 
+    def is_idle(self) -> bool:
+        """Whether the cluster is known to have nothing left to do. The answer can take seconds."""
+        ...
+
     def await_healthy(self, on_poll: Callable[[], None]) -> float | None:
         """Wait until all nodes and the service are back, and return when they were; None if they are not."""
         ...

@@ -88,7 +88,7 @@ class PacemakerObserver:
             starts = [period.begin for period in periods if period.node in nodes and period.begin > began]
             return Takeover(origin, nodes, at=min(starts, default=None))
         if self._fenced_each_other:
-            return Takeover(origin, causes=(Text("the nodes fenced each other"),))
+            return Takeover(origin, fenced_each_other=True, causes=(Text("the nodes fenced each other"),))
         if rule.may_stop and not quorate(traces):
             return Takeover(origin, lacked_quorum=True)
         self._was_down = True
@@ -108,6 +108,9 @@ class PacemakerObserver:
                 ),
                 timeout=TAKEOVER_SECONDS - REACTION_SECONDS,
             )
+
+    def is_idle(self) -> bool:
+        return self._has_given_up(self.reader.look())
 
     def _are_all_reset(self) -> bool:
         boots = self.members.boots()

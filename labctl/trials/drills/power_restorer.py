@@ -20,10 +20,15 @@ class PowerRestorer:
 
     If a fence agent returns its metadata too late, Pacemaker assumes that it cannot reboot and only powers
     the node off (stonith_device_execute() in daemons/fenced/fenced_commands.c).
+
+    at_once: no node is left that could ask for the power to return.
     """
 
-    def __init__(self, members: Members, paths: LabPaths, switched_on: list[str]) -> None:
+    def __init__(
+        self, members: Members, paths: LabPaths, switched_on: list[str], *, at_once: bool = False
+    ) -> None:
         self._members, self._paths, self._switched_on = members, paths, switched_on
+        self._at_once = at_once
         self._restarts: dict[str, Deadline] = {}
         self._next_poll = Deadline.fixed(0)
 
@@ -31,7 +36,7 @@ class PowerRestorer:
         if not self._next_poll.expired:
             return
         self._next_poll = Deadline.fixed(POLL_SECONDS)
-        restart = Deadline(OFF_SECONDS, self._members.engine)
+        restart = Deadline(0 if self._at_once else OFF_SECONDS, self._members.engine)
         with contextlib.suppress(LabError):  # the verdict then reports the node as missing
             self._restarts = {name: self._restarts.get(name, restart) for name in self._members.off()}
             for name, deadline in self._restarts.items():

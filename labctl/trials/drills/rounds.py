@@ -73,7 +73,7 @@ class Round:
 
     @property
     def is_broken(self) -> bool:
-        """Whether the cluster or the service has not got over the fault."""
+        """Whether the cluster or the service has not recovered from the fault."""
         return self.healthy_after is None or self.unresponsive or self.takeover_failed
 
     @property

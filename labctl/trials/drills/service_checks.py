@@ -30,6 +30,8 @@ def check_takeover(outcome: DrillOutcome) -> CheckResult:
         if not takeover.succeeded
         for clause in (_takeover_problem(result, takeover), *takeover.causes)
     ]
+    if outcome.settings.max_outage is None and any(not takeover.responded for _, takeover in observed):
+        problems.append(Text("if it needs longer to become ready, allow that with --max-outage"))
     good = _takeover_success(observed[0][1])
     if len(observed) > 1:
         good = Text(

@@ -29,6 +29,7 @@ class Takeover:
     nodes: the nodes that ran all of it then; empty if none did.
     at: when it started there; None if it did not have to.
     lacked_quorum: it has stopped, as its rule allows.
+    fenced_each_other: every member was reset during a split.
     responded: whether it replied to its client; True if there is no client.
     causes: why it did not run or reply, as clauses.
     """
@@ -37,6 +38,7 @@ class Takeover:
     nodes: tuple[str, ...] = ()
     at: float | None = None
     lacked_quorum: bool = False
+    fenced_each_other: bool = False
     responded: bool = True
     causes: tuple[str, ...] = ()
 

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from labctl.base.deadline import WallSeconds
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import ProgressCallback, Text
@@ -29,8 +30,10 @@ from labctl.trials.drills.settings import DrillSettings
 from labctl.trials.drills.stored_numbers import StoredNumbers
 from labctl.trials.drills.workload import Workload
 
-ANSWER_SECONDS = 30.0  # a service may be ready later than its cluster reports
-LAST_ANSWER_SECONDS = 5.0
+ANSWER_SECONDS = 30.0  # while the cluster may still be recovering
+IDLE_ANSWER_SECONDS = 4.0  # after that: a service may be ready later than its cluster reports
+LAST_ANSWER_SECONDS = 1.0  # the drill has already failed
+MAX_ANSWER_SECONDS = 240.0  # after the last reply, for --max-outage; the fault must not expire meanwhile
 FIRST_READ_SECONDS = 10.0
 
 
@@ -62,8 +65,16 @@ class Testbed:
             return True
         self.actions.waiting(Text("a reply from the service"))
         takeover = self.actions.takeover
-        has_had_its_time = takeover is not None and not takeover.responded
-        return self.workload.is_answered(timeout=LAST_ANSWER_SECONDS if has_had_its_time else ANSWER_SECONDS)
+        is_answered = partial(self.workload.is_answered, since=time.time())
+        if takeover is not None and not takeover.responded:
+            return is_answered(timeout=LAST_ANSWER_SECONDS)
+        allowed = min(self.outcome.settings.max_outage or 0.0, MAX_ANSWER_SECONDS)
+        allowed_until = self.workload.last_acknowledged() + allowed
+        return (
+            is_answered(timeout=ANSWER_SECONDS, gives_up=self.actions.observer.is_idle)
+            or is_answered(timeout=IDLE_ANSWER_SECONDS)
+            or is_answered(timeout=WallSeconds(max(0.0, allowed_until - time.time())))
+        )
 
     def client_failure(self) -> str | None:
         """Like is_answered(), but return None after a reply, and else the output of the last request."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import time
+from collections.abc import Callable
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import TimedOut
@@ -52,17 +53,22 @@ class Workload:
                     self._log.add(line.decode(errors="replace").rstrip())
         return self._log
 
-    def is_answered(self, *, timeout: float) -> bool:
-        """Whether a request that is sent from now on is acknowledged within the timeout."""
-        since, deadline = time.time(), Deadline(timeout, self._timeout_factor)
+    def last_acknowledged(self) -> float:
+        """Return when the latest acknowledged request was sent; 0 if there is none."""
+        return self._updated().last_acknowledged
 
-        def came() -> bool:
-            return self._updated().last_acknowledged > since
+    def is_answered(
+        self, *, timeout: float, since: float | None = None, gives_up: Callable[[], bool] = lambda: False
+    ) -> bool:
+        """Whether a request that is sent after `since`, by default now, is acknowledged in time."""
+        start, deadline = since or time.time(), Deadline(timeout, self._timeout_factor)
+
+        def is_decided() -> bool:
+            return self.last_acknowledged() > start or self._client.poll() is not None or gives_up()
 
         with contextlib.suppress(TimedOut):
-            awaited = Text("a reply from the service")
-            wait_until(awaited, lambda: came() or self._client.poll() is not None, timeout=deadline)
-        return came()
+            wait_until(Text("a reply from the service"), is_decided, timeout=deadline)
+        return self.last_acknowledged() > start
 
     def end(self) -> None:
         """Stop the client by closing its stdin. A second call does nothing."""

@@ -49,3 +49,9 @@ def test_an_isolated_leader_acknowledges_writes_that_are_lost(lab, tmp_path):
     result = lab.drill("split-brain", write=UNSAFE_WRITE, rejoin=REJOIN, evidence=tmp_path, **OPTIONS)
     assert [check.id for check in result.checks if check.status == "failed"] == ["drill.writes"]
     assert result.lost == len(result.faults[0].lost) == sum(result.requests.lost) > 0
+
+
+def test_random_faults_need_no_pacemaker(lab, tmp_path):
+    result = lab.drill("random", minutes=0.5, seed=3, write=SAFE_WRITE, evidence=tmp_path, **OPTIONS)
+    assert result.ok, result.checks
+    assert result.faults

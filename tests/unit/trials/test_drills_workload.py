@@ -3,7 +3,9 @@
 import contextlib
 import socket
 import sys
-from itertools import pairwise
+import threading
+import time
+from itertools import chain, cycle, pairwise, repeat
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -14,11 +16,13 @@ from labctl.base.run import spawn
 from labctl.base.wait import wait_until
 from labctl.guest.scripts import drill_log
 from labctl.labfile.load import load_lab
-from labctl.trials.drills import stored_numbers, testbed
+from labctl.trials.drills import leader_observer, stored_numbers, testbed
 from labctl.trials.drills.client_site import ClientSite
 from labctl.trials.drills.history import WriteCheck
 from labctl.trials.drills.leader_observer import LeaderObserver
 from labctl.trials.drills.members import Members
+from labctl.trials.drills.plan import DrillStep
+from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.settings import DrillSettings
 from labctl.trials.drills.workload import Workload
 from tests.fakes.engine import FakeEngine
@@ -137,9 +141,10 @@ def prepared(members, paths, tmp_path, monkeypatch):
     (tmp_path / "stored").write_text("41\n")
     for name in ("ANSWER_SECONDS", "FIRST_READ_SECONDS"):
         monkeypatch.setattr(testbed, name, 3.0)
+    monkeypatch.setattr(testbed, "IDLE_ANSWER_SECONDS", 0.2)
 
-    def prepare(write="echo $NUMBER >>stored", read="cat stored"):
-        settings = DrillSettings(leader=shell("echo db1"), write=shell(write), read=shell(read))
+    def prepare(write="echo $NUMBER >>stored", read="cat stored", **more):
+        settings = DrillSettings(leader=shell("echo db1"), write=shell(write), read=shell(read), **more)
         return testbed.prepared(members, paths, BUBBLE, lambda _: None, settings)
 
     return prepare
@@ -158,6 +163,25 @@ def test_commands_that_do_not_work_fail_before_the_first_fault(prepared, command
         pass
     assert caught.value.code == code
     assert said in caught.value.text
+
+
+@pytest.mark.parametrize(
+    ("is_idle", "max_outage", "is_answered"),
+    [(True, None, False), (True, TIMEOUT, True), (False, None, True)],
+)
+def test_a_silent_service_is_awaited_while_the_cluster_is_busy_or_the_limit_allows(
+    prepared, tmp_path, monkeypatch, *, is_idle, max_outage, is_answered
+):
+    with prepared(write="echo $NUMBER >>stored; test ! -e silent", max_outage=max_outage) as ready:
+        monkeypatch.setattr(testbed, "ANSWER_SECONDS", TIMEOUT)
+        ready.actions.observer.is_idle = lambda: is_idle
+        (tmp_path / "silent").touch()
+        recovery = threading.Timer(1.5 if is_answered else TIMEOUT / 2, (tmp_path / "silent").unlink)
+        recovery.start()
+        try:
+            assert ready.is_answered() == is_answered
+        finally:
+            recovery.cancel()
 
 
 def test_lost_and_unexpected_writes_are_found(prepared, tmp_path):
@@ -189,3 +213,24 @@ def test_the_leader_is_exactly_one_member(members, script, leaders):
     address = str(members.full_lab.node("db2").interfaces[0].address)
     settings = DrillSettings(leader=shell(script.replace("ADDRESS", address)))
     assert LeaderObserver(members, here(), settings, lambda _: None).locate_service() == leaders
+
+
+@pytest.fixture
+def observer(members, monkeypatch):
+    for name, seconds in {"POLL_SECONDS": 0.01, "STEADY_SECONDS": 0.3, "ELECTION_SECONDS": 1.5}.items():
+        monkeypatch.setattr(leader_observer, name, seconds)
+    monkeypatch.setattr(Members, "await_booted", lambda *_, **__: ())
+    return LeaderObserver(members, here(), DrillSettings(leader=shell("true")), lambda _: None)
+
+
+def test_a_former_leader_that_takes_the_lead_back_delays_the_recovery(observer):
+    asked, leaders = [], chain(["db2"] * 2, repeat("db1"))
+    observer.locate_service = lambda: asked.append(time.time()) or (next(leaders),)
+    assert observer.await_healthy(lambda: None) >= asked[2]
+
+
+def test_a_leader_that_keeps_changing_is_no_recovery(observer):
+    leaders = cycle(["db1", "db2"])
+    observer.locate_service = lambda: (next(leaders),)
+    assert observer.await_healthy(lambda: None) is None
+    assert observer.measure(Round(DrillStep(1, "failover"), 0)).causes == ("the leader keeps changing",)

@@ -26,7 +26,7 @@ INCIDENT_MARKERS = (
     "A processor failed", "the leave message", "Corosync main process", "Process pause", "Engine exiting",
     "Unloading all", "Shutting down Pacemaker", "Scheduling shutdown", "Lost connection to cluster layer",
     "] terminated with ", "] exited with ", " wants to fence ", "Requesting fencing", "Unfencing of ",
-    "allegedly just fenced",
+    "allegedly just fenced", "' targeting ",
 )  # fmt: skip
 
 # The format of labctl.pacemaker.commands.JOURNAL. words: the message without its severity.
@@ -43,7 +43,7 @@ LogEventKind = Literal[
     "joined", "left", "quorum-lost", "to-fence", "fenced", "not-fenced",
     "started", "stopped", "promoted", "demoted", "failed",
     "active", "inactive", "leaves", "logged",
-    "power-on", "power-off", "frozen", "thawed", "fault", "healed", "twice",  # from the observer of a lab
+    "power-on", "power-off", "frozen", "thawed", "fault", "healed", "twice", "restored",  # seen by the host
 ]  # fmt: skip
 DONE: dict[str, LogEventKind] = {
     "start": "started",

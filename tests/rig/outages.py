@@ -29,7 +29,9 @@ def assert_the_same_outage(lab, resource, seconds):
     assert epoch(explained.time) == pytest.approx(shown["start"], abs=0.002)
     [downtime] = [downtime for downtime in explained.downtime if downtime.resource == resource]
     assert downtime.seconds == seconds
-    assert str(seconds) in downtime.message
+    assert f"{seconds:g} s" in downtime.message
+    assert explained.outage.seconds == seconds == pytest.approx(sum(explained.outage.steps.values()))
+    return shown
 
 
 def assert_the_lessons_outage(lab):

@@ -112,6 +112,7 @@ class OverviewText:
             if incident.transitions and not incident.confirmed
             else []
         )
+        steps = [incident.outage.message] if incident.outage and incident.outage.message else []
         sections = [
             TextSection(Text("Reasons"), reasons(proven=True)),
             TextSection(Text("Possibly related"), reasons(proven=False)),
@@ -121,7 +122,7 @@ class OverviewText:
             TextSection(
                 Text("Planned, without a logged result"), [step.message for step in incident.planned]
             ),
-            TextSection(Text("Downtime"), [outage.message for outage in incident.downtime]),
+            TextSection(Text("Downtime"), [*(outage.message for outage in incident.downtime), *steps]),
             TextSection(Text("Prevention"), incident.prevention),
             TextSection(Text("To remove the cause"), incident.hints, is_code=True),
             TextSection(Text("Scheduler"), [*unconfirmed_note, *incident.findings]),

@@ -102,6 +102,7 @@ def _timeline(observation: WatchedLab) -> results.Timeline:
         cluster_events,
         time.time(),
         observation.resources,
+        views=[side.view for _, sides in observation.clusters for side in sides],
         timeout_factor=timeout_factor,
     )
     # In a lab without a cluster, nothing takes over after a failure, so there are no failovers to show.

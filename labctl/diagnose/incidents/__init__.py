@@ -5,5 +5,6 @@
 3. reasons adds the messages that say why; other_faults lists those that belong to no incident.
 4. confirm asks the scheduler, and formatter puts the result into words.
 
-The timeline of a watched lab takes the first two steps in recoveries, and failovers formats its result.
+The timeline and a drill take the first two steps in recoveries, and failovers formats the timeline.
+All three take an incident's outage from incident_outage, and its steps from recovery_steps.
 """

@@ -10,6 +10,7 @@ from labctl.diagnose.incidents.index import E
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.result import LinkBasis
+from labctl.nodes.fault_history import MeasuredOutage
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
@@ -77,8 +78,8 @@ class Outage:
     """A time without a running instance, or without a promoted one. end: None if the logs have none.
 
     is_exact: otherwise it may have ended earlier, on a node without a log.
-    is_timed: the lab knows its start, so it is given to a tenth of a second.
-    is_measured: a lesson or drill has measured it at the service.
+    is_timed: its start is the time of a lab's fault, or was measured.
+    measured: by a lesson or drill, at the service.
     doubt: a clause that says why it may have ended, although it has no end.
     """
 
@@ -89,8 +90,19 @@ class Outage:
     is_exact: bool = True
     end: float | None = None
     is_timed: bool = False
-    is_measured: bool = False
+    measured: MeasuredOutage | None = None
     doubt: str = ""
+
+    @property
+    def noticed_at(self) -> float:
+        """When the logs first show it. The resources of a dead node have ended before that."""
+        return max(self.start, self.cause.since)
+
+    @property
+    def has_known_start(self) -> bool:
+        """Whether it cannot have begun earlier. A monitor's failure or a stop is logged only afterwards."""
+        loss = self.cause.loss
+        return self.is_timed or (loss is not None and loss.last_heard_at == self.start)
 
 
 @dataclass(eq=False)

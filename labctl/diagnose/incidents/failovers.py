@@ -1,7 +1,7 @@
 """The timeline's failovers: those incidents in which the cluster has acted, each in phases. Pure: no I/O.
 
 Besides the kinds of labctl.pacemaker.log_events, events may be the host's: fault, healed, power-off,
-power-on, frozen, thawed and twice.
+power-on, frozen, thawed, twice and restored.
 """
 
 from __future__ import annotations
@@ -9,7 +9,6 @@ from __future__ import annotations
 import math
 from bisect import bisect_left
 from collections.abc import Container, Sequence
-from typing import Literal
 
 from pydantic import Field
 
@@ -17,40 +16,25 @@ from labctl.base.deadline import scaled
 from labctl.base.result_model import Message, Result
 from labctl.base.text import Text
 from labctl.diagnose.checks.timeline import event_sentence
+from labctl.diagnose.incidents.incident_outage import IncidentOutage
 from labctl.diagnose.incidents.lab_history import FAULT_KINDS, UNDETECTED_SECONDS
-from labctl.diagnose.incidents.recoveries import (
-    DETECTIONS,
-    MAX_GAP_SECONDS,
-    EndedOutage,
-    KnownResources,
-    Recovery,
-)
+from labctl.diagnose.incidents.outages import Role
+from labctl.diagnose.incidents.phases import Phase, phases_of
+from labctl.diagnose.incidents.recoveries import MAX_GAP_SECONDS, KnownResources, Recovery
 from labctl.diagnose.incidents.recovery_outcome import (
     RecoveryOutcome,
     outcome_of,
     second_starts,
-    service_arrivals,
 )
+from labctl.diagnose.incidents.recovery_steps import tenths
 from labctl.pacemaker.log_events import LogEvent
+from labctl.pacemaker.status import ClusterView
 
-PhaseKind = Literal["detect", "fence", "stop", "start", "promote"]
-RESULTS: dict[str, PhaseKind] = {
-    "fenced": "fence",
-    "stopped": "stop",
-    "demoted": "stop",
-    "started": "start",
-    "promoted": "promote",
-}
+# A detected failure, or a completed action.
+REACTIONS = frozenset(
+    {"left", "failed", "quorum-lost", "to-fence", "fenced", "stopped", "demoted", "started", "promoted"}
+)
 SAME_CAUSE_SECONDS = 5.0  # a fault and the loss of power that it brings about
-
-
-class Phase(Result):
-    """Times are seconds after the failover's start. `end` is null while the phase lasts."""
-
-    kind: PhaseKind
-    start: float
-    end: float | None
-    message: Message
 
 
 class Failover(Result):
@@ -58,16 +42,23 @@ class Failover(Result):
 
     start: float
     cause: Message
-    done: bool
+    done: bool = Field(description="The cluster has finished, and its outage is over.")
     seconds: float = Field(description="Until the end of the last finished phase.")
     phases: list[Phase]
     outcome: RecoveryOutcome
     twice: list[str] = Field(description="The resources that it started while they ran elsewhere.")
-    outage: float | None = Field(description="Seconds. Null unless a service went down and came back.")
-    outage_start: float | None = Field(default=None, description="Seconds after `start`; null with `outage`.")
+    outage: float | None = Field(description="Seconds. Null unless all that went down has come back.")
+    outage_start: float | None = Field(
+        default=None, description="Seconds after `start`. The phases from then on add up to the outage."
+    )
+    still_down: list[str] = Field(default=[], description="The resources for which the outage continues.")
     measured: bool = Field(
         description="Whether a lesson or drill measured the outage; else the logs give it."
     )
+    shorter_measurement: Message | None = Field(
+        default=None, description="What it measured, if other resources were down for longer."
+    )
+    is_move_back: bool = Field(default=False, description="It returns resources to the last failed node.")
 
 
 def failovers(
@@ -76,25 +67,34 @@ def failovers(
     now: float,
     resources: KnownResources,
     *,
+    views: Sequence[ClusterView] = (),
     timeout_factor: float = 1.0,
 ) -> list[Failover]:
     """List the failovers and moves, oldest first, and then a fault that the cluster has not detected yet.
 
     events: those of the nodes' journals and those that the host has seen. Like the recoveries, they are
-    sorted by time.
+    sorted by time.  views: the current status of each partition.
     """
     host_causes = _HostCauses(events, recoveries, timeout_factor)
     started_twice_by_recovery = _resources_started_twice(recoveries, events, resources)
     timeline = []
     is_recovering = False
+    failed_nodes: set[str] = set()  # of the last incident that was not a move
     for recovery, started_twice in zip(recoveries, started_twice_by_recovery, strict=True):
         has_expired = now > recovery.last + scaled(MAX_GAP_SECONDS, timeout_factor)
         has_settled = recovery.settled_at is not None and not _nodes_awaiting_fencing(recovery)
-        done = has_expired or has_settled
-        if failover := _failover(recovery, host_causes, started_twice, resources.clones, done=done):
-            timeline.append(failover)
-            if not done and failover.outcome != "move":
-                is_recovering = True
+        is_idle = has_expired or has_settled
+        failover = _failover(recovery, host_causes, started_twice, resources.clones, views, is_idle=is_idle)
+        if failover is None:
+            continue
+        if failover.outcome != "move":
+            is_recovering = is_recovering or not is_idle
+            failed_nodes = _failed_nodes(recovery)
+        elif (move := _last_move(recovery)) and move.node in failed_nodes:
+            failover = failover.model_copy(update={"is_move_back": True})
+        else:
+            failed_nodes = set()
+        timeline.append(failover)
     # During a recovery, a node's loss of power is probably its fencing, so it is not listed as a new fault.
     if not is_recovering and (fault := host_causes.undetected(now)):
         timeline.append(_undetected_failover(fault))
@@ -111,6 +111,11 @@ def describe(event: LogEvent) -> str:
         "frozen": Text("{node} froze", node=event.about),
         "thawed": Text("{node} resumed", node=event.about),
         "twice": Text("{resource} runs twice, on {nodes}", resource=event.about, nodes=event.task),
+        "restored": (
+            Text("the lab was restored to snapshot {name}", name=event.about)
+            if event.about
+            else Text("the lab was reset")
+        ),
     }
     return host_sentences.get(event.kind) or event_sentence(event)
 
@@ -124,11 +129,9 @@ class _HostCauses:
         """Collect the faults of nodes that the host has seen, their ends, and the cluster's reactions."""
         self._events = [event for event in events if event.kind in (*FAULT_KINDS, "healed", "thawed")]
         self._max_age = scaled(UNDETECTED_SECONDS, timeout_factor)
-        # A reaction is a detected failure, or a completed action such as a fencing or a start.
-        reaction_kinds = DETECTIONS | RESULTS.keys()
         self._reaction_times: list[float] = []
         for recovery in recoveries:
-            self._reaction_times += [event.at for event in _events_of_kinds(recovery, reaction_kinds)]
+            self._reaction_times += [event.at for event in _events_of_kinds(recovery, REACTIONS)]
         self._reaction_times.sort()
 
     def undetected(self, at: float) -> LogEvent | None:
@@ -161,6 +164,12 @@ class _HostCauses:
 
 def _events_of_kinds(recovery: Recovery, kinds: Container[str]) -> list[LogEvent]:
     return [event for event in recovery.events if event.kind in kinds]
+
+
+def _failed_nodes(recovery: Recovery) -> set[str]:
+    """Find the nodes that were lost or fenced, or on which a resource has failed."""
+    lost = {event.about for event in _events_of_kinds(recovery, {"left", "fenced"})}
+    return lost | {event.node for event in _events_of_kinds(recovery, {"failed"})}
 
 
 def _nodes_awaiting_fencing(recovery: Recovery) -> set[str]:
@@ -219,91 +228,89 @@ def _undetected_failover(fault: LogEvent) -> Failover:
 
 
 def _failover(
-    recovery: Recovery, host_causes: _HostCauses, twice: list[str], clones: Container[str], *, done: bool
+    recovery: Recovery,
+    host_causes: _HostCauses,
+    twice: list[str],
+    clones: Container[str],
+    views: Sequence[ClusterView],
+    *,
+    is_idle: bool,
 ) -> Failover | None:
-    """Make the timeline's entry for a move, or for a fault that the cluster has acted or is acting on.
+    """Make the timeline's entry for a move, or for a fault that has had an effect or is being acted on.
 
     Any other incident gives None.
 
     twice: the resources that the recovery has started while they ran elsewhere. If there are any, the
     outcome is "twice", and no outage is reported.
-    done: the recovery is over.
+    is_idle: the cluster has stopped acting on it.
     """
-    start, detection = recovery.start, recovery.detection
+    start, outage = recovery.start, None if twice else recovery.outage
     if recovery.is_intended and (move := _last_move(recovery)):
         cause: str = Text("{resource} moved to {node}", resource=move.about, node=move.node)
         outcome: RecoveryOutcome = "move"
-        detection = None  # a planned move has no detection phase
-    elif detection:
-        # If the host has seen the fault, the failover starts then, and not when the cluster noticed it.
-        host_cause = host_causes.of(recovery, detection)
-        start = host_cause.at if host_cause else start
-        cause = describe(host_cause or detection)
+    elif recovery.detection:
+        host_cause = host_causes.of(recovery, recovery.detection)
+        if host_cause and not outage:  # an outage has its own start, which `why` also knows
+            start = host_cause.at
+        cause = describe(host_cause or recovery.detection)
         outcome = outcome_of(recovery.events, clones)
     else:
         return None
-    phases = _phases(recovery, start, detection, done=done)
-    if done and all(phase.kind == "detect" for phase in phases):
+    if outage and outage.still_down and is_idle and not _is_any_down(outage.still_down, views):
+        # The logs lack its end, so it has no figure. Resources that were disabled or deleted have none.
+        if outcome != "move" and not all(_is_active(role, views) for role in outage.still_down):
+            outcome = "unrecovered"
+        outage = None
+    if outage:
+        start = min(start, outage.start)
+    phases = phases_of(recovery, start, outage, _nodes_awaiting_fencing(recovery), is_idle=is_idle)
+    if is_idle and not outage and all(phase.kind == "detect" for phase in phases):
         return None  # the cluster has not acted on it
-
-    outage = _main_outage(recovery, clones) if done and not twice else None
-    if outage and outage.is_measured:
-        phases[-1] = _until_answered(phases[-1], round(outage.end - start, 1))
+    still_down = [resource for resource, _ in outage.still_down] if outage else []
     return Failover(
         start=start,
         cause=cause,
-        done=done,
-        seconds=max(phase.end or phase.start for phase in phases),
+        done=is_idle and not still_down,
+        seconds=max((phase.end or phase.start for phase in phases), default=0.0),
         phases=phases,
         outcome="twice" if twice else outcome,
         twice=twice,
-        outage=None if outage is None else round(outage.end - outage.start, 1),
-        outage_start=None if outage is None else round(max(0.0, outage.start - start), 1),
-        measured=outage is not None and outage.is_measured,
+        outage=outage.seconds if outage else None,
+        outage_start=tenths(outage.start - start) if outage else None,
+        still_down=list(dict.fromkeys(still_down)),
+        measured=bool(outage and outage.measured and outage.measured.end == outage.end),
+        shorter_measurement=_shorter_measurement(outage) if outage else None,
     )
 
 
-def _main_outage(recovery: Recovery, clones: Container[str]) -> EndedOutage | None:
-    """Select the measured outage, or else the longest one, of the services that have come back."""
-    returned = {event.about for event in service_arrivals(recovery.events, clones)}
-    outages = [outage for outage in recovery.outages if outage.resource in returned]
-    return max(outages, key=lambda outage: (outage.is_measured, outage.end - outage.start), default=None)
+def _is_any_down(roles: Sequence[Role], views: Sequence[ClusterView]) -> bool:
+    """Whether one of these roles is wanted, and active nowhere. Without a status, that is assumed."""
+    wanted = {resource.id for view in views for resource in view.resources if not resource.disabled}
+    return not views or any(role[0] in wanted and not _is_active(role, views) for role in roles)
 
 
-def _until_answered(phase: Phase, answered: float) -> Phase:
-    """Let a start or promotion phase end when the service answered, and not when Pacemaker reported it.
+def _is_active(role: Role, views: Sequence[ClusterView]) -> bool:
+    """Whether a status shows the role on a healthy node. It also lists the resources of an unfenced one."""
+    name, needs_promotion = role
+    for view in views:
+        for resource in view.resources:
+            has_role = resource.is_promoted if needs_promotion else resource.is_settled
+            is_working = not resource.failed and not view.healthy.isdisjoint(resource.nodes)
+            if resource.id == name and has_role and is_working:
+                return True
+    return False
 
-    answered: that time, in seconds after the failover's start. Any other phase is returned unchanged.
-    """
-    if phase.kind in ("start", "promote") and answered > phase.start:
-        return phase.model_copy(update={"end": answered})
-    return phase
 
-
-def _phases(recovery: Recovery, start: float, detection: LogEvent | None, *, done: bool) -> list[Phase]:
-    """Divide a recovery into consecutive phases, each of which ends with the last event of its kind.
-
-    start: the time from which the phases' seconds count.  detection: the event with which the cluster has
-    noticed the fault.  done: the recovery is over; otherwise a phase without an end may follow.
-    """
-    last_event_by_phase: dict[PhaseKind, LogEvent] = {}
-    if detection and detection.at > start and detection.kind not in RESULTS:
-        last_event_by_phase["detect"] = detection
-    for event in _events_of_kinds(recovery, RESULTS):
-        if event.at >= start:
-            last_event_by_phase[RESULTS[event.kind]] = event
-    phases = []
-    previous_end = 0.0
-    for kind, event in sorted(last_event_by_phase.items(), key=lambda pair: pair[1].at):
-        end = round(event.at - start, 1)
-        phases.append(Phase(kind=kind, start=previous_end, end=end, message=event_sentence(event)))
-        previous_end = end
-    if not done and (unfenced := _nodes_awaiting_fencing(recovery)):
-        message = Text("fencing {nodes}", nodes=", ".join(sorted(unfenced)))
-        phases.append(Phase(kind="fence", start=previous_end, end=None, message=message))
-    elif not done and last_event_by_phase.keys().isdisjoint({"start", "promote"}):
-        phases.append(Phase(kind="start", start=previous_end, end=None, message=Text("recovering resources")))
-    return phases
+def _shorter_measurement(outage: IncidentOutage) -> str | None:
+    """Say what a lesson or drill has measured, if the outage has outlasted that of its service."""
+    measured = outage.measured
+    if measured is None or measured.end == outage.end:
+        return None
+    return Text(
+        "The lesson or drill measured {seconds} s for {resource}. Other resources were down for longer.",
+        seconds=measured.seconds,
+        resource=measured.resource,
+    )
 
 
 def _last_move(recovery: Recovery) -> LogEvent | None:

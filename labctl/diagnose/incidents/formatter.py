@@ -13,12 +13,15 @@ from labctl.diagnose.incidents.confirm import UNPLANNED, SchedulerVerdict
 from labctl.diagnose.incidents.consequences import MAX_CONSEQUENCES, ListedStep, listed_steps
 from labctl.diagnose.incidents.draft import IncidentDraft, LoggedCause, Outage
 from labctl.diagnose.incidents.first_cause import CauseReader
+from labctl.diagnose.incidents.incident_outage import incident_outage
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, has_event, node_of, resource_of
 from labctl.diagnose.incidents.loose_ends import ActionRecord, LooseEnds
 from labctl.diagnose.incidents.other_faults import fault_code
+from labctl.diagnose.incidents.outage_sentences import outage_clause, steps_sentence
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.prevention import advice_for, prevention
 from labctl.diagnose.incidents.reasons import StepReason, SymptomRecord, last_agent_lines, lasting_obstacles
+from labctl.diagnose.incidents.recovery_steps import milestones_of, step_totals, steps_between, tenths
 from labctl.diagnose.incidents.result import (
     Consequence,
     Downtime,
@@ -29,12 +32,12 @@ from labctl.diagnose.incidents.result import (
     LoggedFault,
     PlannedAction,
     SavedTransition,
+    WholeOutage,
 )
 from labctl.diagnose.incidents.sentences import (
     consequence_kind,
     node_list_text,
     node_name,
-    outage_clause,
     record_clause,
 )
 from labctl.diagnose.incidents.summary import fence_failure_with_cause, summary, with_reason
@@ -117,6 +120,7 @@ class IncidentFormatter:
             findings=[self.mask(finding) for finding in findings],
             consequences=consequences,
             downtime=[_downtime(outage, zone) for outage in draft.outages],
+            outage=self._whole_outage(draft, zone),
             planned=planned,
             unfenced=self._loose_ends.unfenced_nodes(draft),
             unknown=[*open_questions, *self._doubts_about_downtime(draft)],
@@ -137,6 +141,26 @@ class IncidentFormatter:
         return CauseReader(
             draft, self.index, self.devices, reasons_of_origin, frozenset(warned_nodes)
         ).cause()
+
+    def _whole_outage(self, draft: IncidentDraft, zone: int | None) -> WholeOutage | None:
+        """Give the incident's outage and its steps, as the timeline of a lab does."""
+        outage = incident_outage(draft.outages)
+        if outage is None:
+            return None
+        start, end = iso_time(outage.start, zone), outage.end
+        if end is None:
+            return WholeOutage(start=start)
+        milestones = milestones_of(draft, self.index, self.devices)
+        seconds, steps = tenths(end - outage.start), step_totals(steps_between(milestones, outage.start, end))
+        # An end that is only inferred, e.g. from a later status, leaves the last step unknown.
+        has_known_steps = outage.measured or any(milestone.at == end for milestone in milestones)
+        return WholeOutage(
+            start=start,
+            end=iso_time(end, zone),
+            seconds=seconds,
+            steps=steps if has_known_steps else {},
+            message=steps_sentence(seconds, steps) if has_known_steps and len(steps) > 1 else "",
+        )
 
     def _doubts_about_downtime(self, draft: IncidentDraft) -> list[str]:
         """Say so if the resources may have run on nodes without a log."""
@@ -369,13 +393,13 @@ def _distinct(texts: Iterable[str]) -> list[str]:
 
 
 def _downtime(outage: Outage, zone: int | None) -> Downtime:
-    """Make the result model of an outage."""
+    """Make the result model of a resource's outage."""
     return Downtime(
         resource=outage.resource,
         promoted=outage.promoted,
         start=iso_time(outage.start, zone),
         end=None if outage.end is None else iso_time(outage.end, zone),
-        seconds=None if outage.end is None else round(outage.end - outage.start, 1),
+        seconds=None if outage.end is None else tenths(outage.end - outage.start),
         exact=outage.is_exact,
         message=outage_clause(outage),
     )

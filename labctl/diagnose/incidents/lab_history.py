@@ -11,6 +11,7 @@ from labctl.pacemaker.logs.events import NodeStarted
 
 FAULT_KINDS = frozenset({"fault", "power-off", "frozen"})  # the host's events that can cause an incident
 UNDETECTED_SECONDS = 70.0  # longer than the usual monitor intervals
+REPORT_LAG_SECONDS = 2.0  # by which Pacemaker can report a start after the service has first answered
 
 
 def apply_history(drafts: Sequence[IncidentDraft], history: FaultHistory) -> None:
@@ -57,20 +58,30 @@ def _apply_lab_times(
 
     The logs begin an outage when the cluster notices it, which is some seconds after the fault.
     """
+    measured = None
     for outage in outages:
-        if measured := _overlapping_measurement(outage, measurements):
-            outage.start, outage.end = measured.begin, measured.end
-            outage.is_measured = True
-            outage.is_timed = True  # its start is known precisely
+        outage.measured = _overlapping_measurement(outage, measurements)
+        measured = measured or outage.measured
+    # A fault may leave the services running at first, as a split does until the fencing.
+    has_hit_at_once = fault_at is not None and (measured is None or measured.begin <= fault_at)
+    for outage in outages:
+        if outage.measured:
+            outage.start, outage.end = outage.measured.begin, outage.measured.end
+            outage.is_timed = True
             outage.is_exact = True  # it cannot have ended earlier than stated
-        elif fault_at is not None and _is_first_outage(outage, outages):
+            continue
+        if fault_at is not None and has_hit_at_once and _is_first_outage(outage, outages):
             outage.start = fault_at
             outage.is_timed = True
+        if measured and outage.end and outage.start < measured.end:
+            # The service has answered, so a resource that it needs, such as its address, was already back.
+            is_reported_late = measured.end < outage.end <= measured.end + REPORT_LAG_SECONDS
+            outage.end = measured.end if is_reported_late else outage.end
 
 
 def _overlapping_measurement(outage: Outage, measurements: Sequence[MeasuredOutage]) -> MeasuredOutage | None:
     """Find the measured outage of the same resource that overlaps an outage from the logs, if any."""
-    end = outage.start if outage.end is None else outage.end
+    end = outage.noticed_at if outage.end is None else outage.end
     for measured in measurements:
         if measured.resource == outage.resource and measured.overlaps(outage.start, end):
             return measured

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass, field
 from typing import Literal
 
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, has_event
 from labctl.diagnose.incidents.membership import SAME_RING_SECONDS, UNNAMED
 from labctl.pacemaker.logs import events
-from labctl.pacemaker.logs.events import CorosyncPaused, PeerJoined, PeerLost
+from labctl.pacemaker.logs.events import CorosyncPaused, PeerJoined, PeerLost, TokenLost
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
 SAME_LOSS_SECONDS = 20.0  # between the reports of different nodes
@@ -28,12 +29,14 @@ class NodeLoss:
 
     kind: "isolated" if only the side without quorum has logs, "node-left" if no timeout is logged.
     since: when the first node missed the token.  proof: the records that decide the kind.
+    last_heard_at: when that node last had the token; None if its log does not state the timeout.
     affected: the nodes that are out of the cluster; both sides of a split if neither alone has lost quorum.
     """
 
     sightings: LossReports
     kind: LossKind = "node-lost"
     since: float = 0.0
+    last_heard_at: float | None = None
     proof: list[LogRecord] = field(default_factory=list)
     affected: list[str] = field(default_factory=list)
     pause: EventRecord[CorosyncPaused] | None = None
@@ -147,9 +150,9 @@ def _is_view_of_other_side(loss: NodeLoss, observer: str, lost: set[str]) -> boo
     return is_other_side and is_mutual
 
 
-def _first_lost_tokens(index: RecordIndex, hosts: list[str], at: float) -> list[LogRecord]:
+def _first_lost_tokens(index: RecordIndex, hosts: list[str], at: float) -> list[EventRecord[TokenLost]]:
     """Find each host's first report of a lost token since its last change of membership before this time."""
-    tokens: list[LogRecord] = []
+    tokens: list[EventRecord[TokenLost]] = []
     for host in hosts:
         # Move the start of the period forward to the host's last change of membership, if it has had one.
         # Records in the last SAME_RING_SECONDS belong to the change at `at` itself, so they do not count.
@@ -158,8 +161,20 @@ def _first_lost_tokens(index: RecordIndex, hosts: list[str], at: float) -> list[
             changes = index.between(membership_start, at - SAME_RING_SECONDS, kind, host)
             if changes:
                 membership_start = changes[-1].at
-        tokens += index.between(membership_start, at, events.TokenLost, host)[:1]
+        tokens += index.between(membership_start, at, TokenLost, host)[:1]
     return tokens
+
+
+def _last_token_at(report: EventRecord[TokenLost]) -> float | None:
+    """Compute when the token last came by, which is the earliest time at which a node can have failed.
+
+    Corosync logs the loss when its timeout expires (timer_function_orf_token_timeout() in totemsrp.c).
+    """
+    if not report.event.timeout:
+        return None
+    at = report.at - report.event.timeout
+    has_whole_seconds = report.at % 1 == 0
+    return math.floor(at) if has_whole_seconds else at
 
 
 def _classify(index: RecordIndex, loss: NodeLoss) -> None:
@@ -173,6 +188,7 @@ def _classify(index: RecordIndex, loss: NodeLoss) -> None:
     missed_leaves = index.between(at - SLACK_SECONDS, at + SAME_RING_SECONDS, events.LeaveMessageMissed)
     has_timed_out = bool(lost_tokens or missed_leaves)
     loss.since = lost_tokens[0].at if lost_tokens else at
+    loss.last_heard_at = _last_token_at(lost_tokens[0]) if lost_tokens else None
     loss.proof = [*lost_tokens[:1], *missed_leaves[:1]]
     loss.affected = lost_nodes
 

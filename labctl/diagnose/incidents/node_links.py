@@ -57,7 +57,7 @@ class NodeLinker:
             if node.has_left_in_order:
                 self._tracker.node_left(name, loss.since, step)
             elif not loss.is_partition:
-                self._tracker.node_died(name, loss.since, step)
+                self._tracker.node_died(name, loss.last_heard_at or loss.since, step)
 
     def _add_simultaneous_shutdowns(self, loss: NodeLoss) -> None:
         """Add the lost nodes' shutdown requests that the merged logs show just after the loss.

@@ -30,7 +30,7 @@ def _shown_by_status(outage: Outage, index: RecordIndex) -> str:
     for record in reversed(index.all(events.StatusRunning)):
         running = record.event
         has_needed_role = running.is_promoted or not outage.promoted
-        is_before_outage = running.is_dated and record.at < outage.start
+        is_before_outage = running.is_dated and record.at < outage.noticed_at
         if running.resource == outage.resource and has_needed_role and not is_before_outage:
             return Text(
                 "{resource} was down for an unknown time, and a status that may be later shows it on {node}",

@@ -148,7 +148,7 @@ def _may_be_stale(status: EventRecord[StatusRunning], outage: Outage) -> bool:
     """Whether a status may still show a resource's old state, because the cluster has not reacted yet."""
     shown_node = short(status.event.node)  # empty if the status names none
     is_on_same_node = not shown_node or shown_node == short(node_of(outage.cause.record))
-    return is_on_same_node and status.at - outage.start <= STATUS_LAG_SECONDS
+    return is_on_same_node and status.at - outage.noticed_at <= STATUS_LAG_SECONDS
 
 
 def _close(outage: Outage, at: float, *, is_exact: bool) -> None:

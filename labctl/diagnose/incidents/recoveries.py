@@ -8,15 +8,17 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import NamedTuple, Self
+from typing import Self
 
 from labctl.diagnose.incidents.consequences import listed_steps
 from labctl.diagnose.incidents.draft import IncidentDraft
+from labctl.diagnose.incidents.incident_outage import IncidentOutage, incident_outage
 from labctl.diagnose.incidents.index import TIME, RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.lab_history import apply_history
 from labctl.diagnose.incidents.linking import find_incidents
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.recovery_outcome import SKEW_SECONDS
+from labctl.diagnose.incidents.recovery_steps import Milestone, detection_of, milestones_of
 from labctl.nodes.fault_history import FaultHistory
 from labctl.pacemaker.log_events import NODE_EVENT_KINDS, LogEvent, logged_events, reported_event
 from labctl.pacemaker.logs import events
@@ -24,7 +26,6 @@ from labctl.pacemaker.logs.merge import MergedLogs
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 from labctl.pacemaker.status import ClusterView
 
-DETECTIONS = frozenset({"left", "failed", "quorum-lost", "to-fence", "fenced"})
 MAX_GAP_SECONDS = 180.0  # a recovery without progress for this long is over
 
 
@@ -46,21 +47,13 @@ class KnownResources:
         return cls(frozenset(devices), frozenset(clones))
 
 
-class EndedOutage(NamedTuple):
-    """The time for which a resource was down. is_measured: by a lesson or drill."""
-
-    resource: str
-    start: float
-    end: float
-    is_measured: bool
-
-
 @dataclass(frozen=True)
 class Recovery:
-    """An incident, as far as the timeline needs it.
+    """An incident, as far as the timeline and a drill need it.
 
     start: the time that `why` gives it.  last: that of its latest step or transition.
     events: oldest first.  detection: the one with which the cluster has noticed a fault, if any.
+    milestones: the ends of its steps, oldest first.  outage: None if no resource was down.
     settled_at: when the cluster was idle again; None until then.
     """
 
@@ -68,7 +61,8 @@ class Recovery:
     last: float
     events: tuple[LogEvent, ...]
     detection: LogEvent | None
-    outages: tuple[EndedOutage, ...]
+    milestones: tuple[Milestone, ...]
+    outage: IncidentOutage | None
     settled_at: float | None
     is_intended: bool
 
@@ -120,16 +114,19 @@ def _recovery(
     consequences = [entry.step for entry in listed_steps(draft, resources.devices)]
     steps = dict.fromkeys([origin, *consequences])
     timeline_events = _as_events(step.record for step in steps)
-    detection = _detection_event(draft, timeline_events)
+    detection_record = detection_of(draft)
+    detection = _as_events([detection_record])[0] if detection_record else None
     noticed_at = detection.at if detection else origin.at
 
     loss = next((step.loss for step in draft.steps if step.loss), None)
     sides = _Sides(draft, loss, index, noticed_at)
+    unlinked_starts = []
     if loss and detection:
         # Without fencing, no log shows that a lost node's resources have stopped. The starts that replace
         # them are then no steps of the incident, and have to be added.
         starts = _service_starts_until_idle(index, sides, noticed_at, resources.devices)
-        timeline_events += _as_events(record for record in starts if record not in step_records)
+        unlinked_starts = [record for record in starts if record not in step_records]
+        timeline_events += _as_events(unlinked_starts)
 
     # If the incident begins with a node's restart, as after a restore, that is not the time of the fault.
     first_sign = noticed_at if isinstance(origin.event, events.NodeStarted) else origin.since
@@ -145,11 +142,8 @@ def _recovery(
         last=draft.last_progress_at,
         events=tuple(sorted(kept_events, key=TIME)),
         detection=detection,
-        outages=tuple(
-            EndedOutage(outage.resource, outage.start, outage.end, outage.is_measured)
-            for outage in draft.outages
-            if outage.end is not None
-        ),
+        milestones=tuple(milestones_of(draft, index, resources.devices, unlinked_starts)),
+        outage=incident_outage(draft.outages),
         settled_at=None if settled_at == math.inf else settled_at,
         is_intended=draft.is_intended,
     )
@@ -166,20 +160,6 @@ def _service_starts_until_idle(
         if is_start and is_service and record.at <= sides.idle_at(record.event.node):
             starts.append(record)
     return starts
-
-
-def _detection_event(draft: IncidentDraft, timeline_events: Sequence[LogEvent]) -> LogEvent | None:
-    """Choose the event with which the cluster has noticed an incident's fault; None if there is none.
-
-    timeline_events: those of the incident, beginning with its first cause.
-    """
-    if draft.is_faultless_change:
-        return None
-    detections = [event for event in timeline_events if event.kind in DETECTIONS]
-    if isinstance(draft.origin.event, events.FenceRequested):
-        # Prefer the requested fencing to the loss of the node, which is only its effect.
-        detections = [event for event in detections if event.kind == "fenced"] or detections
-    return detections[0] if detections else None
 
 
 def _as_events(records: Iterable[LogRecord]) -> list[LogEvent]:

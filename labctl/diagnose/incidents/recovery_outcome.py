@@ -8,7 +8,7 @@ from typing import Literal
 
 from labctl.pacemaker.log_events import LogEvent
 
-RecoveryOutcome = Literal["twice", "failover", "move", "restart", "stop", "other"]
+RecoveryOutcome = Literal["twice", "failover", "move", "restart", "stop", "unrecovered", "other"]
 SKEW_SECONDS = 1.0  # by which the order of two nodes' lines may be wrong
 
 

@@ -13,6 +13,7 @@ from labctl.base.times import epoch
 # What two linked steps have in common: a resource under recovery, a node's absence or shutdown, a fencing
 # operation, a transition, or only the time.
 LinkBasis = Literal["resource", "membership", "fencing", "transition", "time"]
+RecoveryStepKind = Literal["detect", "fence", "stop", "start", "promote", "wait"]
 
 
 class IncidentCause(Result):
@@ -46,6 +47,18 @@ class Downtime(Result):
     seconds: float | None
     exact: bool = Field(description="If false, it may have ended earlier, on a node without a log.")
     message: Message
+
+
+class WholeOutage(Result):
+    """The time from the first resource's going down until the last one was back."""
+
+    start: str
+    end: str | None = Field(default=None, description="Null if the logs show a resource as still down.")
+    seconds: float | None = None
+    steps: dict[RecoveryStepKind, float] = Field(
+        default={}, description="The seconds of each kind of step, which add up; empty if they are unknown."
+    )
+    message: Message = Field(default="", description="Empty unless it has several steps.")
 
 
 class Evidence(Result):
@@ -112,6 +125,7 @@ class Incident(Result):
     findings: list[Message] = Field(description="What the scheduler says about the transitions' inputs.")
     consequences: list[Consequence]
     downtime: list[Downtime]
+    outage: WholeOutage | None = Field(default=None, description="Null if no resource was down.")
     planned: list[PlannedAction] = Field(default=[], description="The actions without a logged result.")
     unfenced: list[str] = Field(default=[], description="The nodes that still await their fencing.")
     unknown: list[Message] = Field(description="What the files cannot tell.")

@@ -8,7 +8,6 @@ from collections.abc import Iterable
 from labctl.base.host_names import short
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.checks.timeline import event_sentence, why_fenced
-from labctl.diagnose.incidents.draft import Outage
 from labctl.diagnose.incidents.index import node_of
 from labctl.diagnose.incidents.symptoms import SYMPTOM_MEANINGS
 from labctl.pacemaker.log_events import DONE, LogEvent, LogEventKind
@@ -158,27 +157,3 @@ def bare_clause(record: LogRecord) -> str:
     """Put a record into words by its template in CLAUSES, without a failure's result or other details."""
     _, template = CLAUSES[type(record.event)]
     return fill_from_record(template, record)
-
-
-def outage_clause(outage: Outage) -> str:
-    """Say how long a resource was down, or that the logs show no end of that."""
-    if outage.end is None:
-        if outage.doubt:  # a clause that says why it may have ended nevertheless
-            return outage.doubt
-        may_have_ended_unlogged = not outage.is_exact  # on a node without a log
-        if may_have_ended_unlogged and outage.promoted:
-            return Text("the available logs show no later promotion of {resource}", resource=outage.resource)
-        if may_have_ended_unlogged:
-            return Text("the available logs show no later start of {resource}", resource=outage.resource)
-        if outage.promoted:
-            return Text("the logs show no later promotion of {resource}", resource=outage.resource)
-        return Text("the logs show no later start of {resource}", resource=outage.resource)
-    seconds = outage.end - outage.start
-    time = duration_text(seconds)
-    if outage.is_timed:  # the lab knows when it began, so tenths of a second are meaningful
-        time = Text("{seconds} s", seconds=round(seconds, 1))
-    if not outage.is_exact and seconds >= 1:  # "less than 1 s" is already an upper bound
-        time = Text("at most {time}", time=time)
-    if outage.promoted:
-        return Text("{resource} had no promoted instance for {time}", resource=outage.resource, time=time)
-    return Text("{resource} was down for {time}", resource=outage.resource, time=time)

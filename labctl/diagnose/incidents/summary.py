@@ -7,10 +7,11 @@ from collections.abc import Callable, Iterator, Sequence
 
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage
+from labctl.diagnose.incidents.outage_sentences import outage_clause
 from labctl.diagnose.incidents.prevention import is_loop, is_race
 from labctl.diagnose.incidents.reasons import StepReason
 from labctl.diagnose.incidents.result import PlannedAction
-from labctl.diagnose.incidents.sentences import bare_clause, node_list_text, outage_clause, record_clause
+from labctl.diagnose.incidents.sentences import bare_clause, node_list_text, record_clause
 from labctl.diagnose.incidents.symptoms import BAN_CODES, PEER_EFFECTS, SYMPTOM_MEANINGS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import EventRecord, LogRecord

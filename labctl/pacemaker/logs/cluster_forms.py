@@ -408,7 +408,11 @@ CLUSTER_FORMS: dict[str, tuple[MessageForm, ...]] = {
             r".* exiting with (status -?[1-9]\d*)",
             lambda match: events.DaemonFailed("corosync", match[1]),
         ),
-        fixed(events.TokenLost(), "A processor failed"),
+        MessageForm(
+            ("A processor failed",),
+            r"(?:.*token timed out \((\d{1,9})ms\))?",
+            lambda match: events.TokenLost(int(match[1] or 0) / 1000),
+        ),
         fixed(events.LeaveMessageMissed(), "Failed to receive the leave message"),
         fixed(
             events.CorosyncStopped(),

@@ -184,8 +184,11 @@ class MembersListed(LoggedEvent):
     ids: tuple[int, ...]
 
 
+@dataclass(frozen=True)
 class TokenLost(LoggedEvent):
-    pass
+    """timeout: the seconds for which corosync has waited for the token; 0 if its message omits them."""
+
+    timeout: float = 0.0
 
 
 class LeaveMessageMissed(LoggedEvent):

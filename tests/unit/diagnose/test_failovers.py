@@ -8,63 +8,21 @@ from datetime import datetime
 import pytest
 
 from labctl.base.times import epoch
-from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.diagnose.incidents.failovers import failovers
 from labctl.diagnose.incidents.recoveries import KnownResources
-from labctl.lab.watch.journal import ReportedJournals
-from labctl.labfile.load import load_lab
 from labctl.nodes.fault_history import FaultHistory, MeasuredOutage
-from labctl.pacemaker.log_events import INCIDENT_MARKERS, LogEvent
 from tests.rig.cluster_logs import (
     IDLE,
     NO_QUORUM,
     SILENCE,
     START,
     fenced,
-    log_text,
     overview_of,
     recording,
-    result,
     to_fence,
     transition,
 )
-
-LAB = load_lab("x", environment={})
-NODES = [node.name for node in LAB.nodes]
-DEVICES = frozenset(f"fence-{node}" for node in NODES)
-
-
-def roster(domain=""):
-    members = (ClusterMember(node + domain, node, id=number) for number, node in enumerate(NODES, 1))
-    return Roster(LAB, "x", tuple(members), found=True)
-
-
-def journals_of(text):
-    """As the nodes send the lines of a log with ISO 8601 times."""
-    journals = ReportedJournals()
-    for line in text.splitlines():
-        stamp, host, rest = line.split(" ", 2)
-        if any(marker in rest for marker in INCIDENT_MARKERS):
-            journals.add(host.partition(".")[0], [(f"{epoch(stamp):.6f} {host} {rest}", 0.0)])
-    return journals
-
-
-def host_event(seconds, kind, about, node=""):
-    return LogEvent(START + seconds, kind, about, node)
-
-
-def timeline(entries, now=1000, *, clones=(), outages=()):
-    """entries: those of log_text(), and the host's events. Only faults are in the lab's history."""
-    of_host = [entry for entry in entries if isinstance(entry, LogEvent) and entry.at <= START + now]
-    lines = []
-    for seconds, host, *messages in (entry for entry in entries if isinstance(entry, tuple)):
-        lines += [
-            (seconds + number / 1e4, host, text) for number, text in enumerate(messages) if seconds <= now
-        ]
-    journals, resources = journals_of(log_text(*lines)), KnownResources(DEVICES, frozenset(clones))
-    history = FaultHistory(tuple(event for event in of_host if event.kind in ("fault", "healed")), outages)
-    events = sorted([*of_host, *journals.events([roster()])], key=lambda event: event.at)
-    return failovers(journals.recoveries([roster()], resources, history), events, START + now, resources)
+from tests.rig.timelines import DEVICES, done, host_event, journals_of, left, plan, roster, timeline
 
 
 def phases(entries, now=1000):
@@ -76,18 +34,6 @@ def phases(entries, now=1000):
 
 def outcomes(entries, **known):
     return [(failover.outcome, failover.outage) for failover in timeline(entries, **known)]
-
-
-def left(ids):
-    return f"corosync: [TOTEM ] A new membership (1.{ids[0]}) was formed. Members left: {ids}"
-
-
-def plan(*actions):
-    return *(f"s: Actions: {action}" for action in actions), transition(1)
-
-
-def done(seconds, task, resource, node, outcome="ok"):
-    return seconds, node, result(task, resource, node, outcome)
 
 
 FAULT, POWER_OFF = host_event(100, "fault", "power-off-1"), host_event(100.5, "power-off", "node1", "node1")
@@ -125,10 +71,12 @@ def test_the_fencing_of_a_node_is_no_further_fault():
     assert [len(phases(entries, now)) for now in (108.5, 113)] == [1, 1]
 
 
-def test_a_crash_that_labctl_has_not_caused_begins_the_phases_but_not_the_outage():
-    [failover] = timeline([POWER_OFF, *RECOVERY])
-    assert (failover.start, failover.phases[0].end) == (POWER_OFF.at, 5.5)
-    assert (failover.outage_start, failover.outage) == (2.5, 9)
+def test_a_crash_that_labctl_has_not_caused_counts_from_the_last_token():
+    silence = SILENCE.rstrip(".") + ": token timed out (2600ms), waiting 3000ms for consensus."
+    [failover] = timeline([POWER_OFF, (103.01, "node2", silence), *RECOVERY[1:]])
+    assert failover.start == pytest.approx(POWER_OFF.at, abs=0.1)
+    assert "node1" in failover.cause
+    assert (failover.outage_start, failover.outage, failover.phases[0].end) == (0, 11.6, 5.6)
 
 
 def test_a_failover_ends_although_the_loser_of_a_fencing_race_had_its_own_targets():
@@ -193,12 +141,12 @@ def test_a_measured_outage_takes_the_place_of_the_logged_one():
     assert found.outage == found.phases[-1].end == found.seconds == 10.6
 
 
-def test_the_outage_of_a_move_is_the_longest_downtime_and_has_its_place_among_the_phases():
+def test_the_outage_of_a_move_is_the_longest_time_in_which_a_resource_was_down():
     moves = plan(*(f"Move {name} ( node1 -> node2 )" for name in ("web", "ip", "mail")))
     steps = [(11, "stop", "web", "node1"), (12, "stop", "ip", "node1"), (13, "start", "ip", "node2")]
     steps += [(15, "start", "web", "node2"), (16, "stop", "mail", "node1"), (18, "start", "mail", "node2")]
     [move] = timeline([(2, "node1", *moves), *(done(*step) for step in steps), (19, "node1", IDLE)])
-    assert (move.outage_start, move.outage, move.seconds) == (9, 4, 16)
+    assert (move.outage_start, move.outage, move.seconds) == (9, 4, 13)
 
 
 SPLIT = [
@@ -237,7 +185,9 @@ def test_a_second_instance_is_no_failover(more, expected):
 
 def test_the_idle_side_of_a_tie_does_not_hide_the_stop_on_the_other():
     sides = [(107, "node3", IDLE), done(109, "stop", "web", "node1"), (110, "node1", IDLE)]
-    assert [is_done for now in (108, 111) for is_done, _ in phases([*SPLIT, *sides], now)] == [False, True]
+    [before], [after] = timeline([*SPLIT, *sides], 108), timeline([*SPLIT, *sides], 111)
+    assert (before.done, before.still_down) == (False, [])
+    assert (after.still_down, after.phases[-1].kind) == (["web"], "wait")
     assert outcomes([*SPLIT, *sides]) == [("stop", None)]
 
 
@@ -266,5 +216,5 @@ def test_each_failover_is_an_incident_of_why_with_its_time_and_downtime(tmp_path
     assert len(shown) == count
     for failover in shown:
         [incident] = [found for found in incidents if abs(epoch(found.time) - failover.start) < 0.5]
-        assert failover.outage == max((downtime.seconds for downtime in incident.downtime), default=None)
+        assert failover.outage == (incident.outage and incident.outage.seconds)
         assert (failover.outcome == "move") == incident.intended

@@ -1,0 +1,162 @@
+// One incident of the timeline: its outcome, its outage, and the steps that add up to that.
+import { seconds, t, timeOfDay } from "../state/language.js";
+import { serverTime } from "../state/store.js";
+import { Axis, timeScale } from "../ui/axis.js";
+import { html, useEffect, useState } from "../ui/html.js";
+import { useSize } from "../ui/size.js";
+
+const ROW = 20;
+const LONG_SECONDS = 600; // a blocked failover may never end, so it is then drawn less often
+
+const stepNames = () => ({
+  detect: t("Detect"),
+  fence: t("Fence"),
+  stop: t("Stop"),
+  start: t("Start up"),
+  promote: t("Promote"),
+  wait: t("Wait"),
+});
+
+export function Failover({ failover }) {
+  const [element, { width }] = useSize();
+  const elapsed = useElapsed(failover);
+  const origin = failover.outage_start ?? 0;
+  const phases = failover.phases.map((phase) => ({ ...phase, until: phase.end ?? elapsed }));
+  const before = phases.filter(({ start }) => start < origin);
+  const charted = phases.filter(({ start }) => start >= origin);
+  const isDown = failover.still_down.length > 0;
+  const outage = isDown ? elapsed - origin : failover.outage;
+  const isRecovery = failover.outcome !== "twice"; // with its steps, it would look like one
+  return html`
+    <figure
+      class="stack failover"
+      ref=${element}
+      data-failover
+      data-done=${failover.done}
+      data-seconds=${failover.seconds}
+      data-outcome=${failover.outcome}
+      data-outage=${failover.outage}
+    >
+      <figcaption class="small">
+        <b class="total ${isDown ? "down" : failover.outcome}">${headingOf(failover, outage, elapsed)}</b>
+        <p>
+          <time class="muted">${timeOfDay(failover.start)}</time>
+          ${" "}${failover.cause}
+        </p>
+        ${isDown &&
+        html`
+          <p data-still-down>${t("Still down: {names}", { names: failover.still_down.join(", ") })}</p>
+        `}
+        ${before.length > 0 &&
+        html`
+          <p class="muted" data-before>${t("Before the outage: {steps}", { steps: listed(before) })}</p>
+        `}
+      </figcaption>
+      ${width > 0 &&
+      isRecovery &&
+      html`
+        <${Chart} phases=${charted} origin=${origin} outage=${outage} isOpen=${isDown} width=${width} />
+      `}
+      <p class="small muted">${remarkOf(failover)}</p>
+    </figure>
+  `;
+}
+
+/** Seconds since the failover began, in tenths as its phases are. The component is redrawn while it lasts. */
+function useElapsed({ start, done, seconds: finished }) {
+  const [, setTick] = useState(0);
+  const elapsed = done ? finished : Math.max(finished, Math.round((serverTime() - start) * 10) / 10);
+  useEffect(() => {
+    if (done) return undefined;
+    const timer = setTimeout(() => setTick((tick) => tick + 1), elapsed < LONG_SECONDS ? 1000 : 30000);
+    return () => clearTimeout(timer);
+  });
+  return elapsed;
+}
+
+/** The outcome and its one figure. Only a finished recovery can be called a failover. */
+function headingOf({ outcome, done, twice, still_down }, outage, elapsed) {
+  if (outcome === "twice") return t("Started twice: {names}", { names: twice.join(", ") });
+  if (still_down.length > 0) return t("Outage continues: {time}", { time: seconds(outage) });
+  if (!done) return `${seconds(outage ?? elapsed)}…`;
+  const name = {
+    failover: t("Failover"),
+    move: t("Move"),
+    restart: t("Restart"),
+    stop: t("Resources stopped"),
+    unrecovered: t("Not recovered"),
+    other: t("No resource moved"),
+  }[outcome];
+  return outage === null ? name : t("{outcome}: {time} outage", { outcome: name, time: seconds(outage) });
+}
+
+/** Where the figure comes from. */
+function remarkOf({ outcome, outage, measured, shorter_measurement }) {
+  if (outcome === "twice")
+    return t("The first instance was still running. Nothing had made sure that it was off.");
+  if (outcome === "unrecovered") return t("A resource was still down when it was disabled or deleted.");
+  if (outage === null) return "";
+  if (measured) return t("The lesson or drill measured this outage at the service.");
+  return shorter_measurement ?? t("Until the last resource was back. No client measured this outage.");
+}
+
+/** One entry for each kind of step, in the order of its first occurrence. */
+function byKind(phases) {
+  return [...new Set(phases.map(({ kind }) => kind))].map((kind) => {
+    const parts = phases.filter((phase) => phase.kind === kind);
+    const total = parts.reduce((sum, { start, until }) => sum + until - start, 0);
+    return { kind, name: stepNames()[kind], parts, total };
+  });
+}
+
+const listed = (phases) =>
+  byKind(phases)
+    .map(({ name, total }) => `${name} ${seconds(total)}`)
+    .join(", ");
+
+/** A row for each kind of step, and their sum. origin: the phases' time at which the axis begins. */
+function Chart({ phases, origin, outage, isOpen, width }) {
+  const rows = byKind(phases);
+  const scale = timeScale((phases.at(-1)?.until ?? origin) - origin, 60, width - 54);
+  const bottom = (rows.length + (outage === null ? 0 : 1)) * ROW + 2;
+  const bar = (start, end) => ({
+    x: scale.x(start),
+    width: Math.max(3, scale.x(end) - scale.x(start)),
+    y: 4,
+    height: 14,
+    rx: 3,
+  });
+  const describe = ({ message, start, until }) =>
+    t("{message} (this step took {time})", { message, time: seconds(until - start) });
+  return html`
+    <svg class="chart" width=${width} height=${bottom + 15} role="list">
+      <g aria-hidden="true"><${Axis} scale=${scale} bottom=${bottom} /></g>
+      ${rows.map(
+        ({ kind, name, parts, total }, index) => html`
+          <g transform="translate(0 ${index * ROW})" role="listitem" data-phase=${kind}>
+            <text class="label" y="15">${name}</text>
+            ${parts.map(
+              (part) => html`
+                <rect
+                  class="phase ${kind} ${part.end === null ? "open" : ""}"
+                  ...${bar(part.start - origin, part.until - origin)}
+                >
+                  <title>${describe(part)}</title>
+                </rect>
+              `,
+            )}
+            <text class="value" x=${width} y="15">${seconds(total)}</text>
+          </g>
+        `,
+      )}
+      ${outage !== null &&
+      html`
+        <g transform="translate(0 ${rows.length * ROW})" role="listitem" data-bar="outage">
+          <text class="label" y="15">${t("Outage")}</text>
+          <rect class="outage ${isOpen ? "open" : ""}" ...${bar(0, outage)} />
+          <text class="value" x=${width} y="15">${seconds(outage)}</text>
+        </g>
+      `}
+    </svg>
+  `;
+}

@@ -43,6 +43,11 @@ class FaultHistory:
     events: tuple[LogEvent, ...] = ()
     outages: tuple[MeasuredOutage, ...] = ()
 
+    def since(self, at: float) -> FaultHistory:
+        """Leave out what happened before this time."""
+        events = tuple(event for event in self.events if event.at >= at)
+        return FaultHistory(events, tuple(outage for outage in self.outages if outage.begin >= at))
+
 
 def append(paths: LabPaths, entry: LogEvent | MeasuredOutage) -> None:
     key = "event" if isinstance(entry, LogEvent) else "outage"

@@ -127,9 +127,15 @@ def source(paths: LabPaths) -> str:
 
 def last(paths: LabPaths) -> tuple[str, float]:
     """Return the last restored snapshot and the seconds since then, or ("", 0.0)."""
+    snapshot, at = last_swap(paths)
+    return snapshot, time.time() - at if at else 0.0
+
+
+def last_swap(paths: LabPaths) -> tuple[str, float]:
+    """Return the snapshot, if any, that last replaced the lab's files, and the time of that; or ("", 0.0)."""
     try:
         found = json.loads(paths.restored.read_text())
-        return str(found["snapshot"]), time.time() - float(found["at"])
+        return str(found["snapshot"]), float(found["at"])
     except (OSError, ValueError, TypeError, KeyError):
         return "", 0.0
 

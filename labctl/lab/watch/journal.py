@@ -18,7 +18,9 @@ EVENT_LINE = re.compile("|".join(map(re.escape, EVENT_MARKERS)))  # the other li
 class ReportedJournals:
     """Keeps the latest journal lines of each node, and parses them into events and recoveries."""
 
-    def __init__(self) -> None:
+    def __init__(self, since: float = 0.0) -> None:
+        """since: earlier lines are ignored."""
+        self._since = since
         self._lines: dict[str, dict[str, str]] = {}  # node → reported line → same line in host time
         self._names_by_id: list[dict[int, str]] = []  # for each cluster, its node names by corosync id
         self._events: list[LogEvent] | None = None  # None if the lines must be parsed again
@@ -33,7 +35,8 @@ class ReportedJournals:
         """
         known = self._lines.setdefault(node, {})
         for line, behind in lines:
-            if line not in known and (corrected := shifted(line, behind)):
+            corrected = "" if line in known else shifted(line, behind)
+            if corrected and float(corrected.partition(" ")[0]) >= self._since:
                 known[line] = corrected
                 self._events = self._linked_with = None
         if len(known) > MAX_LINES:

@@ -27,7 +27,7 @@ from labctl.lab import lock, resolved
 from labctl.lab.boot_delays import boot_delays
 from labctl.lab.engine import engine_of
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.snapshots import snapshot
+from labctl.lab.snapshots import snapshot, swap
 from labctl.lab.transport import Transport
 from labctl.lab.watch.failures import CauseWatch
 from labctl.lab.watch.feed import Feed
@@ -158,9 +158,14 @@ class _LiveWatch:
         # A feed is the stream of status reports from one node.
         self._feeds: dict[str, Feed] = {}
         self._feed_crashes: dict[str, str] = {}  # error messages by node; kept when a feed is replaced
-        self._journal = ReportedJournals()
+        # A restore begins a new history. What came before is the snapshot's, or was discarded.
+        restored_snapshot, restored_at = swap.last_swap(transport.paths)
+        self._restored_at = restored_at if restored_at <= time.time() else 0.0  # the clock may be set back
+        self._journal = ReportedJournals(since=self._restored_at)
         self._cause_watch = CauseWatch(self._engine, known, changed.set)
         self._host_events: deque[LogEvent] = deque(maxlen=MAX_EVENTS)
+        if self._restored_at:
+            self._host_events.append(LogEvent(self._restored_at, "restored", restored_snapshot))
         self._duplicated_resources: set[str] = set()
         self._previous: WatchedLab | None = None
         self._machines_listed_at = 0.0
@@ -188,7 +193,10 @@ class _LiveWatch:
         previous call unless they may have changed. Differences from that call are recorded as events.
         """
         previous = self._previous or state  # the first call has no earlier result to compare with
-        faults = record.active(self._transport.paths)
+        # The records of a discarded state's faults remain until the lab's new daemon has started.
+        faults = tuple(
+            fault for fault in record.active(self._transport.paths) if fault.since > self._restored_at
+        )
         # The intent lists the machines that are meant to be in standby or maintenance.
         state = replace(state, intended=intent.load(self._transport.paths))
         state = replace(
@@ -208,7 +216,7 @@ class _LiveWatch:
         if clusters is not previous.clusters:
             self._note_duplicates(rosters, reports)
         events = self._all_events(rosters)
-        history = fault_history.read(self._transport.paths)
+        history = fault_history.read(self._transport.paths).since(self._restored_at)
         resources = KnownResources.of(side.view for _, sides in clusters for side in sides)
         self._previous = replace(
             state,

@@ -125,6 +125,56 @@ def fenced_split(lab: Lab) -> None:
         recorder.until(lambda state: is_whole(state) and not state.faults)
 
 
+def is_clear(state: LiveState) -> bool:
+    return not state.diagnosis
+
+
+def old_failure(lab: Lab) -> None:
+    with recording(lab, "old-failure") as recorder:
+        recorder.until(is_clear)
+        recorder.step("fail")
+        lab.node(lab.wait_for_resource("web").node).run("sh", "-c", "rm $(find /run -name Dummy-web.state)")
+        recorder.until(lambda state: [problem.urgency for problem in state.diagnosis] == ["past"])
+        recorder.step("cleanup")
+        recorder.pcs("resource cleanup")
+        recorder.until(is_clear)
+
+
+def unfenced_return(lab: Lab) -> None:
+    """Without fencing, the cluster remembers what a lost node ran. It shows that only briefly, if at all."""
+    with recording(lab, "unfenced-return") as recorder:
+        recorder.pcs("property set stonith-enabled=false")
+        for _ in range(4):
+            recorder.until(is_clear)
+            node = lab.wait_for_resource("web").node
+            recorder.step("off")
+            lab.power("off", node)
+            lab.wait_for_resource("web", not_on=node)
+            recorder.step("on")
+            lab.power("on", node)
+            lab.wait_for_node(node)
+            lab.wait_for_idle()
+        recorder.until(is_clear)
+    recorder.pcs("property set stonith-enabled=true")
+
+
+def two_promoted(lab: Lab) -> None:
+    with recording(lab, "two-promoted") as recorder:
+        recorder.pcs("property set stonith-enabled=false no-quorum-policy=ignore")
+        recorder.pcs("resource disable web --wait")
+        recorder.step("create")
+        recorder.pcs("resource create db ocf:pacemaker:Stateful promotable --wait")
+        recorder.until(is_clear)
+        recorder.step("cut")
+        lab.inject_fault("cut", "node3")
+        recorder.until(lambda state: state.clusters[0].duplicates)
+    lab.heal_faults()
+    lab.wait_for_node("node3")
+    recorder.pcs("resource delete db")
+    recorder.pcs("resource enable web")
+    recorder.pcs("property set stonith-enabled=true no-quorum-policy=stop")
+
+
 def failed_start(lab: Lab) -> None:
     with recording(lab, "failed-start") as recorder:
         recorder.step("standby")
@@ -160,7 +210,10 @@ def first_start(lab: Lab) -> None:
         recorder.until(is_whole)
 
 
-SEQUENCES = (restart, fencing, split, fenced_split, failed_start, new_node, first_start)
+SEQUENCES = (
+    restart, fencing, split, fenced_split, old_failure, unfenced_return, two_promoted, failed_start, new_node,
+    first_start,
+)  # fmt: skip
 
 
 def main(names: list[str]) -> None:

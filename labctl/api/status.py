@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+from pydantic import Field
+
 from labctl.api.common import full_disk
 from labctl.api.common.cluster_events import HISTORY_SECONDS, ClusterEvent
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import Check, ForwardedPort, internal, optional
+from labctl.api.explanations.lab_diagnosis import diagnosis_of
 from labctl.api.faults import FaultInfo, active_faults
 from labctl.base import crashes
 from labctl.bubble import start as bubble
 from labctl.diagnose.checks.duplicates import Duplicate, duplicates_warning
 from labctl.diagnose.checks.result import after_internal_failure
+from labctl.diagnose.ranking import RankedProblem
 from labctl.lab.examine import examine_for_status
 from labctl.lab.status import lab_status
 from labctl.lab.status_result import (
@@ -29,6 +33,7 @@ __all__ = [
     "ClusterStatus",
     "Duplicate",
     "NodeStatus",
+    "RankedProblem",
     "ResourceStatus",
     "Status",
     "StorageStatus",
@@ -39,6 +44,7 @@ __all__ = [
 class Status(LabStatus):
     """The state of a lab's nodes, clusters and shared disks."""
 
+    diagnosis: list[RankedProblem] = Field(default=[], description="What is wrong, the worst first.")
     problems: list[Check]
     events: list[ClusterEvent] | None = optional(description="Only with --events.")
     faults: list[FaultInfo]
@@ -73,10 +79,12 @@ def status(lab: LabHandle, *, events: bool = False) -> Status:
     state = lab_status(
         resolved.lab, examined.machines, examined.facts, examined.storage, examined.failure_causes
     )
+    faults = active_faults(lab)
     return Status(
         **dict(state),
+        diagnosis=diagnosis_of(resolved.lab, examined, faults),
         problems=[Check.of(failure) for failure in examined.failures],
         events=[ClusterEvent.of(event) for event in examined.events] if events else None,
-        faults=active_faults(lab),
+        faults=faults,
         forwards=[ForwardedPort.of(*forward) for forward in bubble.forwards(lab.paths)],
     )

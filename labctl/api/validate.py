@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from pydantic import Field
+
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import CheckReport
+from labctl.api.explanations.lab_diagnosis import diagnosis_of
 from labctl.api.faults import FaultInfo, active_faults
 from labctl.base import output_file
 from labctl.diagnose.checks.report import write_junit
+from labctl.diagnose.ranking import RankedProblem
 from labctl.lab.validate import validate_lab
 
 
@@ -16,6 +20,7 @@ class Validation(CheckReport):
     """The results of all checks, and how many have each status."""
 
     faults: list[FaultInfo]
+    diagnosis: list[RankedProblem] = Field(default=[], description="What is wrong, the worst first.")
 
 
 @operation
@@ -25,7 +30,10 @@ def validate(lab: LabHandle, *, junit: str | Path | None = None) -> Validation:
     junit: also write the results to this JUnit file.
     """
     output_file.require_paths(junit)
-    results = validate_lab(lab.paths, lab.require_running())
+    examined = validate_lab(lab.paths, lab.require_running())
     if junit:
-        write_junit(results, Path(junit), f"labctl validate {lab.name}")
-    return Validation.of(results, faults=active_faults(lab))
+        write_junit(examined.results, Path(junit), f"labctl validate {lab.name}")
+    faults = active_faults(lab)
+    return Validation.of(
+        examined.results, faults=faults, diagnosis=diagnosis_of(lab.resolved().lab, examined, faults)
+    )

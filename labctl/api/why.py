@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from labctl.api.common.cluster_events import HISTORY_SECONDS, ClusterEvent
 from labctl.api.common.exam_rules import refuse_during_exam
 from labctl.api.common.handle import LabHandle, operation
+from labctl.api.explanations.lab_diagnosis import diagnosis_of
 from labctl.api.explanations.why_result import (
     Explanation,
     Overview,
@@ -40,6 +41,7 @@ from labctl.diagnose.checks.roster import Roster, find_machine, rosters
 from labctl.diagnose.checks.timeline import events_concerning
 from labctl.diagnose.diagnosis import Diagnostician
 from labctl.diagnose.incidents.result import Incident, ranked_incidents
+from labctl.diagnose.ranking import RankedProblem, present
 from labctl.diagnose.why.answer import AnswerLine
 from labctl.diagnose.why.failure_lines import with_failure_causes
 from labctl.diagnose.why.limits import with_limits
@@ -49,7 +51,9 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.nodes import fault_history
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
+from labctl.nodes.probe_client import MonitorRunner
 from labctl.pacemaker.cib.elements import xml_or_none
+from labctl.pacemaker.corosync_conf import parse_corosync_conf
 from labctl.pacemaker.missing_file import MissingFile
 from labctl.pacemaker.scheduler.simulation import live_cib
 
@@ -230,7 +234,7 @@ def _warning_if_running_twice(
 
 @operation
 def overview(lab: LabHandle) -> Overview:
-    """The incidents of the last six hours, from the journals of the nodes that run."""
+    """What is wrong now, and the incidents of the last six hours from the journals of the nodes that run."""
     from labctl.diagnose.incidents.review import review
 
     refuse_during_exam(lab)
@@ -239,8 +243,8 @@ def overview(lab: LabHandle) -> Overview:
     reviews = []
     missing: list[MissingFile] = []
     with lab.engine() as engine:
-        # Only the facts are used, so read just the last second of the journals. _cluster_files() reads more.
-        facts = examine_resources(engine, resolved, since=1.0).facts
+        examined = examine(engine, resolved, active_tests=False)
+        facts = examined.facts
         clusters = rosters(resolved.lab, facts)
         for roster in clusters:
             files, unreadable = _cluster_files(engine, roster, facts)
@@ -249,15 +253,17 @@ def overview(lab: LabHandle) -> Overview:
     warning = duplicates_warning(
         [duplicate for roster in clusters for duplicate in duplicates(roster, facts)]
     )
+    diagnosis = diagnosis_of(resolved.lab, examined, active_faults(lab))
     return Overview(
         lab=lab.name,
+        diagnosis=diagnosis,
         reasons=[Reason(message=warning, hint="")] if warning else [],
         incidents=ranked_incidents(
             [incident for cluster_review in reviews for incident in cluster_review.incidents]
         ),
         other_faults=[fault for cluster_review in reviews for fault in cluster_review.faults],
         left_out=[line for cluster_review in reviews for line in cluster_review.left_out],
-        not_judged=_not_judged(lab, reviews),
+        not_judged=_not_judged(lab, reviews, diagnosis),
         files=[file for cluster_review in reviews for file in lines_read(cluster_review.logs)],
         logs=[log for cluster_review in reviews for log in node_logs(cluster_review.logs)],
         missing=missing,
@@ -271,14 +277,17 @@ def overview(lab: LabHandle) -> Overview:
     )
 
 
-def _not_judged(lab: LabHandle, reviews: Sequence[IncidentReview]) -> NotJudged | None:
+def _not_judged(
+    lab: LabHandle, reviews: Sequence[IncidentReview], diagnosis: Sequence[RankedProblem]
+) -> NotJudged | None:
     """Return why the journals, which show no incident, do not rule one out; None if there is a verdict."""
     fix = f"labctl validate{lab.flag}"
     if not any(review.logs.files for review in reviews):
         return NotJudged(
             code=NO_LOGS, message=Text("Not judged: no node's journal can be read now."), fix=fix
         )
-    if any(not incident.intended for review in reviews for incident in review.incidents):
+    has_incident = any(not incident.intended for review in reviews for incident in review.incidents)
+    if has_incident or present(diagnosis):
         return None
     doubts = (review.unaccounted for review in reviews if review.unaccounted)
     return next((doubt.model_copy(update={"fix": fix}) for doubt in doubts), None)
@@ -331,6 +340,8 @@ def _cluster_files(engine: Engine, roster: Roster, facts: Facts) -> tuple[Cluste
     cib = xml_or_none(reference_facts.whole_cib) if isinstance(reference_facts, NodeFacts) else None
     if cib is None and scheduler_node:
         with contextlib.suppress(ActionFailed):  # the logs alone give an answer, too
-            cib = live_cib(scheduler_node)
+            cib = live_cib(MonitorRunner(scheduler_node))
     files = live_files([log for log in journals.values() if log], responding_nodes, scheduler_node, cib)
-    return replace(files, history=fault_history.read(lab_paths(roster.lab.name))), missing
+    conf = reference_facts.conf if isinstance(reference_facts, NodeFacts) else ""
+    history = fault_history.read(lab_paths(roster.lab.name))
+    return replace(files, corosync=parse_corosync_conf(conf) if conf else None, history=history), missing

@@ -1,4 +1,4 @@
-"""The one diagnosis of a cluster: why its actions have failed, and why its resources do not run.
+"""The one diagnosis of a cluster: why its daemons and actions have failed, and why its resources do not run.
 
 The nodes are asked only if something is wrong. Their answers are remembered in the lab's directory.
 """
@@ -24,6 +24,7 @@ from labctl.diagnose.checks.failed_actions import (
     FailureCauses,
     failed_operations,
 )
+from labctl.diagnose.checks.failed_daemons import suspected_daemons
 from labctl.diagnose.checks.gaps import PlacementGap, placement_gaps
 from labctl.diagnose.checks.intended import Intent
 from labctl.diagnose.checks.obstacles import (
@@ -34,6 +35,7 @@ from labctl.diagnose.checks.obstacles import (
     why_maybe_active,
 )
 from labctl.diagnose.checks.resource_state import active_nodes_of, find_instances
+from labctl.diagnose.checks.result import CheckResult
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.facts import Facts, NodeFacts
@@ -234,6 +236,41 @@ class Diagnostician:
 
     def _cache_file(self, name: str) -> Path:
         return lab_paths(self._roster.lab.name).logs / f"{name}.json"
+
+
+def daemon_errors(
+    engine: Engine, clusters: Sequence[Roster], facts: Facts, results: Sequence[CheckResult]
+) -> dict[CheckResult, FailureCause]:
+    """Return the last errors of the daemons behind failed checks. At most MAX_FAILURES are examined."""
+    suspects = {
+        result: daemons
+        for result in results
+        if result.failed and (daemons := list(dict.fromkeys(suspected_daemons(result, clusters))))
+    }
+    if not suspects:
+        return {}
+    from labctl.diagnose.daemon_errors import last_errors  # slow to import
+    from labctl.diagnose.incidents.masking import PasswordMask
+
+    reports = {name: answer for name, answer in facts.items() if isinstance(answer, NodeFacts)}
+    cib = next(
+        (report.configuration_xml for report in reports.values() if report.configuration_xml), "<cib/>"
+    )
+    mask = PasswordMask(CibConfiguration(parse_xml(cib)))
+
+    def first_error(result: CheckResult) -> FailureCause | None:
+        for machine, unit, is_working in suspects[result][:MAX_FAILURES]:
+            if machine in reports:
+                with contextlib.suppress(LabError):  # the check stands without a quotation
+                    if error := last_errors(
+                        engine.node(machine), machine, unit, mask, only_recent=is_working
+                    ):
+                        return error
+        return None
+
+    examined = list(suspects)[:MAX_FAILURES]
+    errors = zip(examined, in_parallel(first_error, examined), strict=True)
+    return {result: error for result, error in errors if error}
 
 
 def _placement_state(view: ClusterView) -> object:

@@ -7,7 +7,7 @@ from typing import Literal, get_args
 
 from pydantic import Field
 
-from labctl.base.result_model import Message, Result
+from labctl.base.result_model import Message, Result, optional
 from labctl.base.text import Text
 
 # The worst first. A weakness does no harm yet; the cluster has recovered from what is past.
@@ -21,6 +21,7 @@ class RankedProblem(Result):
     urgency: Urgency
     code: str
     message: Message = Field(description="The state, in one sentence.")
+    cluster: str | None = optional(description="Only in a lab with several clusters.")
     nodes: list[str] = Field(default=[])
     resources: list[str] = Field(default=[])
     cause: Message = Field(default="", description="Empty if it is unknown, or was not examined.")

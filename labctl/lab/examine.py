@@ -18,9 +18,10 @@ from labctl.diagnose import intent
 from labctl.diagnose.checks import lab_checks
 from labctl.diagnose.checks.causes import Injected
 from labctl.diagnose.checks.failed_actions import FailureCauses
+from labctl.diagnose.checks.failed_daemons import with_daemon_errors
 from labctl.diagnose.checks.result import CheckResult, after_internal_failure
 from labctl.diagnose.checks.roster import Roster, rosters
-from labctl.diagnose.diagnosis import Diagnostician
+from labctl.diagnose.diagnosis import Diagnostician, daemon_errors
 from labctl.diagnose.gather import gather, why_no_outside
 from labctl.lab import storage, verdicts
 from labctl.lab.boot_delays import boot_delays
@@ -192,6 +193,8 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         failure_causes=causes,
         intended=intended,
     )
+    if not paths.exam.exists() and (errors := daemon_errors(engine, clusters, facts, results)):
+        results = with_daemon_errors(results, errors, lab.name)
     events = _events(lab, facts) if since else ()
     return Examined(machines, facts, storage_facts, tuple(results), events, causes)
 

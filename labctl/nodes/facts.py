@@ -273,6 +273,8 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if cib.startswith("<cib"):  # the probe has read the status too
         cib, whole_cib = _configuration_section(cib), cib
     fencing, policy, clones = _current_configuration(cib)
+    # If the CIB was not requested, the probe attaches it to a crm_mon result that needs it.
+    attached_cib = commands.get("crm_mon", {}).get("cib", "")
 
     controller = controller_state(output_if_ok.get("controller", ""))
     cluster = _view(output_if_ok.get("crm_mon", ""))
@@ -330,10 +332,9 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         answers=tuple(_rows(output_if_exited, "question")),
         scores=parse_scores(output_if_ok.get("scores", "")),
         journal=tuple(_rows(output_if_ok, "journal")),
-        clones=clones,
+        clones=parse_clones(attached_cib) if attached_cib else clones,
         hosts=parse_hosts(str(document.get("hosts", ""))),
-        # If the CIB was not requested, the probe attaches it to a crm_mon result that has remote nodes.
-        connections=parse_connections(cib or commands.get("crm_mon", {}).get("cib", "")),
+        connections=parse_connections(cib or attached_cib),
         disk_mounts=dict(document.get("disk_mounts", {})),
         missing_guards=_missing_guards(document.get("missing_guards", {})),
     )

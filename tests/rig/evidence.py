@@ -1,7 +1,7 @@
 """Records what a lab's nodes answer to the front ends of the diagnosis, and replays it without a lab.
 
 A recording is tests/unit/recorded/broken/NAME.json.xz. It has some of the lab's files, the states of its
-machines, and the result of each command. ci/generate/broken_states.py makes them.
+machines, and the result of each command. ci/generate/broken_states.py and broken_clusters.py make them.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import hashlib
 import json
 import lzma
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
@@ -19,6 +19,9 @@ import pytest
 
 from labctl import Lab
 from labctl.api import why
+from labctl.api.explanations.lab_diagnosis import diagnosis_of
+from labctl.api.explanations.why_result import Overview
+from labctl.api.watching.live_result import LiveState
 from labctl.api.watching.live_state import live_state
 from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult
@@ -26,6 +29,7 @@ from labctl.base.threads import SharedResults
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.partitions import partitions
 from labctl.diagnose.checks.roster import rosters
+from labctl.diagnose.ranking import RankedProblem
 from labctl.guest import scripts
 from labctl.lab import engine as engines
 from labctl.lab import examine, storage
@@ -49,6 +53,17 @@ class Said(NamedTuple):
 
     text: str
     commands: list[str]
+
+
+class Views(NamedTuple):
+    """The ranked list of each front end, and the answers of `why` without and with a name."""
+
+    status: list[RankedProblem]
+    validate: list[RankedProblem]
+    why: list[RankedProblem]
+    page: list[RankedProblem]
+    overview: Overview
+    explanation: Said
 
 
 class EvidenceEngine:
@@ -127,19 +142,25 @@ def _connected(engine: EvidenceEngine) -> Iterator[None]:
 
 def record(lab: Lab, name: str, resource: str) -> dict[str, Said]:
     """Ask the front ends about a running lab, and save the evidence."""
+    with recording(lab, name):
+        return _ask_front_ends(lab, resource)
+
+
+@contextlib.contextmanager
+def recording(lab: Lab, name: str) -> Iterator[None]:
+    """Save what a running lab answers meanwhile."""
     for remembered in [*lab.paths.logs.glob("diagnoses-*.json"), *lab.paths.logs.glob("failure-*.json")]:
         remembered.unlink()
     paths = {file: lab.paths.root / file for file in FILES}
     files = {file: path.read_text().replace(str(ROOT), ".") for file, path in paths.items() if path.exists()}
     with lab.engine() as real:
         machines = {node: machine.state.value for node, machine in real.observe().items()}
-        recording = {"format": FORMAT, "files": files, "machines": machines, "answers": {}}
-        with _connected(EvidenceEngine(recording, real)):
-            said = _ask_front_ends(lab, resource)
+        recorded = {"format": FORMAT, "files": files, "machines": machines, "answers": {}}
+        with _connected(EvidenceEngine(recorded, real)):
+            yield
     DIRECTORY.mkdir(exist_ok=True)
-    content = json.dumps(recording, indent=1, sort_keys=True).encode()
+    content = json.dumps(recorded, indent=1, sort_keys=True).encode()
     (DIRECTORY / f"{name}.json.xz").write_bytes(lzma.compress(content))
-    return said
 
 
 def restore(name: str, paths: LabPaths) -> EvidenceEngine:
@@ -155,6 +176,26 @@ def restore(name: str, paths: LabPaths) -> EvidenceEngine:
 def replay(lab: Lab, engine: EvidenceEngine, resource: str) -> dict[str, Said]:
     with _connected(engine):
         return _ask_front_ends(lab, resource)
+
+
+def replay_views(lab: Lab, engine: EvidenceEngine, subject: str) -> Views:
+    with _connected(engine):
+        return ask_views(lab, subject)
+
+
+def ask_views(lab: Lab, subject: str) -> Views:
+    """Ask the front ends that have a ranked list, and `why` about a node or resource."""
+    with lab.engine() as engine, lab.context.active():
+        examined = examine.examine(engine, lab.resolved(), active_tests=True)  # `validate` without its logins
+        page = _page(lab, engine, examined)
+    validate = diagnosis_of(lab.resolved().lab, examined, faults=())
+    overview = lab.overview()
+    lists = [lab.status().diagnosis, validate, overview.diagnosis, page.diagnosis]
+    # The nodes' clocks were read at another time than they are compared. Injected faults are not recorded.
+    timeless = [
+        [entry for entry in entries if entry.code not in ("time.agree", "fault")] for entries in lists
+    ]
+    return Views(*timeless, overview, _said(lab.why(subject).reasons))
 
 
 def first_hint(lab: Lab, engine: EvidenceEngine) -> str:
@@ -181,7 +222,7 @@ def _ask_front_ends(lab: Lab, resource: str) -> dict[str, Said]:
             "\n".join(line for part in check for line in [*part.found, part.lead, part.advice] if line),
             [part.hint for part in check],
         ),
-        "page": page,
+        "page": _failures_on(page),
     }
 
 
@@ -189,8 +230,7 @@ def _said(parts) -> Said:
     return Said("\n".join(part.message for part in parts), [part.hint for part in parts if part.hint])
 
 
-def _page(lab: Lab, engine: EvidenceEngine, examined: examine.Examined) -> Said:
-    """The failed actions in the cluster's details."""
+def _page(lab: Lab, engine: EvidenceEngine, examined: examine.Examined) -> LiveState:
     known = lab.resolved()
     reports = {name: facts for name, facts in examined.facts.items() if isinstance(facts, NodeFacts)}
     clusters, members = (
@@ -206,7 +246,12 @@ def _page(lab: Lab, engine: EvidenceEngine, examined: examine.Examined) -> Said:
         watch.close(wait=True)
     sides = tuple((roster, partitions(roster, members)) for roster in clusters)
     seen = WatchedLab(running=True, known=known, reports=reports, clusters=sides, failure_causes=causes)
-    failures = live_state(lab.name, seen).clusters[0].sides[0].failures
+    return live_state(lab.name, replace(seen, machines=examined.machines))
+
+
+def _failures_on(page: LiveState) -> Said:
+    """The failed actions in the cluster's details."""
+    failures = page.clusters[0].sides[0].failures
     lines = [text for failure in failures for text in (failure.cause, failure.reason) if text]
     commands = [failure.command for failure in failures if failure.command]
     return Said("\n".join(dict.fromkeys(lines)), list(dict.fromkeys(commands)))

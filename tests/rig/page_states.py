@@ -7,7 +7,10 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from labctl.api.watching import cluster_picture as picture
 from labctl.api.watching import live_result as live
+from labctl.api.watching.live_state import with_diagnosis
+from labctl.diagnose.checks.duplicates import Duplicate
 from labctl.web.protocol import encoded
 
 NETWORKS = {"default": "192.168.122", "internal": "192.168.90", "storage": "192.168.100"}
@@ -38,16 +41,16 @@ def names(count: int, first: int = 1) -> list[str]:
     return [f"node{number}" for number in range(first, first + count)]
 
 
-def resource(name: str, *nodes: str, **changes: Any) -> live.LiveResource:
+def resource(name: str, *nodes: str, **changes: Any) -> picture.LiveResource:
     fields = {
         "id": name, "agent": "ocf:pacemaker:Dummy", "role": "Started" if nodes else "Stopped",
         "nodes": nodes, "group": None, "clone": None, "pending": "", "managed": True, "failed": False,
         "disabled": False, "blocked": False, "fence_device": False,
     }  # fmt: skip
-    return live.LiveResource(**fields | changes)
+    return picture.LiveResource(**fields | changes)
 
 
-def fence_devices(nodes: Sequence[str]) -> list[live.LiveResource]:
+def fence_devices(nodes: Sequence[str]) -> list[picture.LiveResource]:
     return [
         resource(f"fence-{target}", host, agent="stonith:fence_ipmilan", fence_device=True)
         for target, host in zip(nodes, [*nodes[1:], nodes[0]], strict=True)
@@ -56,35 +59,39 @@ def fence_devices(nodes: Sequence[str]) -> list[live.LiveResource]:
 
 def side(
     members: Sequence[str],
-    resources: Sequence[live.LiveResource],
+    resources: Sequence[picture.LiveResource],
     *,
     lost: Sequence[str] = (),
     **changes: Any,
-) -> live.Side:
+) -> picture.Side:
     """The view of the members that are not lost."""
     here = [name for name in members if name not in lost]
     needed = len(members) // 2 + 1
     fields = {
         "observers": here, "quorate": len(here) >= needed, "dc": here[0], "fencing_enabled": True,
-        "votes": live.Votes(total=len(here), expected=len(members), needed=needed, device=False),
+        "votes": picture.Votes(total=len(here), expected=len(members), needed=needed, device=False),
         "nodes": {name: "unclean" if name in lost else "online" for name in members},
         "resources": [*resources, *fence_devices(members)],
         "maintenance": False, "failures": [], "fencing": [], "tickets": [],
     }  # fmt: skip
-    return live.Side(**fields | changes)
+    return picture.Side(**fields | changes)
 
 
 def cluster(
-    name: str, members: Sequence[str], *sides: live.Side, down: Sequence[tuple[str, str]] = (), **changes: Any
-) -> live.LiveCluster:
-    links = [live.Link(number=0, network="internal", down=down)] if sides else []
-    return live.LiveCluster(
+    name: str,
+    members: Sequence[str],
+    *sides: picture.Side,
+    down: Sequence[tuple[str, str]] = (),
+    **changes: Any,
+) -> picture.LiveCluster:
+    links = [picture.Link(number=0, network="internal", down=down)] if sides else []
+    return picture.LiveCluster(
         name=name, configured=bool(sides), nodes=members, links=links, sides=sides, **changes
     )
 
 
 def lab(
-    *clusters: live.LiveCluster,
+    *clusters: picture.LiveCluster,
     others: Sequence[str] = (),
     off: Sequence[str] = (),
     mounts: Mapping[str, Mapping[str, list[str]]] | None = None,
@@ -120,7 +127,7 @@ def lab(
         "problem": None, "snapshots": [], "nodes": nodes, "networks": networks, "clusters": clusters,
         "storage": storage, "faults": [],
     }  # fmt: skip
-    return live.LiveState(**fields | changes)
+    return with_diagnosis(live.LiveState(**fields | changes))
 
 
 DISKS = {"sdb": {"node2": ["/var/www"]}, "sdc": {}, "sdd": {}}
@@ -158,7 +165,7 @@ def split_brain() -> live.LiveState:
         for near, other in ((left, right), (right, left))
     ]
     down = [pair for a in left for b in right for pair in ((a, b), (b, a))]
-    twice = [live.Duplicate(resource="vip", nodes=["node1", "node3"], promoted=False)]
+    twice = [Duplicate(resource="vip", nodes=["node1", "node3"], promoted=False)]
     return lab(cluster("ha_cluster_lab", members, *sides, down=down, duplicates=twice), mounts=DISKS)
 
 
@@ -166,7 +173,7 @@ def one_link_down() -> live.LiveState:
     members = names(4)
     down = [pair for peer in members[:3] for pair in (("node4", peer), (peer, "node4"))]
     two_links = cluster("ha_cluster_lab", members, side(members, []), down=down)
-    links = [*two_links.links, live.Link(number=1, network="storage", down=[("node1", "node2")])]
+    links = [*two_links.links, picture.Link(number=1, network="storage", down=[("node1", "node2")])]
     return lab(two_links.model_copy(update={"links": links}), mounts=DISKS)
 
 

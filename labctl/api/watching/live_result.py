@@ -8,10 +8,11 @@ from pydantic import Field
 
 from labctl.api.common.result import Message, Result, optional
 from labctl.api.faults import FaultInfo
+from labctl.api.watching.cluster_picture import LiveCluster
 from labctl.bubble.faults.base import BrokenPart
-from labctl.diagnose.checks.duplicates import Duplicate
 from labctl.diagnose.incidents.failovers import Failover
-from labctl.lab.status_result import FailedAction, LabState, ResourceStatus
+from labctl.diagnose.ranking import RankedProblem
+from labctl.lab.status_result import LabState
 
 Power = Literal["on", "off", "frozen", "missing"]
 
@@ -45,63 +46,6 @@ class LiveNetwork(Result):
     interfaces: dict[str, Literal["up", "down", "unknown"]] = Field(
         description="By node. An interface is up if it has a carrier and an IPv4 address."
     )
-
-
-class Link(Result):
-    """A corosync link."""
-
-    number: int
-    network: str | None
-    down: list[tuple[str, str]] = Field(description="Pairs of a node and a peer that it cannot reach.")
-
-
-class Votes(Result):
-    total: int
-    expected: int
-    needed: int
-    device: bool = Field(description="Whether a quorum device is configured.")
-
-
-class LiveResource(ResourceStatus):
-    """A primitive, or one instance of a clone."""
-
-    group: str | None
-    clone: str | None
-    pending: str
-    fence_device: bool
-
-
-class FenceAction(Result):
-    target: str
-    action: str
-    status: str
-    by: str
-    at: float
-
-
-class Side(Result):
-    """The view of one partition, which may be wrong about the nodes outside it."""
-
-    observers: list[str]
-    quorate: bool
-    votes: Votes | None
-    dc: str | None
-    fencing_enabled: bool
-    maintenance: bool
-    nodes: dict[str, str]
-    resources: list[LiveResource]
-    failures: list[FailedAction]
-    fencing: list[FenceAction]
-    tickets: list[str]
-
-
-class LiveCluster(Result):
-    name: str
-    configured: bool
-    nodes: list[str]
-    links: list[Link]
-    sides: list[Side] = Field(description="The partitions that run Pacemaker, the authoritative one first.")
-    duplicates: list[Duplicate] = Field(default=[], description="The resources that run twice.")
 
 
 class LiveDisk(Result):
@@ -143,6 +87,7 @@ class LiveState(Result):
     clusters: list[LiveCluster]
     storage: LiveStorage | None
     faults: list[LiveFault]
+    diagnosis: list[RankedProblem] = Field(default=[], description="What is wrong, the worst first.")
 
 
 class TimelineEvent(Result):

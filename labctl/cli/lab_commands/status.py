@@ -47,7 +47,7 @@ def status(
         with console.watch() as show:
             while True:
                 lines = [
-                    *filter(None, [result.alarm]),
+                    *(problem.message for problem in result.diagnosis[:1]),
                     text.headline(result),
                     *fault_lines(lab, result.faults),
                     *text.cluster_lines(result),
@@ -63,8 +63,7 @@ def status(
 
 
 def _print(result: Status) -> None:
-    if result.alarm:
-        console.alarm(result.alarm)
+    text.print_worst(result.diagnosis)
     console.heading(text.headline(result))
     for line in (*fault_lines(result.lab, result.faults), *text.cluster_lines(result)):
         console.line(line)

@@ -32,10 +32,13 @@ def validate(
 
     The checks cover nodes, name resolution, time, networks, the cluster, fencing, shared disks and logins.
     """
+    from labctl.cli.output.status_text import print_worst
+
     result = open_lab(lab).validate(junit=junit)
     if as_json:
         console.document(result.document())
     else:
+        print_worst(result.diagnosis)
         console.checks(result.checks, every=verbose)
         for line in fault_lines(lab, result.faults):
             console.line(line)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING
@@ -17,12 +18,14 @@ if TYPE_CHECKING:
         ClusterStatus,
         Duplicate,
         NodeStatus,
+        RankedProblem,
         ResourceStatus,
         Status,
         StorageStatus,
     )
 
 MAX_EVENTS = 20
+MIN_REPEATS = 3  # from which an event is told once
 WITHOUT_CLUSTER = ("stopped", "absent", "nodes")
 # The translatable names of the states in `status --json`.
 STATES = {
@@ -73,6 +76,13 @@ def storage_lines(storage: StorageStatus) -> list[str]:
             )
         )
     return lines
+
+
+def print_worst(diagnosis: Sequence[RankedProblem]) -> None:
+    """Print the first line of `status` and `validate`, if anything is wrong."""
+    for problem in diagnosis[:1]:
+        show = console.heading if problem.urgency in ("weakness", "past") else console.alarm
+        show(problem.message)
 
 
 def headline(status: Status) -> str:
@@ -229,12 +239,28 @@ def problem_lines(status: Status) -> list[str]:
 
 def print_events(events: Sequence[ClusterEvent]) -> None:
     """The most recent events in the host's time zone, with the date unless it is today."""
-    shown = [
-        (datetime.fromisoformat(event.time).astimezone(), event.message) for event in events[-MAX_EVENTS:]
-    ]
+    shown = _told_once(events)[-MAX_EVENTS:]
     if shown:
         console.heading(Text("Recent events (times in {zone}):", zone=shown[-1][0].tzname()))
-    today = datetime.now().astimezone().date()
     for at, message in shown:
-        clock = at.strftime("%H:%M:%S" if at.date() == today else "%Y-%m-%d %H:%M:%S")
-        console.line(Text("  {time}  {event}", time=clock, event=message))
+        console.line(Text("  {time}  {event}", time=_clock(at), event=message))
+
+
+def _told_once(events: Sequence[ClusterEvent]) -> list[tuple[datetime, str]]:
+    """Return the events' times and messages. One that keeps recurring is told once, with a count."""
+    times_by_message: dict[str, list[datetime]] = defaultdict(list)
+    for event in events:
+        times_by_message[event.message].append(datetime.fromisoformat(event.time).astimezone())
+    lines: list[tuple[datetime, str]] = []
+    for message, times in times_by_message.items():
+        if len(times) < MIN_REPEATS:
+            lines += [(at, message) for at in times]
+        else:
+            values = {"event": message, "count": len(times), "time": _clock(times[0])}
+            lines.append((times[-1], Text("{event} ({count} times since {time})", **values)))
+    return sorted(lines, key=lambda line: line[0])
+
+
+def _clock(at: datetime) -> str:
+    is_today = at.date() == datetime.now().astimezone().date()
+    return at.strftime("%H:%M:%S" if is_today else "%Y-%m-%d %H:%M:%S")

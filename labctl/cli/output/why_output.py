@@ -34,7 +34,7 @@ MAX_UNRELATED = 5  # of the other warnings, if the answer does not rest on them
 
 def print_overview(overview: Overview) -> None:
     text = OverviewText.of(overview)
-    for reason in overview.reasons:
+    for reason in overview.reasons if overview.cib else ():  # a lab's are part of its diagnosis
         console.line(shown(reason.message))
         if reason.hint:
             console.line(shown(Text("  → {command}", command=reason.hint)))

@@ -33,6 +33,10 @@ MODELS = (
     "labctl.course.files.exercise:Exercise", "labctl.course.records.progress:CourseProgress",
     "labctl.course.records.student:StudentRecord", "labctl.api.course.results:Grade",
     "labctl.labfile.family:FamilyFile", "labctl.labfile.family:Family",
+    *(
+        f"labctl.api.watching.cluster_picture:{name}"
+        for name in ("Link", "Votes", "LiveResource", "FenceAction", "Side", "LiveCluster")
+    ),
 )  # fmt: skip
 
 Stamp = tuple[int, int, int]

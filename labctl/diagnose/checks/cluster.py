@@ -54,7 +54,7 @@ def abnormal_states_of(node: ClusterNode) -> str:
         Text("unclean"): node.unclean,
         Text("pending"): node.pending,
         Text("offline"): not node.online,
-        Text("standby"): node.standby,
+        Text("standby"): node.standby and not node.pending,  # Pacemaker treats a pending node as in standby
         Text("in maintenance"): node.maintenance,
     }
     return Joined(", ", [state for state, applies in states.items() if applies])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from pydantic import Field
@@ -10,6 +11,7 @@ from labctl.base.host_names import short
 from labctl.base.result_model import Result
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.partitions import Partition, partitions
+from labctl.diagnose.checks.resource_state import active_nodes_of
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import NodeFacts, ProbeFailure
 from labctl.pacemaker.cib.clones import primitive_of
@@ -40,7 +42,7 @@ def duplicates(roster: Roster, facts: Mapping[str, NodeFacts | ProbeFailure]) ->
     for partition in partitions(roster, memberships):
         for clone in facts_by_machine[partition.reference].clones:
             promoted_max_by_resource |= dict.fromkeys(clone.members, clone.most_promoted)
-        for instance, node in _instances(roster, partition):
+        for instance, node in _confirmed(list(_instances(roster, partition)), roster, facts_by_machine):
             if not partition.view.is_cloned(instance):
                 nodes_by_resource.setdefault(instance.id, set()).add(node)
             elif instance.role in PROMOTED:
@@ -72,6 +74,27 @@ def _instances(roster: Roster, partition: Partition) -> Iterator[tuple[Resource,
         is_migrating = "Migrating" in (instance.role, instance.pending)
         if instance.runs and not (instance.failed or is_harmless or is_migrating):
             yield from ((instance, node) for node in instance.nodes if node in partition_nodes)
+
+
+def _confirmed(
+    instances: Sequence[tuple[Resource, str]], roster: Roster, facts: Mapping[str, NodeFacts]
+) -> Iterator[tuple[Resource, str]]:
+    """Of instances that one view has on several nodes, yield those that their own node reports, too.
+
+    Without fencing, the DC keeps the history of a lost node. When the node returns, the status shows its
+    former resources as started until it has joined (Pacemaker, do_dc_join_ack()).
+    """
+    node_counts = Counter((primitive_of(instance.id), instance.role) for instance, _ in instances)
+    for instance, node in instances:
+        name = primitive_of(instance.id)
+        own_facts = facts.get(roster.machine_of(node) or "")
+        own_view = own_facts.cluster if own_facts else None  # a remote node has none
+        if (
+            node_counts[name, instance.role] == 1
+            or own_view is None
+            or node in active_nodes_of(own_view, name)
+        ):
+            yield instance, node
 
 
 def duplicates_warning(found: Sequence[Duplicate]) -> str:

@@ -12,7 +12,8 @@ from typing import TypeAlias
 
 from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.resource_state import find_instances
+from labctl.diagnose.checks.obstacles import unfinished_actions
+from labctl.diagnose.checks.resource_state import find_instances, resources_in_action
 from labctl.diagnose.checks.result import in_node
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.status import ActionFailure, ClusterView
@@ -50,12 +51,14 @@ class FailedOperation:
     """An action that has failed with the same result on one or more nodes.
 
     is_down: its resource, or an instance of it, has failed or is stopped without being disabled.
+    awaited: the unfinished actions of other resources that delay its recovery; usually empty.
     """
 
     failures: tuple[ActionFailure, ...]
     is_down: bool
     of_fence_device: bool
     cause: FailureCause | None
+    awaited: str = ""
 
     @property
     def key(self) -> str:
@@ -71,9 +74,9 @@ class FailedOperation:
 
     @property
     def needs_repair(self) -> bool:
-        """Whether the user has to act. A failed monitor needs no repair if the cluster has recovered."""
+        """Whether the user has to act. A failed monitor needs no repair if the cluster recovers from it."""
         only_monitors_failed = all(failure.is_of_running_resource for failure in self.failures)
-        return self.is_down or not only_monitors_failed
+        return (self.is_down and not self.awaited) or not only_monitors_failed
 
     @property
     def cleanup(self) -> tuple[str, ...]:
@@ -92,12 +95,24 @@ class FailedOperation:
         )
 
     @property
+    def delay(self) -> str:
+        """Say what the recovery waits for, as a clause; empty if it does not wait."""
+        if not self.awaited:
+            return ""
+        return Text(
+            "the recovery of {resource} waits for an unfinished action of {names}",
+            resource=self.resource,
+            names=self.awaited,
+        )
+
+    @property
     def clauses(self) -> list[str]:
-        """The cause, the failure, and what to do after the repair."""
-        if self.cause is None:
-            return [self.text]
-        afterwards = Text("after the repair, run `{command}`", command=" ".join(self.cleanup))
-        return [clause for clause in (self.cause.text, self.text, afterwards) if clause]
+        """The cause, the failure, what delays the recovery, and what to do after the repair."""
+        cause = afterwards = ""
+        if self.cause:
+            cause = self.cause.text
+            afterwards = Text("after the repair, run `{command}`", command=" ".join(self.cleanup))
+        return [clause for clause in (cause, self.text, self.delay, afterwards) if clause]
 
     @property
     def message(self) -> str:
@@ -117,5 +132,10 @@ def failed_operations(view: ClusterView, causes: FailureCauses = NOT_EXAMINED) -
         instances = find_instances(view, failures[0].resource)
         is_down = any(instance.failed or not (instance.runs or instance.disabled) for instance in instances)
         of_fence_device = any(instance.fences for instance in instances)
-        operations.append(FailedOperation(tuple(failures), is_down, of_fence_device, causes.get(key)))
+        is_due_for_recovery = any(item.failed and item.managed and not item.blocked for item in instances)
+        others = [item for item in resources_in_action(view) if item not in instances]
+        awaited = unfinished_actions(others) if is_due_for_recovery else ""
+        operations.append(
+            FailedOperation(tuple(failures), is_down, of_fence_device, causes.get(key), awaited)
+        )
     return sorted(operations, key=lambda operation: not operation.is_down)

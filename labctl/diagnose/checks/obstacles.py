@@ -6,12 +6,12 @@ Only the scheduler says why a resource is not placed; labctl.diagnose.why.unplac
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TypeAlias
 
 from labctl.base.host_names import short
-from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.resource_state import is_held
+from labctl.base.text import Joined, Text, listed
+from labctl.diagnose.checks.resource_state import is_held, resources_in_action
 from labctl.pacemaker.status import ClusterView, Resource
 
 # The order in which repairs are suggested: a user's changes come before failures. Other codes come last.
@@ -59,6 +59,21 @@ BUSY = PlacementReason(
     Text("the cluster is still running actions and may be about to start the resource"),
     ("crm_resource", "--wait"),
 )
+
+
+def unfinished_actions(instances: Iterable[Resource]) -> str:
+    """Name instances with their actions, in the words of `pcs status`, e.g. "db (Starting node1)"."""
+    return listed([f"{item.id} ({' '.join([item.role, *map(short, item.nodes)])})" for item in instances])
+
+
+def busy_reason(view: ClusterView) -> PlacementReason:
+    """Say that a start waits for the cluster, and for which actions if the status shows them."""
+    if instances := resources_in_action(view):
+        text = Text(
+            "the cluster waits for an unfinished action of {names}", names=unfinished_actions(instances)
+        )
+        return replace(BUSY, text=text)
+    return BUSY
 
 
 def not_examined(error: str) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from labctl.pacemaker.cib.elements import PROMOTED, UNPROMOTED
 from labctl.pacemaker.cib.policy import ClusterPolicy
-from labctl.pacemaker.status import ClusterView, Resource
+from labctl.pacemaker.status import CHANGING, ClusterView, Resource
 
 
 def names_of(resource: Resource) -> tuple[str, ...]:
@@ -46,6 +46,28 @@ def stopped_resources_in(view: ClusterView) -> list[Resource]:
         resource.id for resource in view.resources if resource.runs and not is_held(view, resource)
     }
     return [resource for name, resource in resource_by_id.items() if name not in running_ids]
+
+
+def changing_resources(view: ClusterView) -> list[Resource]:
+    """List the services that are down until an action ends, such as their start or their promotion.
+
+    A service is up if another of its instances has the role, and during a live migration.
+    """
+    wanted = [item for item in view.resources if not (item.fences or item.disabled or is_held(view, item))]
+    up_ids = {item.id for item in wanted if item.is_settled or item.role == "Migrating"}
+    promoted_ids = {item.id for item in wanted if item.role in PROMOTED}
+
+    def is_down(resource: Resource) -> bool:
+        if resource.role in ("Promoting", "Demoting"):
+            return resource.id not in promoted_ids and resource.target not in UNPROMOTED
+        return resource.role in ("Starting", "Stopping") and resource.id not in up_ids
+
+    return list({resource.id: resource for resource in wanted if is_down(resource)}.values())
+
+
+def resources_in_action(view: ClusterView) -> list[Resource]:
+    """List the instances with an unfinished action. The controller begins no new transition until it ends."""
+    return [item for item in view.resources if item.role in CHANGING and not is_held(view, item)]
 
 
 def unmanaged_resources(view: ClusterView) -> list[Resource]:

@@ -13,7 +13,7 @@ from labctl.diagnose.checks.causes import of_machines, of_name, of_unit
 from labctl.diagnose.checks.cluster import NO_CLUSTER
 from labctl.diagnose.checks.failed_actions import FailureCauses, failed_operations
 from labctl.diagnose.checks.fencing import device_targets
-from labctl.diagnose.checks.obstacles import Diagnoses
+from labctl.diagnose.checks.obstacles import BUSY, Diagnoses
 from labctl.diagnose.checks.resource_state import find_instances
 from labctl.diagnose.checks.resources_running import EMPTY_VIEW, check_running
 from labctl.diagnose.checks.result import (
@@ -108,7 +108,9 @@ def check_failures(roster: Roster, node: str, answer: NodeFacts, causes: Failure
         failed_ids.append(resource.id)
     # A cleanup helps only after the cause is repaired, so a command that shows the cause is the better hint.
     show_cause = next((operation.cause.command for operation in operations if operation.cause), "")
-    hint = show_cause or _cleanup_hint(node, view, failed_ids, remotes)
+    # It does not end another resource's action either.
+    wait = in_node(node, *BUSY.argv) if any(operation.awaited for operation in operations) else ""
+    hint = show_cause or wait or _cleanup_hint(node, view, failed_ids, remotes)
     good = Text("None of the {count} resources has a failed action.", count=len(view.resources))
     look = f"labctl why {failed_ids[0]}" if failed_ids else ""
     return judged("resources.failed", None, problems, good=good, hint=hint, look=look)

@@ -13,9 +13,16 @@ from labctl.diagnose.checks.obstacles import (
     PlacementDiagnosis,
     PlacementReason,
     most_important,
+    unfinished_actions,
     why_maybe_active,
 )
-from labctl.diagnose.checks.resource_state import is_held, is_starting, is_up, unmanaged_resources
+from labctl.diagnose.checks.resource_state import (
+    changing_resources,
+    is_held,
+    is_starting,
+    is_up,
+    unmanaged_resources,
+)
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, Part, in_node, judged
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import NodeFacts
@@ -48,6 +55,11 @@ def check_running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagn
         )
         reasons += diagnosis.reasons
         affected_ids.append(gap.names[0])
+    if changing := changing_resources(view):
+        text = Text("an action of {names} has not finished", names=unfinished_actions(changing))
+        problems.append(CheckProblem(text))
+        reasons.append(BUSY)
+        affected_ids.append(changing[0].id)
     for resource in unmanaged_resources(view):
         reason = _unmanaged_reason(resource)
         reasons.append(reason)
@@ -130,7 +142,7 @@ def _repair_command(node: str, reasons: Sequence[PlacementReason]) -> str | Fix:
     reason = most_important(reasons)
     if reason is None:
         return ""
-    if reason == BUSY:
+    if reason.code == BUSY.code and reason.argv == BUSY.argv:
         return Fix(node, BUSY.argv)  # the command only waits for the cluster
     if reason.argv:
         return in_node(node, *reason.argv)

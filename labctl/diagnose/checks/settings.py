@@ -72,9 +72,10 @@ def corosync_conf(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
         if node_settings != majority_settings:
             majority = [name for name, settings in settings_by_node.items() if settings == majority_settings]
             sync_source = majority[0]
-            extra_lines = [line for line in node_settings if line not in majority_settings]
-            missing_lines = [line for line in majority_settings if line not in node_settings]
-            differing_lines = dict.fromkeys([*extra_lines, *missing_lines])
+            here, there = Counter(node_settings), Counter(majority_settings)
+            differing_lines = dict.fromkeys([*(here - there), *(there - here)]) or dict.fromkeys(
+                line for line, other in zip(node_settings, majority_settings, strict=True) if line != other
+            )  # the same lines in another order
             values = {"nodes": ", ".join(majority), "lines": ", ".join(differing_lines)}
             problems.append(
                 Text("corosync.conf differs from the copy on {nodes} in these lines: {lines}", **values)

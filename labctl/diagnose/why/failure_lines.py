@@ -7,7 +7,8 @@ from dataclasses import replace
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.failed_actions import FailedOperation
-from labctl.diagnose.why.answer import AnswerLine, ResourceAccount
+from labctl.diagnose.checks.obstacles import BUSY
+from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, reason_line
 
 
 def with_failure_causes(
@@ -24,6 +25,9 @@ def with_failure_causes(
     state_line, *other_lines = account.lines
     cause_lines, cleanup_lines = [], []
     for operation in operations:
+        if operation.awaited:
+            cause_lines.append(reason_line(operation.delay, BUSY.argv))
+            other_lines = [_without_premature_command(line, operation, "") for line in other_lines]
         if operation.cause is None:
             continue
         details_command = addressed(operation.cause.command)
@@ -34,7 +38,9 @@ def with_failure_causes(
         other_lines = [_without_premature_command(line, operation, details_command) for line in other_lines]
         advice = Text("After the repair, let the cluster try {resource} again.", resource=operation.resource)
         cleanup_lines.append(AnswerLine(advice, operation.cleanup))
-    return replace(account, lines=(state_line, *cause_lines, *other_lines, *dict.fromkeys(cleanup_lines)))
+    return replace(
+        account, lines=(state_line, *dict.fromkeys(cause_lines), *other_lines, *dict.fromkeys(cleanup_lines))
+    )
 
 
 def _without_premature_command(

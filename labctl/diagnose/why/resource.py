@@ -8,7 +8,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed, summary
 from labctl.base.text import Text, listed
-from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, not_examined, why_maybe_active
+from labctl.diagnose.checks.obstacles import PlacementReason, busy_reason, not_examined, why_maybe_active
 from labctl.diagnose.checks.resource_state import find_instances, is_held, is_starting, is_up
 from labctl.diagnose.why.answer import (
     AnswerLine,
@@ -340,7 +340,8 @@ class ResourceExplainer:
         if wait := self._awaited_fencing:
             yield reason_line(wait.text, wait.removal_command)
         elif self._is_about_to_start:
-            yield reason_line(BUSY.text, BUSY.argv)  # the cluster is still running actions
+            busy = busy_reason(self._cluster.view)
+            yield reason_line(busy.text, busy.argv)
         stays_on_a_node = not set(self._active_nodes).isdisjoint(self._nodes_after)
         if not stays_on_a_node:
             return  # the remaining remarks are about a resource that the cluster leaves where it is

@@ -8,10 +8,10 @@ from xml.etree import ElementTree as ET
 from labctl.base.text import Joined
 from labctl.diagnose.checks.gaps import PlacementGap
 from labctl.diagnose.checks.obstacles import (
-    BUSY,
     Diagnoses,
     PlacementDiagnosis,
     PlacementReason,
+    busy_reason,
     not_examined,
 )
 from labctl.diagnose.why.answer import GoalFinding, merge_by_nodes, path_clauses
@@ -45,7 +45,7 @@ def diagnose(
         if goal.is_reached(inquiry.cluster.scheduled_placement):
             # The scheduler is about to close the gap, so the cluster is only waiting for something.
             nodes = inquiry.cluster.scheduled_placement.any_nodes(gap.names)
-            wait = awaited_unfencing(inquiry.cluster, nodes) or BUSY
+            wait = awaited_unfencing(inquiry.cluster, nodes) or busy_reason(view)
             diagnoses[gap.key] = PlacementDiagnosis(wait.text, (wait,))
         elif searches < MAX_SEARCHES:
             searches += 1

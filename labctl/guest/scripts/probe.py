@@ -74,6 +74,8 @@ TOOLS: dict[str, Sequence[str]] = {
 }
 OF_MEMBERS = ("links", "quorum", "cmap", "crm_mon", "cib", "controller")
 OF_RESOURCES = ("cmap", "crm_mon", "cib", "controller")
+# Only the CIB has the addresses of remote nodes, and the number of instances that may be promoted.
+NEEDS_CIB = re.compile(r'type="remote"|role="(?:Promoted|Master)"')
 NETWORK_TESTS = ("names", "pcsd", "qnetd")  # keys of both the request and the document
 CLOCKS = re.compile(r"^Date: .*$|<last_update [^>]*>", re.MULTILINE)  # they would make all answers differ
 
@@ -342,8 +344,8 @@ def run_tools(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str,
     pace, programs = request.get("pace", 1.0), commands(request)
     environment = {**ENVIRONMENT, "IPMI_PASSWORD": request["bmcs"][0]["password"] if request["bmcs"] else ""}
     outputs = run_all({name: argv for name, argv in programs.items() if name not in known}, pace, environment)
-    if "cib" not in programs and 'type="remote"' in outputs.get("crm_mon", {}).get("out", ""):
-        # Only the CIB has their addresses. It stays with crm_mon's result, which may be reused.
+    if "cib" not in programs and NEEDS_CIB.search(outputs.get("crm_mon", {}).get("out", "")):
+        # It stays with crm_mon's result, which may be reused.
         outputs["crm_mon"]["cib"] = run_all({"cib": TOOLS["cib"]}, pace)["cib"]["out"]
     for name in outputs.keys() & {"crm_mon", "quorum"}:
         outputs[name]["out"] = CLOCKS.sub("", outputs[name]["out"])

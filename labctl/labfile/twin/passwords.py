@@ -22,11 +22,13 @@ SECRET_NAME = re.compile(_WORDS, re.IGNORECASE)
 CIBSECRET = "lrm://"  # stands for a value in a file on the node (cibsecret(8))
 # Each pattern's first group precedes a password: in a URL, as NAME=VALUE, after an option, after curl's -u.
 _VALUE = r"""(?:"[^"]*"|'[^']*'|[^\s,;&]+)"""
+# As in "/etc/corosync/authkey: Permission denied" (strerror(3)).
+_FILE_ERROR = "No such file or directory|Permission denied|Is a directory"
 EMBEDDED = tuple(
     re.compile(pattern, re.IGNORECASE)
     for pattern in (
         r"(://[^\s/:@]{0,200}:)[^\s/]{1,200}(?=@)",
-        rf"((?:{_WORDS})\w{{0,30}}[\"']?\s{{0,3}}[=:]\s{{0,3}}){_VALUE}",
+        rf"((?:{_WORDS})\w{{0,30}}[\"']?\s{{0,3}}[=:]\s{{0,3}})(?!{_FILE_ERROR}){_VALUE}",
         rf"((?<!\S)--?[\w-]{{0,30}}(?:{_WORDS})\w{{0,30}} +)(?!-){_VALUE}",
         r"((?<!\S)(?:-u|--user) ?[^\s:]{1,200}:)\S+",
     )

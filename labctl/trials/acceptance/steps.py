@@ -146,7 +146,7 @@ class AcceptanceTest:
         running = bubble.find(self._paths)
         if running is None:
             raise ActionFailed(Text("Lab {lab} is not running.", lab=NAME))
-        results = validate_lab(self._paths, running)
+        results = validate_lab(self._paths, running).results
         if cause := results[0].not_judged:
             raise cause.as_error()
         if failure := self._units():

@@ -73,6 +73,7 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
     if all(map(_is_complete, clusters)):
         tolerated.add("nodes.online")  # a node is in standby, or a remote node is not connected
     if failures := [failure for failure in examined.failures if failure.id not in tolerated]:
+        root = failures[0].cause or failures[0]
         raise ActionFailed(
             Text("Cannot start a drill because lab {lab} is not healthy.", lab=paths.lab),
             details=Joined(
@@ -82,7 +83,7 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
                     for failure in failures
                 ],
             ),
-            fix=f"labctl validate{flag}",
+            fix=root.hint or f"labctl validate{flag}",
             code="drill.lab_unhealthy",
         )
     for tolerated_failure in examined.failures:

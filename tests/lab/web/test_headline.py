@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from labctl.api.watching.live_result import LiveState
+from labctl.api.watching.live_state import with_diagnosis
 from labctl.web.app import STATIC
 from tests.rig import page_states, recordings
 from tests.rig.page import chromium, new_tab
@@ -36,7 +37,7 @@ def headlines():
 
 def states_of(name, *steps):
     states = [state for step, state in recordings.read(name) if not steps or step in steps]
-    return [LiveState.model_validate(state).document() for state in states]
+    return [with_diagnosis(LiveState.model_validate(state)).document() for state in states]
 
 
 def codes(headlines):

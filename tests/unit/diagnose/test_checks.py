@@ -362,10 +362,13 @@ def test_only_the_intended_standby_is_no_problem(lab: LabSpec, intended: str, st
 
 
 @pytest.mark.parametrize("role", ["Starting", "Promoting", "Migrating"])
-def test_what_is_on_its_way_is_not_stopped(lab: LabSpec, role: str) -> None:
+def test_a_service_on_its_way_is_down_and_only_needs_a_wait(lab: LabSpec, role: str) -> None:
     """A database may start for minutes. Pacemaker then has this in the role's place (fence-device-broken)."""
     table = edited(added(primitive("db", N3, role=role)))
-    assert failing(validate(lab, table, no_outside=NO_WAY)) == set()
+    failures = [result for result in validate(lab, table, no_outside=NO_WAY) if result.failed]
+    is_down = role != "Migrating"
+    waits = [("resources.running", ("crm_resource", "--wait"))] if is_down else []
+    assert [(result.id, result.fix.argv) for result in failures] == waits
 
 
 def test_a_unit_of_the_cluster_is_not_started_besides_it(lab: LabSpec) -> None:

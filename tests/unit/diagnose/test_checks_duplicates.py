@@ -18,11 +18,11 @@ def resource(name, *nodes, role="Started", agent="ocf:pacemaker:Dummy", failed=F
     return Resource(name, agent, role, nodes, True, True, failed, False, False, "", parents)
 
 
-def found(*sides):
+def found(*sides, together=False):
     """sides: the resources that each of two nodes reports; with one side, they are together."""
     facts = {}
     for number in (1, 2):
-        members = dict.fromkeys([number] if len(sides) > 1 else [1, 2], "")
+        members = dict.fromkeys([number] if len(sides) > 1 and not together else [1, 2], "")
         corosync = Corosync(id=number, members=members, nodelist={1: ("node1", ()), 2: ("node2", ())})
         resources = tuple(sides[(number - 1) % len(sides)])
         view = ClusterView("node1", True, False, False, resources=resources, groups=frozenset({"group"}))
@@ -55,3 +55,10 @@ def test_one_view_has_it_on_two_nodes():
     assert found([resource("web", "node1", "node2")]) == [("web", ["node1", "node2"])]
     assert found([resource("web", "node1", "node2", role="Migrating")]) == []
     assert found([resource("web", "node1", "node2", failed=True)]) == []
+
+
+def test_the_history_of_a_returning_node_is_not_believed():
+    assert found([resource("web", "node1", "node2")], [resource("web")], together=True) == []
+    promoted = [resource("db", node, role="Promoted", parents=("db-clone",)) for node in ("node1", "node2")]
+    assert found(promoted, [], together=True) == []
+    assert found(promoted) == [("db", ["node1", "node2"])]

@@ -190,3 +190,13 @@ def test_a_stop_that_is_merged_after_the_whole_move_belongs_to_it(incidents):
     move = [(10, "b", *MOVE, result("start", "db", "b")), (11, "b", result("monitor", "db", "b"), IDLE)]
     [incident] = incidents(*move, (11, "a", result("stop", "db", "a")))
     assert incident.nodes == ["a", "b"]
+
+
+def test_a_failed_start_is_not_blamed_on_the_restart_before_it(incidents):
+    restart = [(-100, "c", result("start", "log", "c")), (0, "c", BOOT)]
+    failure = [
+        (20, "b", "s: Actions: Start ip ( c )", transition(1)),
+        (21, "c", result("start", "ip", "c", "error")),
+    ]
+    of_ip = [incident for incident in incidents(*restart, *failure) if "ip" in incident.resources]
+    assert codes(of_ip) == ["operation-failed"]

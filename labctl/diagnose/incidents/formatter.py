@@ -104,7 +104,7 @@ class IncidentFormatter:
             *open_actions[:MAX_CONSEQUENCES],
             *last_agent_lines(draft, reasons, self.index),
         ]
-        advice = prevention(draft, cause.code, reasons, self.corosync, self.devices)
+        advice = prevention(draft, cause.code, reasons, self.corosync, self.devices, index=self.index)
         open_questions = [] if verdict.cause else logged_cause.unknown
         return Incident(
             time=iso_time(draft.fault_at or draft.origin.since, zone),

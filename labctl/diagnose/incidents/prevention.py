@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from labctl.base.text import Text
+from labctl.base.text import Text, listed
 from labctl.diagnose.incidents.draft import IncidentDraft
+from labctl.diagnose.incidents.index import RecordIndex
 from labctl.diagnose.incidents.reasons import StepReason
 from labctl.diagnose.incidents.sentences import fill_from_record
 from labctl.diagnose.incidents.symptoms import BAN_CODES, SYMPTOM_MEANINGS
@@ -70,6 +71,8 @@ def prevention(
     reasons: Sequence[StepReason],
     corosync: CorosyncConf | None,
     devices: Collection[str],
+    *,
+    index: RecordIndex,
 ) -> Iterator[str]:
     """Yield the advice on how to prevent an incident.
 
@@ -87,7 +90,7 @@ def prevention(
     if code in ("split", "isolated"):
         yield _advice_for_links(corosync)
     if draft.of(events.QuorumLost) and code in ("node-lost", "node-left", "shutdown") and not is_explained:
-        yield Text("Add a node or a quorum device, so that the remaining nodes keep quorum.")
+        yield _advice_for_quorum(corosync, index)
     yield from _advice_for_fencing(draft)
 
 
@@ -110,6 +113,21 @@ def _advice_for_failures(draft: IncidentDraft, *, is_explained: bool) -> Iterato
     for failure in failures:
         if not is_explained and failure.resource not in misconfigured:
             yield _advice_for_failure(failure)
+
+
+def _advice_for_quorum(corosync: CorosyncConf | None, index: RecordIndex) -> str:
+    """Advise more votes, unless the cluster already counts a node that is never there."""
+    seen_ids = {node_id for record in index.all(events.MembersListed) for node_id in record.event.ids}
+    for ring in index.all(events.RingFormed):
+        seen_ids.update(ring.event.joined, ring.event.left)
+    nodelist = corosync.nodelist if corosync and index.all(events.MembersListed) else ()
+    if absent := [node.node_name for node in nodelist if node.id and node.id not in seen_ids]:
+        return Text(
+            "corosync.conf also counts {nodes}, which the logs never show as a member. Start it, or remove it"
+            " from the cluster if it is gone for good.",
+            nodes=listed(absent),
+        )
+    return Text("Add a node or a quorum device, so that the remaining nodes keep quorum.")
 
 
 def _advice_for_links(corosync: CorosyncConf | None) -> str:

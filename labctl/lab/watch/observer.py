@@ -214,7 +214,7 @@ class _LiveWatch:
         )
         rosters = [roster for roster, _ in clusters]
         if clusters is not previous.clusters:
-            self._note_duplicates(rosters, reports)
+            self._note_duplicates([roster for roster, sides in clusters if len(sides) > 1], reports)
         events = self._all_events(rosters)
         history = fault_history.read(self._transport.paths).since(self._restored_at)
         resources = KnownResources.of(side.view for _, sides in clusters for side in sides)
@@ -346,9 +346,10 @@ class _LiveWatch:
                 self._power_changed_at = time.monotonic()
 
     def _note_duplicates(self, rosters: list[Roster], reports: Mapping[str, NodeFacts]) -> None:
-        """Record an event for each resource that has begun to run twice in one of the clusters (`rosters`).
+        """Record an event for each resource that has begun to run twice in a split cluster (`rosters`).
 
-        The event's `task` lists the machines that run it.
+        The event's `task` lists the machines that run it. The status of a cluster that is not split is no
+        lasting proof, because it can show the history of a node that is rejoining.
         """
         machines_by_resource: dict[str, list[str]] = {}
         for roster in rosters:

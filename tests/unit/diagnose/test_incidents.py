@@ -300,7 +300,10 @@ def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys, 
 
     def node(name):
         lines = "".join(line for line in journal.splitlines(keepends=True) if line[16:].startswith(name))
-        return SimpleNamespace(run=lambda argv, timeout: SimpleNamespace(stdout=lines * (argv[0] == "bash")))
+        return SimpleNamespace(
+            run=lambda argv, **_: SimpleNamespace(stdout=lines * (argv[0] == "bash")),
+            run_directory=lambda: None, name=name, timeout_factor=1.0,
+        )  # fmt: skip
 
     handle = SimpleNamespace(
         name="spike", paths=LabPaths("spike", tmp_path), context=Context(), require_running=lambda: None,
@@ -308,7 +311,8 @@ def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys, 
         engine=lambda: nullcontext(SimpleNamespace(node=node)),
     )  # fmt: skip
     monkeypatch.setattr("labctl.api.common.handle.require_root", lambda: None)
-    monkeypatch.setattr(why_lab, "examine_resources", lambda *_, **__: SimpleNamespace(facts=facts))
+    examined = SimpleNamespace(facts=facts, machines={}, failures=())
+    monkeypatch.setattr(why_lab, "examine", lambda *_, **__: examined)
     overview = why_lab.overview(handle)
     assert ("operation-timeout", "shop", "node2") in causes(overview.incidents)
     assert [gap.node for gap in overview.missing] == ["node4.example.com"]

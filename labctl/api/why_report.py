@@ -19,7 +19,6 @@ from labctl.diagnose.incidents.caveats import LEFT_OUT
 from labctl.diagnose.incidents.inputs import ClusterFiles, NamedInput
 from labctl.diagnose.incidents.review import IncidentReview, review
 from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
-from labctl.diagnose.why.saved import SavedCluster
 from labctl.labfile.family import AUTO, load_family
 from labctl.pacemaker.corosync_conf import CorosyncConf, parse_corosync_conf
 from labctl.pacemaker.logs.records import LogSource, ParsedLog
@@ -29,6 +28,7 @@ from labctl.pacemaker.report.logs import log_sources
 from labctl.pacemaker.report.model import empty_report
 
 if TYPE_CHECKING:
+    from labctl.diagnose.why.saved import SavedCluster
     from labctl.image.sandbox import Sandbox
 
 COLLECT_REPORT = Text(

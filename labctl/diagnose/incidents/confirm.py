@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.draft import CHANGES, IncidentDraft
@@ -11,10 +12,12 @@ from labctl.diagnose.incidents.index import node_of
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.result import IncidentCause
 from labctl.diagnose.why.answer import ResourceAccount, merge_by_nodes
-from labctl.diagnose.why.saved import SavedCluster
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.logs.events import ActionPlanned, FenceDecided, OperationFailed
+
+if TYPE_CHECKING:
+    from labctl.diagnose.why.saved import SavedCluster  # slow to import
 
 MAX_INPUTS = 2  # in which a cause is looked for
 MAX_RESOURCES = 3  # whose stop or move is examined
@@ -22,7 +25,7 @@ MAX_PLANS = 20  # among which those inputs are chosen
 MAX_OBSTACLES = 4  # that are named for a resource that stays down
 DISRUPTIVE = frozenset({"fence", "recover", "restart", "stop", "move", "demote"})
 UNPLANNED = ("failed", "multiple-active", "promotion", "offline", "health", "quorum", "no-fencing")
-OpenPlan = Callable[[LoggedPlan], SavedCluster | None]
+OpenPlan = Callable[[LoggedPlan], "SavedCluster | None"]
 """The cluster in a transition's input; None if that is missing or unreadable."""
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import tzinfo
 from functools import cache
+from typing import TYPE_CHECKING
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile, Cancelled, LabError
@@ -14,10 +15,12 @@ from labctl.base.text import Text
 from labctl.diagnose.incidents.confirm import SchedulerVerdict, confirm
 from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.plans import LoggedPlan
-from labctl.diagnose.why.saved import SavedCluster
 from labctl.nodes.fault_history import FaultHistory
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs.records import LogSource
+
+if TYPE_CHECKING:
+    from labctl.diagnose.why.saved import SavedCluster  # slow to import
 
 SAME_INPUT_SECONDS = 60.0  # from the time in an input until the scheduler logs its name
 EARLY_LOG_SECONDS = 10.0  # by which the log's time may precede the time in the input

@@ -62,7 +62,7 @@ class IncidentReview:
     diagnosis: what the last status shows to be wrong.
     left_out: the first lines that are neither explained nor known to be harmless.
     unaccounted: why there can be no all-clear, if lines are left out or a limit has cut some off.
-    notes: what limits the answer.  names: all resources and nodes that the files mention.
+    notes: what limits the answer.  names: if one was asked for, all that the files mention.
     is_at_work: the logs show a working cluster.  is_understood: they do, or they have a fault.
     """
 
@@ -144,7 +144,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
             *caveats.limit_notes(logs, len(wanted_drafts), len(wanted_faults)),
             *inputs.notes,
         ],
-        names=_all_names(configuration, index),
+        names=_all_names(configuration, index) if name else [],
         is_at_work=_is_at_work(index),
         is_understood=bool(all_drafts) or _has_known_fault(all_faults) or _is_at_work(index),
     )
@@ -248,8 +248,8 @@ def _read(source: LogSource) -> ParsedLog:
 def _fence_devices(configuration: CibConfiguration, index: RecordIndex) -> set[str]:
     """Collect the names of the fence devices, from the CIB, the fencer's messages and a status."""
     devices = {device.get("id", "") for device in configuration.fence_devices()}
-    for record in index.logs.records:
-        if isinstance(record.event, NAMING_A_DEVICE):
+    for kind in NAMING_A_DEVICE:
+        for record in index.all(kind):
             devices.add(record.event.device.partition(":")[0])  # without the number of a clone's instance
     devices.update(
         record.event.resource for record in index.all(events.StatusProblem) if record.event.is_fence_device

@@ -18,7 +18,7 @@ ROUTINE = (
     # start and stop
     r"Corosync Cluster Engine .*(?:starting up|started and ready|exiting normally)",
     r"Corosync (?:built-in features|successfully moved)",
-    r"Successfully (?:read|parsed|configured) ",
+    r"Successfully (?:read|parsed|configured) |Compatibility mode set",
     r"Initializing trans|totemknet initialized|kronosnet crypto (?:initialized|reconfigured)",
     r"The network interface \S+ is now up|(?:adding new|removing) UDPU member|Joined multicast",
     r"Configur(?:ing|ed) link |(?:Local nozzle|Removed nozzle|nozzle script dir|Opened ')",

@@ -35,7 +35,8 @@ _CLIENT_GONE = "(?:Broken pipe|Transport endpoint is not connected|Connection re
 HARMLESS: dict[Occasion, tuple[str, ...]] = {
     Occasion.ALWAYS: (
         # Corosync and sbd do without real-time priority, locked memory, larger buffers and a watchdog.
-        r"Could not (?:set SCHED_RR|set priority|get maximum scheduler|increase RLIMIT_MEMLOCK|lock memory)",
+        r"Could not (?:set priority|get maximum scheduler|increase RLIMIT_MEMLOCK|lock memory)",
+        r"(?:\d+ )?[Cc]ould not set SCHED_RR",
         r"(?:Can't|Unable to) .*cgroup|The Platform is missing process priority",
         r"knet_handle_new failed, trying unprivileged|Failed to set socket buffer via force",
         r"Continuing regardless, as the handle is not privileged",
@@ -69,6 +70,8 @@ HARMLESS: dict[Occasion, tuple[str, ...]] = {
         rf"(?:new_event_notification|Could not notify|.*(?:reply to|notification of) ).*{_CLIENT_GONE}",
         r"Notification of client \S+ failed$",
         r"downlist left_list: 0 received",
+        # The fencer logs all error output of an agent as a warning.
+        r"fence_\S+ (?:stderr:|error output) \[ (?:\s*\]|.*DeprecationWarning|[\d:, -]*(?:INFO|DEBUG))",
     ),
     Occasion.MEMBERSHIP: (
         # The daemons of a node wait for each other.

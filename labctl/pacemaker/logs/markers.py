@@ -29,8 +29,6 @@ LOCAL_OPERATION = re.compile(
     r"(?:Requesting local execution of \w+ operation for \S+|Initiating \w+ operation \S+ locally"
     r"|Result of probe operation for \S+) on ([^\s:]+)"
 )
-# Of warnings that differ only in a number, a scan keeps one a second. The number in these names a node.
-NAMING_A_NODE = (" has no active links",)
 MAX_SAMPLES = 20  # of each kind
 # A message follows a colon, a time, a bracket, or the empty fields of RFC 5424.
 BEFORE_MESSAGE = r"(?::00 |:|\]|- |\.0:0+ )\s*+"
@@ -77,7 +75,7 @@ def keywords() -> KeywordFilter:
 
 def markers(*, inner: bool) -> list[str]:
     """List the markers of all known messages: those inside a message, or those at its start."""
-    found = set((*NOTICE_PHRASES, *NAMING_A_NODE) if inner else NOTICE_STARTS)
+    found = set(NOTICE_PHRASES if inner else NOTICE_STARTS)
     for forms in (*CLUSTER_FORMS.values(), *SYMPTOM_FORMS.values()):
         for form in forms:
             if form.is_inner == inner:

@@ -35,6 +35,7 @@ HOST_BYTES, STAMP_BYTES = 40, 36
 MAX_SHAPE_BYTES = 16 << 20
 TO_SHAPE = bytes.maketrans(b"123456789abcdef", b"0" * 15)
 MAX_BURSTS = 10_000
+NAMING_A_NODE = " has no active links"  # by its number, so such warnings are a burst only if they are equal
 NUL = 0  # the byte that a crash leaves in a log
 # The verdicts on a shape. A warning that is not wanted has a positive one: the length of its time and host.
 SKIPPED, WANTED, UNSTAMPED, AGENT_INFO = 0, -1, -2, -3
@@ -248,7 +249,7 @@ class LogScan:
         if self._choice.is_wanted(text):
             return WANTED
         if may_warn(text):
-            return stamp.end() + HOST_BYTES
+            return len(shape) if NAMING_A_NODE in text else stamp.end() + HOST_BYTES
         return AGENT_INFO if _is_agent_info(text) else SKIPPED
 
     def _blocks(self) -> Iterator[tuple[bytes, bool]]:

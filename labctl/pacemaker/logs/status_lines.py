@@ -30,7 +30,7 @@ ROUTINE_LINES = (
     r"\W*Resource management is DISABLED|The cluster will (?:not attempt|keep all)",
     r"Resource management: |STONITH of failed nodes |Cluster is a?symmetric|No quorum policy: ",
     r"\S+\s+prevents \S+ from running |(?:\S+\s+)?(?:granted|revoked)\b",
-    r"(?:\+ )?\(\d+\) \w+:(?!.*rc=(?![078]\b))",  # an operation in the history
+    r"(?:\+ )?\(\d+\) \w+(?::|$)(?!.*rc=(?![078]\b))",  # an operation in the history
     r"Online: |(?:Standby|Standby with resource\(s\) running|Maintenance|Offline):$",
     # The advice of pcs.
     r"(?:WARNING: )?(?:[Cc]orosync and pacemaker node names|[Ff]ollowing stonith devices have)",

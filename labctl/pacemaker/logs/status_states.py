@@ -7,12 +7,13 @@ pcmk__native_output_string() in native.c, and pe__clone_default() in clone.c.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator
 
 from labctl.pacemaker.logs.events import Logged, LoggedEvent, StatusProblem, StatusRunning, StatusState
 from labctl.pacemaker.logs.status_lines import StatusItem
 
-HEADER = re.compile(r"Last (?:updated|change): |Current DC: |Status of pacemakerd: ")
+HEADER = re.compile(r"Last (?:updated|change):|Current DC: |Status of pacemakerd: ")
 # The last form is corosync-quorumtool's.
 NO_QUORUM = re.compile(r"partition WITHOUT\b|\bWITHOUT quorum|^Quorate:\s+No\b")
 DOUBTFUL_HEADER = re.compile(
@@ -66,7 +67,7 @@ class StateReader:
         self.unknown: list[tuple[StatusItem, str]] = []
         self.seen: set[int] = set()
         self._previous_text = ""
-        self._running: set[str] = set()  # the primitives that have an active instance
+        self._running: Counter[str] = Counter()  # the active instances of each primitive
         self._online_nodes: set[str] = set()
         self._clone = ""  # the content of the latest clone, or the id of the latest bundle
         self._first_replicas: dict[str, StatusItem] = {}  # by clone
@@ -91,7 +92,7 @@ class StateReader:
             if clone not in self._accounted_for:
                 self.events.append((item, StatusProblem("unpromoted", "", clone)))
         self._clone, self._first_replicas, self._accounted_for = "", {}, set()
-        self._online_nodes, self._running = set(), set()
+        self._online_nodes, self._running = set(), Counter()
 
     def _events_of(self, item: StatusItem) -> Iterator[LoggedEvent]:
         """Yield the events of one item, which the first pattern that matches it decides."""
@@ -179,9 +180,7 @@ class StateReader:
         elif "FAILED" in state + flags:
             yield StatusProblem("failed", node, resource, is_fence_device)
         elif state == "Stopped":
-            # A clone's active instances are listed first, so only a stopped first one shows that none runs.
-            is_further_instance = re.match(rf"{re.escape(resource)}(?::\d+)?\s", self._previous_text)
-            if not is_intended and not is_further_instance and resource not in self._running:
+            if not is_intended and self._is_stopped_everywhere(item, resource):
                 yield StatusProblem("stopped", "", resource, is_fence_device)
         elif state not in ACTIVE_ROLES or is_active_twice:  # e.g. a pending action such as Starting
             self._add_unknown_instance(item)
@@ -190,9 +189,19 @@ class StateReader:
         else:
             if DOUBTFUL_FLAG.search(item.text):
                 self.unknown.append((item, ""))
-            self._running.add(resource)
+            self._running[resource] += 1
             self._note_role(item, self._clone or resource, state, is_intended=is_intended)
             yield StatusRunning(resource, node, state in PRIMARY_ROLES, item.is_dated)
+
+    def _is_stopped_everywhere(self, item: StatusItem, resource: str) -> bool:
+        """Whether a stopped instance is its resource's first: a clone's active ones are listed before it.
+
+        If only one is active although several nodes are online, the item is kept as not understood.
+        """
+        follows_instance = re.match(rf"{re.escape(resource)}(?::\d+)?\s", self._previous_text)
+        if self._running[resource] == 1 and len(self._online_nodes) > 1:
+            self.unknown.append((item, ""))
+        return not follows_instance and not self._running[resource]
 
     def _note_role(self, item: StatusItem, clone: str, role: str, *, is_intended: bool) -> None:
         """Remember the role of an active instance. is_intended: target-role keeps it from a promotion."""

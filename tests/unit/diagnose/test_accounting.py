@@ -234,11 +234,12 @@ def test_a_healthy_status_gets_an_all_clear(tmp_path, text, prefix):
         (OLD_STATUS, "That is all that I see.", "Failed Resource Actions:"),
         (OLD_STATUS, "Migration Summary:\n* Node ash (1):", "ip: migration-threshold=3 fail-count=1"),
         (OLD_STATUS, "4 resources configured", "4 resources configured (1 BLOCKED from starting)"),
-        (OLD_STATUS, "Node Attributes:", "A heading of a later version:\nNode Attributes:"),
+        (OLD_STATUS, "Node Attributes:\n* Node ash (1):", "Node Attributes:\n\nA later heading"),
         (NEW_STATUS, "(2): online,", "(2): online (health is RED),"),
         (NEW_STATUS, "(2): online,", "(2): standby (on-fail),"),
         (NEW_STATUS, "ash (maintenance)", "ash (failure ignored)"),
-        (NEW_STATUS, "Started: [ ash elm ]", "Stopped: [ elm ]"),
+        (NEW_STATUS, "Started: [ ash elm ]", "Started: [ ash ]\nStopped: [ elm ]"),
+        (NEW_STATUS, "Started: [ ash elm ]", "web (ocf:a:b): Started ash\nweb (ocf:a:b): Stopped"),
         (NEW_STATUS, "SOK", "SFAIL"),
         (NEW_STATUS, "rc=0 (ok)", "rc=1 (error)"),
         (NEW_STATUS, "'Pacemaker is running'", "'Pacemaker daemons are shutting down'"),
@@ -246,9 +247,8 @@ def test_a_healthy_status_gets_an_all_clear(tmp_path, text, prefix):
     ],
 )
 def test_any_other_line_of_a_status_rules_out_an_all_clear(tmp_path, text, healthy, changed):
-    lone_instance = "Started: [ ash ]\n    * " if changed.startswith("Stopped") else ""
-    overview = overview_of(tmp_path, text.replace(healthy, lone_instance + changed))
-    assert_left_over(overview, changed.splitlines()[0])
+    overview = overview_of(tmp_path, text.replace(healthy, changed))
+    assert_left_over(overview, changed.splitlines()[-1])
     assert overview.not_judged
 
 

@@ -68,6 +68,10 @@ class OverviewText:
     def dated(self, time: str, message: str) -> str:
         return Joined(" ", filter(None, [self.time(time), message]))
 
+    def headline(self, repeats: Sequence[Incident]) -> str:
+        """Give the line for equal incidents, with the time of the first in the list."""
+        return self.dated(repeats[0].time, self.repeated_summary(repeats))
+
     def repeated_summary(self, repeats: Sequence[Incident]) -> str:
         """Sum up equal incidents by the first of them, with their number and period."""
         if len(repeats) == 1:
@@ -158,8 +162,11 @@ class OverviewText:
         )
         if is_clear and overview.files:
             yield self._no_incident(overview)  # this speaks only of the lines that were read
-        elif main_fault and _rules_out_incident(overview):
-            yield Text("No incident was found, only faults to which the logs show no reaction.")
+            if unexplained := change_lists(overview).get(UNEXPLAINED):
+                yield Text(
+                    "The logs do not tell who or what has caused {count} of the stops and moves below.",
+                    count=len(unexplained),
+                )
         if main_fault:
             yield Text(
                 "Main fault (its effects are not proven): {fault}",
@@ -167,6 +174,8 @@ class OverviewText:
             )
             if main_fault.advice:
                 yield Text("  → {advice}", advice=main_fault.advice)
+            if _rules_out_incident(overview):
+                yield Text("The logs show no reaction of the cluster to it.")
         if overview.not_judged:
             yield from (overview.not_judged.message, overview.not_judged.fix)
         if skipped := _skipped_files(overview):
@@ -339,8 +348,8 @@ def _main_fault(overview: Overview) -> LoggedFault | None:
     faults = overview.other_faults
     if overview.diagnosis:  # it has told the states of the status
         faults = [fault for fault in faults if fault.code != "status"]
-    if overview.cluster_at_work:  # a working cluster also logs errors of unknown meaning
-        faults = [fault for fault in faults if fault.code not in UNKNOWN_ERRORS]
+    if overview.cluster_at_work:  # a working cluster also logs errors of unknown meaning, and requests
+        faults = [fault for fault in faults if fault.code not in (*UNKNOWN_ERRORS, "shutdown", "standby")]
     return min(faults, key=lambda fault: fault.rank, default=None)
 
 

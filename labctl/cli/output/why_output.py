@@ -25,7 +25,6 @@ from labctl.cli.output import console
 
 if TYPE_CHECKING:
     from labctl.api.explanations.why_result import Overview
-    from labctl.diagnose.incidents.result import Incident
 
 MAX_WORST, MAX_NEWEST = 10, 10  # the incidents that the terminal shows in full
 MAX_LINES, MAX_CLOSING_LINES = 12, 30  # of a section in the terminal
@@ -51,9 +50,8 @@ def print_overview(overview: Overview) -> None:
         _print_section(section, "", MAX_UNRELATED if is_unrelated else MAX_CLOSING_LINES)
 
 
-def _headline(text: OverviewText, overview: Overview, number: int, repeats: Sequence[Incident]) -> str:
-    """Give the line for the incident with this number. repeats: that one, and those that are like it."""
-    line = text.dated(repeats[0].time, text.repeated_summary(repeats))
+def _numbered(overview: Overview, number: int, line: str) -> str:
+    """Put an incident's number before its line, if there are several."""
     return shown(Joined(" ", [f"[{number}]", line]) if len(overview.incidents) > 1 else line)
 
 
@@ -64,15 +62,15 @@ def _print_headlines(text: OverviewText, overview: Overview) -> None:
         console.heading(Text("{count} incidents, the worst first", count=len(faults)))
     for position, (number, repeats) in enumerate(with_repeats(faults).items()):
         if position > 0:
-            console.line(_headline(text, overview, number, repeats))
+            console.line(_numbered(overview, number, text.headline(repeats)))
             continue
-        console.heading(_headline(text, overview, number, repeats))
+        console.heading(_numbered(overview, number, text.headline(repeats)))
         if advice := next_step(repeats[0]):
             console.line(shown(Text("  → {advice}", advice=advice)))
     for heading, changes in change_lists(overview).items():
         console.heading(Joined("", [heading, ":"]))
         for number, repeats in with_repeats(changes).items():
-            console.line(_headline(text, overview, number, repeats))
+            console.line(_numbered(overview, number, text.headline(repeats)))
 
 
 def _print_details(text: OverviewText, overview: Overview) -> None:
@@ -85,7 +83,7 @@ def _print_details(text: OverviewText, overview: Overview) -> None:
             continue
         if not is_single:
             console.line("")
-            console.heading(_headline(text, overview, number, [incident]))
+            console.heading(_numbered(overview, number, text.headline([incident])))
         printed = [next_step(incident)] if is_single and incidents_with_faults(overview) else []
         for section in text.sections(incident):
             if list(section.lines) != printed:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import lru_cache
 
-from labctl.diagnose.incidents.aftermath import Aftermath
-from labctl.diagnose.incidents.index import TIME, RecordIndex
+from labctl.diagnose.incidents.aftermath import SHUTDOWN_SECONDS, Aftermath
+from labctl.diagnose.incidents.index import TIME, RecordIndex, node_of
 from labctl.diagnose.incidents.windows import LOG_DELAY_SECONDS, LOOKBACK_SECONDS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.context import ContextLine, Template, template_of
@@ -20,6 +20,12 @@ from labctl.pacemaker.logs.harmless import (
 from labctl.pacemaker.logs.messages import event_of
 
 MAX_MESSAGES = 1000  # different ones that are kept; more cannot change the verdict
+ENDING_A_LACK_OF_QUORUM: tuple[type[events.LoggedEvent], ...] = (
+    events.QuorumGained,
+    events.QuorumAcquired,
+    events.ShutdownRequested,
+    events.CorosyncStopped,
+)
 
 
 class WarningAccount:
@@ -37,6 +43,12 @@ class WarningAccount:
         for ring in index.all(events.RingFormed):
             for node_id in ring.event.joined:
                 self._last_member_at[node_id] = max(ring.at, self._last_member_at.get(node_id, 0))
+        self._quorum_or_stop_at: dict[str, float] = {}  # by node, the last time
+        for kind in ENDING_A_LACK_OF_QUORUM:
+            for record in index.all(kind):
+                at = record.at + (SHUTDOWN_SECONDS if kind is events.ShutdownRequested else 0)
+                node = node_of(record)
+                self._quorum_or_stop_at[node] = max(at, self._quorum_or_stop_at.get(node, 0))
         self._has_lacked_fencing = any(
             record.event.code == "fencing-unconfigured" for record in index.all(events.Symptom)
         )
@@ -72,7 +84,11 @@ class WarningAccount:
             return False
         if occasion is Occasion.ALWAYS:
             return True
-        if occasion is Occasion.MEMBERSHIP and self._aftermath.is_changing_membership(line.at):
+        has_passed = occasion is Occasion.MEMBERSHIP or (
+            occasion is Occasion.QUORUM
+            and self._quorum_or_stop_at.get(line.host, 0) >= line.at - LOG_DELAY_SECONDS
+        )
+        if has_passed and self._aftermath.is_changing_membership(line.at):
             return True
         return bool(self._aftermath.faulty_incidents_near(line.at))
 

@@ -30,7 +30,7 @@ from labctl.diagnose.incidents.result import (
     IncidentCause,
     IncidentReason,
     LoggedFault,
-    PlannedAction,
+    OpenAction,
     SavedTransition,
     WholeOutage,
 )
@@ -299,7 +299,7 @@ def _affected_nodes(draft: IncidentDraft, node_of_cause: str, consequences: list
 
 
 def _affected_resources(
-    draft: IncidentDraft, resource_of_cause: str, consequences: list[Consequence | PlannedAction]
+    draft: IncidentDraft, resource_of_cause: str, consequences: list[Consequence | OpenAction]
 ) -> list[str]:
     """List the resources of an incident, beginning with that of its cause."""
     resources = [resource_of_cause]
@@ -308,14 +308,14 @@ def _affected_resources(
     return _distinct(resources)
 
 
-def _planned_action(record: ActionRecord) -> PlannedAction:
+def _planned_action(record: ActionRecord) -> OpenAction:
     """Make the result model of an action without a logged result."""
     action = record.event
     where = node_name(action.node)
     if action.destination != action.node:
         where = f"{where} -> {node_name(action.destination)}"
     message = f"{action.verb} {action.resource} ({where})"  # as the scheduler logs it
-    return PlannedAction(action=action.verb, resource=action.resource, node=action.node, message=message)
+    return OpenAction(action=action.verb, resource=action.resource, node=action.node, message=message)
 
 
 def _stayed_down(obstacle: SymptomRecord) -> str:

@@ -103,7 +103,7 @@ class SavedTransition(Result):
     file: str = Field(description="Its scheduler input; empty if the files lack it.")
 
 
-class PlannedAction(Result):
+class OpenAction(Result):
     """An action of the scheduler of which the logs show no result."""
 
     action: str = Field(description="In the scheduler's word, e.g. Stop or Move.")
@@ -126,7 +126,7 @@ class Incident(Result):
     consequences: list[Consequence]
     downtime: list[Downtime]
     outage: WholeOutage | None = Field(default=None, description="Null if no resource was down.")
-    planned: list[PlannedAction] = Field(default=[], description="The actions without a logged result.")
+    planned: list[OpenAction] = Field(default=[], description="The actions without a logged result.")
     unfenced: list[str] = Field(default=[], description="The nodes that still await their fencing.")
     unknown: list[Message] = Field(description="What the files cannot tell.")
     prevention: list[Message]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from itertools import chain
 from xml.etree import ElementTree as ET
 
 from labctl.base.context import cancellation
@@ -12,7 +13,7 @@ from labctl.base.host_names import short
 from labctl.base.not_judged import NotJudged
 from labctl.diagnose.incidents import caveats
 from labctl.diagnose.incidents.accounting import WarningAccount
-from labctl.diagnose.incidents.aftermath import Aftermath
+from labctl.diagnose.incidents.aftermath import SIGNS_OF_WORK, Aftermath
 from labctl.diagnose.incidents.caveats import MAX_CONFIRMED, MAX_FAULTS, MAX_INCIDENTS
 from labctl.diagnose.incidents.confirm import SchedulerVerdict
 from labctl.diagnose.incidents.draft import IncidentDraft
@@ -174,9 +175,7 @@ def _has_known_fault(faults: Sequence[Sequence[LogRecord]]) -> bool:
 
 def _is_at_work(index: RecordIndex) -> bool:
     """Whether the files show a working cluster: its operations, its DC, its quorum or its status."""
-    if any(
-        index.all(kind) for kind in (events.OperationSucceeded, events.ControllerIdle, events.QuorumGained)
-    ):
+    if any(map(index.all, (*SIGNS_OF_WORK, events.QuorumGained, events.QuorumAcquired))):
         return True
     return any(log.status_lines for log in index.logs.files)
 
@@ -248,8 +247,9 @@ def _read(source: LogSource) -> ParsedLog:
 def _fence_devices(configuration: CibConfiguration, index: RecordIndex) -> set[str]:
     """Collect the names of the fence devices, from the CIB, the fencer's messages and a status."""
     devices = {device.get("id", "") for device in configuration.fence_devices()}
-    for kind in NAMING_A_DEVICE:
-        for record in index.all(kind):
+    kinds: tuple[type[events.LoggedEvent], ...] = NAMING_A_DEVICE
+    for record in chain.from_iterable(index.all(kind) for kind in kinds):
+        if isinstance(record.event, NAMING_A_DEVICE):
             devices.add(record.event.device.partition(":")[0])  # without the number of a clone's instance
     devices.update(
         record.event.resource for record in index.all(events.StatusProblem) if record.event.is_fence_device

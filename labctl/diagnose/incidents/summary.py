@@ -10,7 +10,7 @@ from labctl.diagnose.incidents.draft import IncidentDraft, Outage
 from labctl.diagnose.incidents.outage_sentences import outage_clause
 from labctl.diagnose.incidents.prevention import is_loop, is_race
 from labctl.diagnose.incidents.reasons import StepReason
-from labctl.diagnose.incidents.result import PlannedAction
+from labctl.diagnose.incidents.result import OpenAction
 from labctl.diagnose.incidents.sentences import bare_clause, node_list_text, record_clause
 from labctl.diagnose.incidents.symptoms import BAN_CODES, PEER_EFFECTS, SYMPTOM_MEANINGS
 from labctl.pacemaker.logs import events
@@ -53,7 +53,7 @@ def summary(
     stated: LogRecord | None,
     draft: IncidentDraft,
     reasons: Sequence[StepReason],
-    planned: Sequence[PlannedAction],
+    planned: Sequence[OpenAction],
 ) -> str:
     """Sum up an incident in one line: its cause, the main effects, a reason, and the downtime.
 

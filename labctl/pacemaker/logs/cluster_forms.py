@@ -159,6 +159,9 @@ _DISCONNECTED = fixed(
     "Lost connection to cluster layer",
     "Connection to the CPG API failed",
 )
+_QUORUM_ACQUIRED = MessageForm(
+    ("Quorum acquired", ": quorum acquired"), "", lambda _: events.QuorumAcquired(), is_inner=True
+)
 CLUSTER_FORMS: dict[str, tuple[MessageForm, ...]] = {
     "pacemaker-controld": (
         MessageForm(("Result of ",), r"Result of (\w+) operation for (\S+) on (\S+): (.*)", _of_result),
@@ -238,6 +241,7 @@ CLUSTER_FORMS: dict[str, tuple[MessageForm, ...]] = {
         fixed(events.FencingOutlived(), "We were allegedly just fenced"),
         fixed(events.ControllerIdle(), "State transition S_TRANSITION_ENGINE -> S_IDLE"),
         _DISCONNECTED,
+        _QUORUM_ACQUIRED,
     ),
     "pacemaker-schedulerd": (
         MessageForm(
@@ -383,6 +387,7 @@ CLUSTER_FORMS: dict[str, tuple[MessageForm, ...]] = {
             _of_subdaemon,
         ),
         _DISCONNECTED,
+        _QUORUM_ACQUIRED,
     ),
     "corosync": (
         MessageForm(

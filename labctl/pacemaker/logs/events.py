@@ -199,6 +199,10 @@ class QuorumGained(LoggedEvent):
     pass
 
 
+class QuorumAcquired(LoggedEvent):
+    """Pacemaker has learned from corosync that its node has quorum."""
+
+
 class QuorumLost(LoggedEvent):
     pass
 

@@ -18,10 +18,12 @@ class Occasion(Enum):
     """When a message is harmless.
 
     MEMBERSHIP: while a node starts, stops, joins or leaves.  FAULT: beside an incident, which says more.
+    QUORUM: as MEMBERSHIP, if the node then gains quorum or stops.
     """
 
     ALWAYS = auto()
     MEMBERSHIP = auto()
+    QUORUM = auto()
     FAULT = auto()
 
 
@@ -78,8 +80,7 @@ HARMLESS: dict[Occasion, tuple[str, ...]] = {
         r"Denied connection, is not ready|Couldn't complete CIB registration \d+ times\.\.\. pause",
         r"Failed to (?:sign on|connect) to the (?:LRM|executor|local executor) \d",
         r"Node state: (?:pending|OFFLINE|\S+ is UNKNOWN)|CIB reconnect failed|Disconnected from CIB",
-        # Quorum, the election and the join.
-        r"No quorum$|Quorum lost|Membership \d+: quorum lost",
+        # The election and the join.
         r"Input I_(?!ERROR|FAIL|TERMINATE|RELEASE_FAIL|HALT)\w+ ",
         r"Another DC detected|Not voting in election|New DC \S+ is not |Our (?:DC node|peer on the DC)",
         r"Delaying (?:announce|join-|response to cluster join)|.*We are still in a transition",
@@ -96,6 +97,7 @@ HARMLESS: dict[Occasion, tuple[str, ...]] = {
         r"Not all clients gone at exit|Exiting with \d+ active IPC client",
         r"Connection to (?:cib_\w+|stonith-ng)\S* (?:failed|closed)|Servant for \S+ .* has terminated",
     ),
+    Occasion.QUORUM: (r"No quorum$|Quorum lost|Membership \d+: quorum lost",),
     Occasion.FAULT: (
         r"Scheduling [Nn]ode \S+ for |.* is unclean(?:!?$| but)|.* is unrunnable|.*\bis implicit ",
         r"Input I_\w+ |Node state: ",

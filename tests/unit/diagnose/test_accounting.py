@@ -51,6 +51,7 @@ corosync: [KNET  ] pmtud: PMTUD link change for host: 2 link: 0 from 469 to 1397
 corosync: [QUORUM] Members[2]: 1 2
 sbd: pcmk:  warning: set_servant_health: Node state: pending
 pacemaker-controld: warning: No quorum
+pacemaker-controld: notice: Quorum acquired
 pacemaker-controld: warning: Another DC detected: b (op=noop)
 pacemaker-schedulerd: warning: Blind faith: not fencing unseen nodes
 pacemaker-schedulerd: warning: Support for the Master role is deprecated."""
@@ -194,6 +195,26 @@ def test_of_the_nodes_without_a_link_only_one_that_never_joins_is_left_over(whol
     start = (0, "c", BOOT, NO_LINKS.format(2), NO_LINKS.format(3))
     assert_all_clear(whole_log(start, (9, "c", "corosync: [QUORUM] Members[3]: 1 2 3")))
     assert_left_over(whole_log(start, (9, "c", "corosync: [QUORUM] Members[2]: 1 2")), "host: 3")
+
+
+@pytest.mark.parametrize(
+    "acquired", ["c: Quorum acquired", "crmd: notice: Membership 8: quorum acquired (2)"]
+)
+def test_a_lack_of_quorum_is_harmless_only_if_it_ends(tmp_path, acquired):
+    start = (0, "a", "pacemaker-controld: warning: No quorum", member("a"))
+    assert_all_clear(overview_of(tmp_path, log_text(start, (5, "a", acquired))))
+    assert_left_over(overview_of(tmp_path, log_text(start, (25, "a", IDLE))), "No quorum")
+
+
+def test_a_fault_without_a_reaction_is_in_the_first_line_and_a_request_is_not(whole_log):
+    full = whole_log((0, "a", "ledgerd: cannot write: No space left on device"))
+    assert "No space" in opening(full).splitlines()[0]
+    assert opening(whole_log((0, "a", "pacemakerd: Shutting down Pacemaker"))).startswith("No incident")
+
+
+def test_an_all_clear_says_that_a_restart_has_no_logged_cause(whole_log):
+    restart = whole_log((0, "a", result("stop", "db", "a"), result("start", "db", "a")))
+    assert "1 of the stops" in opening(restart)
 
 
 def test_a_warning_whose_time_cannot_be_read_is_left_over(tmp_path):

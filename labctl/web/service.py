@@ -36,6 +36,7 @@ class ServiceRequest(protocol.Incoming):
     url: Annotated[str, Field(max_length=4000, pattern=r"^[^\x00-\x20\x7f]+$")]
     form: str | None = None
     cookie: Annotated[str, Field(max_length=8000, pattern=r"^[ -~]*$")] = ""
+    quick: bool = False
 
 
 async def list_addresses(request: Request) -> Response:
@@ -48,7 +49,9 @@ async def request_service(request: Request) -> Response:
     site = site_of(request)
     session, wanted = await site.session(request), protocol.parsed(ServiceRequest, await body_of(request))
     async with session.service_requests:
-        answer = await call(session.service_client.request, wanted.url, wanted.form, wanted.cookie)
+        answer = await call(
+            session.service_client.request, wanted.url, wanted.form, wanted.cookie, wanted.quick
+        )
     return json_response(answer, site.language(request))
 
 

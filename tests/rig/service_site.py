@@ -44,7 +44,15 @@ class Handler(BaseHTTPRequestHandler):
             self.wfile.write(body)
 
     def do_GET(self):
-        if self.path in PAGES:
+        if self.path == "/suspended" and NAME == "node1" and self.server.has_answered:
+            time.sleep(60)
+        elif self.path == "/suspended":
+            self.server.has_answered = True
+            self.answer(200, *PAGES["/"])
+        elif self.path == "/slow":
+            time.sleep(4)
+            self.answer(200, *PAGES["/"])
+        elif self.path in PAGES:
             self.answer(200, *PAGES[self.path])
         elif self.path in REDIRECTS:
             self.answer(302, Location=REDIRECTS[self.path])
@@ -70,5 +78,6 @@ class Handler(BaseHTTPRequestHandler):
 
 
 with ThreadingHTTPServer(("", 80), Handler) as server:
+    server.has_answered = False
     os.write(1, b"ready\n")
     server.serve_forever()

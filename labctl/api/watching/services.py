@@ -35,6 +35,7 @@ from labctl.trials.drills.evidence import ADDRESSES
 
 CONNECT_SECONDS = 2.0  # short, because it limits how precisely an outage is measured
 ANSWER_SECONDS = 15.0  # Tomcat compiles a page at its first request
+QUICK_ANSWER_SECONDS = 2.0  # for the requests that are sent while an earlier one still waits
 FIND_SECONDS = 10.0
 MAX_BODY_BYTES = 2 * 1024 * 1024
 MAX_COOKIES = 30
@@ -152,8 +153,13 @@ class ServiceClient:
         self._cache: tuple[Bubble, ResolvedLab, Deadline] | None = None  # of _running_lab()
 
     @operation
-    def request(self, url: str, form: str | None = None, cookie: str = "") -> ServiceAnswer:
-        """GET the URL, or POST a URL-encoded form to it. Raises UsageError, ActionFailed."""
+    def request(
+        self, url: str, form: str | None = None, cookie: str = "", quick: bool = False
+    ) -> ServiceAnswer:
+        """GET the URL, or POST a URL-encoded form to it. Raises UsageError, ActionFailed.
+
+        quick: give up sooner, so that requests to a hanging service do not pile up.
+        """
         bubble, resolved = self._running_lab()
         destination = _destination(url, resolved.lab)
         with forward.lab_socket(bubble) as connection:
@@ -167,7 +173,8 @@ class ServiceClient:
             # A cluster's IP address moves between nodes. The MAC address shows which node has answered.
             mac_address = forward.neighbour(bubble, destination.address)
             node = _node_with(mac_address, resolved.lab)
-            answer = _send_request(connection, destination, form, cookie, Deadline(ANSWER_SECONDS, resolved))
+            deadline = Deadline(QUICK_ANSWER_SECONDS if quick else ANSWER_SECONDS, resolved)
+            answer = _send_request(connection, destination, form, cookie, deadline)
         return answer.model_copy(update={"node": node})
 
     def _running_lab(self) -> tuple[Bubble, ResolvedLab]:

@@ -128,6 +128,28 @@ def test_a_failover_shows_the_outage_and_the_next_node(any_page, network, tab):
     tab.assert_accessible()
 
 
+def test_the_view_keeps_asking_while_a_request_hangs(own_page, network, tab, monkeypatch):
+    monkeypatch.setattr(services, "ANSWER_SECONDS", 600.0)  # the first request that hangs outlasts the test
+    content = show(tab, own_page)
+    tab.see(answer=200)
+    visit(tab, f"{VIP}/suspended")
+    tab.see(answer="timeout")
+    network.move("node2")
+    tab.see(answer=200, by="node2")
+    expect(content.locator("h1")).to_have_text("Shop on node2")
+    assert periods(tab) == ["node2", "none", "node1"]
+
+
+def test_a_slow_service_is_still_shown(own_page, tab):
+    content = show(tab, own_page)
+    tab.see(answer=200)
+    with tab.page.expect_response(
+        lambda response: "/slow" in (response.request.post_data or "") and '"status":200' in response.text()
+    ):
+        visit(tab, f"{VIP}/slow")
+    expect(content.locator("h1")).to_have_text("Shop on node1")
+
+
 def test_styles_images_links_and_redirects_work(any_page, tab):
     content = show(tab, any_page)
     expect(content.locator("h1")).to_have_css("color", "rgb(0, 100, 0)")

@@ -1,4 +1,5 @@
 // Requests the service's page every second through the server, and records who answers.
+// As in a drill, a request that hangs does not delay the next one, and an outage is a gap between answers.
 import { duplicatesOf } from "../picture/words.js";
 import { t } from "../state/language.js";
 import { RequestError, ofLab, request } from "../state/server.js";
@@ -6,6 +7,7 @@ import { serverTime, state, update } from "../state/store.js";
 
 const REPEAT_MS = 1000;
 const UNSEEN_MS = 10 * 60 * 1000; // it continues in other views, where the user injects the fault
+const MAX_PENDING = 4; // as in web/session.py; a browser has only six connections to the server
 const MAX_REDIRECTS = 10;
 const MAX_PERIODS = 50;
 const MAX_COOKIE_HEADER = 8000; // as in web/service.py
@@ -16,6 +18,8 @@ const blank = () => ({
   earlier: [], // for the Back button
   visit: 0, // counts the pages that the user has opened
   repeat: true,
+  pending: new Set(), // the requests that are under way: {began, isQuick}
+  answeredAt: 0, // when the service last answered
   answer: null, // the latest one
   problem: null, // labctl's own; it says nothing about the service
   page: null, // {url, answer}: what the frame shows, which may be the answer to a form
@@ -51,14 +55,14 @@ function keepCookies(jar, headers) {
 }
 
 /** Follows redirects, each of which the server checks. Returns {url, answer}; throws RequestError. */
-async function follow(first, firstForm) {
+async function follow(first, firstForm, quick = false) {
   const { cookies } = client();
   let [url, form] = [first, firstForm];
   for (let count = 0; count <= MAX_REDIRECTS; count++) {
     const host = parsedUrl(url)?.hostname;
     const jar = cookies.get(host) ?? new Map();
     const cookie = cookieHeader(jar);
-    const answer = await request("POST", ofLab("service"), { body: { url, form, cookie } });
+    const answer = await request("POST", ofLab("service"), { body: { url, form, cookie, quick } });
     keepCookies(cookies.set(host, jar).get(host), answer.cookies);
     const next =
       [301, 302, 303, 307, 308].includes(answer.status) && answer.location && parsedUrl(answer.location, url);
@@ -83,10 +87,16 @@ export async function loadFile(url) {
   return answer?.status === 200 && answer.body !== null ? answer : null;
 }
 
-/** An outage lasts from the start of the first request that failed to the next answer. */
+/** An outage lasts from the last answer, or else from its first request, to the next answer. */
 function record(periods, { node, status }, began) {
   const [last] = periods;
-  const period = { node: status && node, status, from: status ? serverTime() : began, to: serverTime() };
+  const silentSince = last && !last.ended ? last.to : began;
+  const period = {
+    node: status && node,
+    status,
+    from: status ? serverTime() : silentSince,
+    to: serverTime(),
+  };
   if (last && !last.ended && last.node === period.node && last.status === status) last.to = period.to;
   else {
     if (last && !last.ended) Object.assign(last, { to: period.from, ended: true });
@@ -101,14 +111,21 @@ function interrupt({ periods }) {
   if (periods.length) periods[0].ended = true;
 }
 
+/** Only one request at a time waits long, which a slow service needs. The others give up soon. */
 async function ask(visitor, url, form, isRepeated) {
-  const [visit, began, started] = [visitor.visit, serverTime(), Date.now()];
-  const outcome = await follow(url, form).catch(({ problem }) => ({ problem }));
+  const { visit, pending } = visitor;
+  const isQuick = isRepeated && [...pending].some((other) => !other.isQuick);
+  const sent = { began: serverTime(), isQuick };
+  pending.add(sent);
+  const outcome = await follow(url, form, isQuick).catch(({ problem }) => ({ problem }));
+  pending.delete(sent);
   if (visitor !== client() || visitor.visit !== visit) return;
-  const { answer = null, problem = null } = outcome;
-  Object.assign(visitor, { answer, problem });
-  if (answer) record(visitor.periods, answer, began);
-  else interrupt(visitor);
+  // A failure says nothing new if the service has answered another request meanwhile, unless a form is lost.
+  const isOvertaken = !outcome.answer?.status && sent.began < visitor.answeredAt && form === undefined;
+  const isOfFormerPage = isRepeated && url !== visitor.url;
+  if (isOvertaken || isOfFormerPage) return;
+  receive(visitor, outcome, sent.began);
+  const { answer } = outcome;
   // An unchanged page must not replace the answer to a form, or what the user is typing.
   if (answer?.status && (!isRepeated || answer.body !== repeatedBody)) visitor.page = outcome;
   if (answer?.status && form === undefined) repeatedBody = answer.body;
@@ -117,20 +134,21 @@ async function ask(visitor, url, form, isRepeated) {
     repeatedBody = answer.body;
   }
   update();
-  schedule(visitor, started + REPEAT_MS - Date.now());
 }
 
-function schedule(visitor, milliseconds) {
-  clearTimeout(timer);
-  timer = setTimeout(() => {
-    if (visitor !== client()) return;
-    const wanted = visitor.repeat && !document.hidden && Date.now() < lastSeen + UNSEEN_MS;
-    if (wanted && state.connection === "open") ask(visitor, visitor.url, undefined, true);
-    else {
-      interrupt(visitor);
-      schedule(visitor, REPEAT_MS);
-    }
-  }, milliseconds);
+function receive(visitor, { answer = null, problem = null }, began) {
+  Object.assign(visitor, { answer, problem });
+  if (answer?.status) visitor.answeredAt = serverTime();
+  if (answer) record(visitor.periods, answer, began);
+  else interrupt(visitor);
+}
+
+function repeat(visitor) {
+  if (visitor !== client()) return;
+  const wanted = visitor.repeat && !document.hidden && Date.now() < lastSeen + UNSEEN_MS;
+  if (!wanted || state.connection !== "open") interrupt(visitor);
+  else if (visitor.pending.size < MAX_PENDING) ask(visitor, visitor.url, undefined, true);
+  timer = setTimeout(repeat, REPEAT_MS, visitor);
 }
 
 /** form: URL-encoded, to be posted once. */
@@ -148,6 +166,7 @@ export function open(url, form, { remember = true } = {}) {
   noteSeen();
   update();
   ask(visitor, url, form, false);
+  timer = setTimeout(repeat, REPEAT_MS, visitor);
 }
 
 export const goBack = () => open(client().earlier.pop(), undefined, { remember: false });

@@ -31,7 +31,6 @@ def assert_the_same_outage(lab, resource, seconds):
     assert downtime.seconds == seconds
     assert f"{seconds:g} s" in downtime.message
     assert explained.outage.seconds == seconds == pytest.approx(sum(explained.outage.steps.values()))
-    return shown
 
 
 def assert_the_lessons_outage(lab):

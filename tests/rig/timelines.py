@@ -6,6 +6,8 @@ import json
 import lzma
 from types import SimpleNamespace
 
+import pytest
+
 from labctl.base.times import epoch
 from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.diagnose.incidents.failovers import failovers
@@ -20,6 +22,9 @@ from tests.rig.cluster_logs import RECORDED, START, log_text, result, transition
 LAB = load_lab("x", environment={})
 NODES = [node.name for node in LAB.nodes]
 DEVICES = frozenset(f"fence-{node}" for node in NODES)
+# Read at once, because a continuing outage counts up.
+ROWS = """(figure) => [...figure.querySelectorAll("[data-phase], [data-bar]")].map(
+  (row) => [row.dataset.phase ?? row.dataset.bar, parseFloat(row.querySelector(".value").textContent)])"""
 
 
 def roster(domain=""):
@@ -100,3 +105,12 @@ def recorded_failovers(step):
     events = [*recorded.host_events, *recorded.history.events, *journals.events(rosters)]
     recoveries = journals.recoveries(rosters, resources, recorded.history)
     return failovers(recoveries, sorted(events, key=lambda event: event.at), recorded.now, resources)
+
+
+def shown_steps(figure):
+    """Read the steps and the outage from an incident on the page, where they must add up."""
+    figure.locator("[data-bar]").wait_for()
+    steps = dict(figure.evaluate(ROWS))
+    outage = steps.pop("outage")
+    assert sum(steps.values()) == pytest.approx(outage)
+    return steps, outage

@@ -13,7 +13,7 @@ from labctl.base.text import Text
 from labctl.diagnose.ledger import Gap
 from labctl.lab import resolved
 from labctl.lab.examine import examine
-from labctl.trials.drills import fencing, instances, rounds
+from labctl.trials.drills import instances, journals, rounds
 from labctl.trials.drills.giving_up import IdleDetector
 from labctl.trials.drills.manual_start import ManualStarter
 from labctl.trials.drills.members import Members
@@ -179,8 +179,7 @@ class PacemakerObserver:
             measured, traces, self.watchlist, service=self.service, clock_skew=clock_skew
         )
         measured = replace(measured, fenced_each_other=self._fenced_each_other)
-        if measured.noticed is not None or measured.fenced_each_other:
-            measured = replace(measured, fence_attempts=fencing.read_attempts(self.members, measured.began))
+        measured = journals.with_journals(measured, self.members)
         if measured.healthy_after is not None or measured.interrupted or measured.rejoin_error:
             return measured
         loops = [

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
-import re
 from collections import Counter
-from collections.abc import Sequence, Set
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime
 
 from labctl.diagnose.ledger import Gap
 from labctl.trials.drills import instances
@@ -15,7 +12,7 @@ from labctl.trials.drills.fencing import DeviceAttempt
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.takeover import Takeover
-from labctl.trials.drills.trace import ActivePeriod, NodeTrace, ResourceOverlap, TracedView, quorate
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, ResourceOverlap, quorate
 from labctl.trials.drills.watchlist import Watchlist, resource_of
 
 
@@ -104,43 +101,17 @@ def figures(
     """
     began = measured.began
     promotions = instances.promotions(traces, watchlist, began)
-    views = sorted(
-        (view for trace in traces for view in trace.views if view.answers), key=lambda view: view.at
-    )
-    before = [view for view in views if view.at < began]
-    after = [view for view in views if view.at >= began]
-    everyone = frozenset(trace.node for trace in traces)
-    failed = {name for view in before for name in view.failed}
-    fenced = {node for view in before for node in view.fenced}
-    noticing = [view for view in after if view.healthy != everyone or view.failed - failed]
-    fencing = [view for view in after if view.fenced - fenced]
-    noticed_at = noticing[0].at if noticing else None
-    fenced_at = max(began, _first_fencing(fencing, fenced)) if fencing else None
-    if noticing and fenced_at is not None and noticing[0].before <= fenced_at + 1:
-        noticed_at = min(noticing[0].at, fenced_at)  # both happened between two samples
+    views = [view for trace in traces for view in trace.views]
+    earlier_fencings = {fencing for view in views if view.at < began for fencing in view.fenced}
+    fencings = {fencing for view in views for fencing in view.fenced} - earlier_fencings
     return replace(
         measured,
-        noticed=None if noticed_at is None else noticed_at - began,
-        fencing=None if fenced_at is None else fenced_at - began,
-        fenced=tuple(sorted({target for view in fencing for target, _ in view.fenced - fenced})),
+        fenced=tuple(sorted({target for target, _ in fencings})),
         promoted=_promoted(promotions, watchlist, service),
         promotions=tuple(promotions),
         overlaps=tuple(instances.duplicates(traces, watchlist, clock_skew=clock_skew)),
         excesses=tuple(instances.excesses(traces, watchlist, clock_skew=clock_skew)),
     )
-
-
-def _first_fencing(views: Sequence[TracedView], known: Set[tuple[str, str]]) -> float:
-    """When the first new fencing ended, at the earliest.
-
-    A view shows it up to seconds late, when the recovery that waited for it has already been recorded. The
-    fencer's own time is exact, except that Pacemaker 2.1.5 omits the fraction of the second.
-    """
-    first, times = views[0], []
-    for _, completed in first.fenced - known:
-        with contextlib.suppress(ValueError):
-            times.append(datetime.fromisoformat(re.sub(r" (?=[+-]|Z)", "", completed)).timestamp())
-    return min([first.at, *times])
 
 
 def _promoted(promotions: Sequence[Promotion], watchlist: Watchlist, service: str) -> float | None:

@@ -11,16 +11,13 @@ from playwright.sync_api import expect
 from labctl.web.protocol import encoded
 from tests.rig import page_states as states
 from tests.rig.page import HANGUL
-from tests.rig.timelines import recorded_failovers, recorded_lab
+from tests.rig.timelines import recorded_failovers, recorded_lab, shown_steps
 from tests.rig.web import page_without_lab
 
 pytestmark = pytest.mark.minutes(1)
 
 MEMBERS = states.names(4)
 STATE = states.lab(states.cluster("lab", MEMBERS, states.side(MEMBERS, [states.resource("vip", "node1")])))
-# Read at once, because a continuing outage counts up.
-ROWS = """(figure) => [...figure.querySelectorAll("[data-phase], [data-bar]")].map(
-  (row) => [row.dataset.phase ?? row.dataset.bar, parseFloat(row.querySelector(".value").textContent)])"""
 
 
 @pytest.fixture(scope="module")
@@ -46,16 +43,9 @@ def show(tab, server, step):
     return tab.see(failover=True)
 
 
-def steps_and_outage(figure):
-    steps = dict(figure.evaluate(ROWS))
-    outage = steps.pop("outage")
-    assert sum(steps.values()) == pytest.approx(outage)
-    return steps, outage
-
-
 def test_the_outage_of_a_forced_reboot_is_the_sum_of_its_steps(server, tab):
     figure = show(tab, server, "reboot")
-    assert steps_and_outage(figure) == ({"detect": 8.0, "fence": 0.8, "start": 0.2}, 9.0)
+    assert shown_steps(figure) == ({"detect": 8.0, "fence": 0.8, "start": 0.2}, 9.0)
     expect(figure.locator(".total")).to_contain_text("9.0 s")
 
 
@@ -65,17 +55,17 @@ def test_a_failed_failover_continues_and_names_what_is_down(server, tab):
     expect(tab.find(figure, **{"still-down": True})).to_contain_text("web")
     heading = figure.locator(".total")
     assert "Failover" not in heading.inner_text()
-    steps, outage = steps_and_outage(figure)
+    steps, outage = shown_steps(figure)
     assert steps["wait"] > 15
     expect(heading).not_to_have_text(heading.inner_text())
-    assert steps_and_outage(figure)[1] > outage
+    assert shown_steps(figure)[1] > outage
     tab.assert_accessible()
     tab.press("language")
     expect(heading).to_contain_text(HANGUL)
 
 
 def test_the_wait_for_a_repair_is_no_stop(server, tab):
-    steps, outage = steps_and_outage(show(tab, server, "cleanup"))
+    steps, outage = shown_steps(show(tab, server, "cleanup"))
     assert (steps["wait"], steps["stop"], outage) == (238.0, 0.1, 247.8)
 
 
@@ -85,7 +75,7 @@ def test_the_move_back_leaves_the_failover_in_its_place(server, tab):
     expect(figure).to_be_in_viewport(ratio=1)
     shown = tab.page.locator("[data-failover]:visible")
     assert [each.get_attribute("data-outage") for each in shown.all()] == ["12.1", "1.8"]
-    steps_and_outage(shown.last)
+    shown_steps(shown.last)
 
 
 def test_a_new_failure_replaces_the_last_one(server, tab):

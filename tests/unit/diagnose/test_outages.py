@@ -1,4 +1,4 @@
-"""One outage has one figure, in the timeline and in `why`, and its steps add up to that."""
+"""One outage has one figure, in a drill, the timeline and `why`, and its steps add up to that."""
 
 from __future__ import annotations
 
@@ -15,6 +15,9 @@ from labctl.diagnose.incidents.review import review
 from labctl.nodes.fault_history import MeasuredOutage
 from labctl.pacemaker.logs.records import LogSource
 from labctl.pacemaker.status import parse_crm_mon
+from labctl.trials.drills import journals
+from labctl.trials.drills.plan import DrillStep
+from labctl.trials.drills.rounds import Round
 from tests.rig.cluster_logs import (
     IDLE,
     NO_QUORUM,
@@ -291,3 +294,18 @@ def test_why_and_the_timeline_agree_about_each_incident_of_a_real_lab():
     for failover in shown:
         assert_the_steps_add_up(failover)
         assert (failover.outage, totals(failover)) in explained
+
+
+@pytest.mark.parametrize("step", ["drill", "failed-start", "split"])
+def test_a_drill_gives_the_timelines_detection_and_fencing(step):
+    recorded = recorded_lab(step)
+    began = [event.at for event in recorded.history.events if event.kind == "fault"][-1]
+    since_fault = {
+        f"{node}.example.com": [line for line in lines if float(line.partition(" ")[0]) >= began]
+        for node, lines in recorded.journals.items()
+    }
+    ids = {number: f"{node}.example.com" for number, node in enumerate(NODES, 1)}
+    measured = journals.with_times(Round(DrillStep(1, "failover"), began), since_fault, ids)
+    [failover] = [failover for failover in recorded_failovers(step) if failover.start == began]
+    ends = [(phase.kind, phase.end) for phase in failover.phases[:2]]
+    assert ends == [("detect", measured.noticed), ("fence", measured.fencing)]

@@ -221,28 +221,13 @@ def test_a_clone_runs_as_before_when_each_instance_does() -> None:
 # -- one fault in figures --------------------------------------------------------------
 
 
-def test_the_figures_of_a_failover() -> None:
+def test_only_a_new_fencing_belongs_to_a_round() -> None:
     before = {"at": 95.0, "view": seen(fenced=[["node3.example.com", "yesterday"]])}
-    noticed = {
-        "at": 109.0,
-        "view": seen(healthy=("node2", "node3"), fenced=[["node3.example.com", "yesterday"]]),
-    }
     fences = [["node3.example.com", "yesterday"], ["node1.example.com", "today"]]
     fenced = {"at": 113.0, "view": seen(healthy=("node2", "node3"), service_node="", fenced=fences)}
-    found = [trace.parse(node, record(130.0, before, noticed, fenced), HOSTS) for node in NODES]
+    found = [trace.parse(node, record(130.0, before, fenced), HOSTS) for node in NODES]
     made = rounds.figures(Round(FAILOVER, 100.0), found, Watchlist(), service="web", clock_skew=0.0)
-    assert (made.noticed, made.fencing, made.fenced) == (9.0, 13.0, ("node1",))
-
-
-@pytest.mark.parametrize("completed", ["1970-01-01 00:01:51Z", "1970-01-01 09:01:51.000000 +09:00"])
-@pytest.mark.parametrize(("sampled", "noticed"), [(109.0, 9.0), (111.4, 11.0)])
-def test_fencing_has_its_own_time_and_follows_the_detection(completed, sampled, noticed) -> None:
-    rest = ("node2", "node3")
-    lost = {"at": sampled, "before": sampled - 1, "view": seen(healthy=rest)}
-    late = {"at": 113.0, "view": seen(healthy=rest, fenced=[["node1.example.com", completed]])}
-    found = [trace.parse(node, record(130.0, lost, late), HOSTS) for node in NODES]
-    made = rounds.figures(Round(FAILOVER, 100.0), found, Watchlist(), service="web", clock_skew=0.0)
-    assert (made.noticed, made.fencing) == (noticed, 11.0)
+    assert made.fenced == ("node1",)
 
 
 def test_a_twins_warning_stands_beside_the_figures_that_it_affects() -> None:

@@ -1,0 +1,65 @@
+"""What the nodes' journals say about a drill's fault: its detection, and the fencing."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from labctl.base.errors import LabError
+from labctl.base.threads import in_parallel
+from labctl.diagnose.incidents.recoveries import KnownResources, find_recoveries
+from labctl.diagnose.incidents.recovery_steps import tenths
+from labctl.nodes.fault_history import FaultHistory
+from labctl.pacemaker.commands import JOURNAL
+from labctl.pacemaker.logs.events import FENCERS
+from labctl.trials.drills.fencing import parse_attempts
+from labctl.trials.drills.members import Members
+from labctl.trials.drills.rounds import Round
+
+JOURNAL_SECONDS = 10.0
+
+
+def with_journals(measured: Round, members: Members) -> Round:
+    """Add the times of the detection and the fencing, and the fence devices' attempts, to a round.
+
+    Only the fencers' journals name the device; Pacemaker's fencing history does not.
+    """
+    journals = _read(members, measured.began)
+    machines = {members.node_name(machine): machine for machine in members.machines}
+    attempts = tuple(
+        attempt.model_copy(update={"target": machines.get(attempt.target, attempt.target)})
+        for attempt in parse_attempts(line for lines in journals.values() for line in lines)
+    )
+    ids = {member.id: member.name for member in members.roster.members}
+    return replace(with_times(measured, journals, ids), fence_attempts=attempts)
+
+
+def with_times(measured: Round, journals: Mapping[str, Sequence[str]], ids: Mapping[int, str]) -> Round:
+    """Add the first detection and fencing of the incidents in the journals, as the timeline shows them.
+
+    journals: each node's lines since the fault.  ids: the nodes' names by corosync's id.
+    """
+
+    def first(times: Sequence[float]) -> float | None:
+        return tenths(max(0.0, min(times) - measured.began)) if times else None  # a VM's clock may be behind
+
+    recoveries = find_recoveries(journals, ids, KnownResources(), FaultHistory())
+    detections = [recovery.detection.at for recovery in recoveries if recovery.detection]
+    fencings = [event.at for recovery in recoveries for event in recovery.events if event.kind == "fenced"]
+    return replace(measured, noticed=first(detections), fencing=first(fencings))
+
+
+def _read(members: Members, since: float) -> dict[str, list[str]]:
+    """Read the cluster's messages on each running member, by its name in the cluster."""
+    programs = [f"--identifier={name}" for name in ("pacemakerd", *FENCERS)]
+    command = [*JOURNAL, *programs, f"--since=@{math.floor(since)}"]
+
+    def journal(node: str) -> list[str]:
+        with contextlib.suppress(LabError):  # it may be fenced again right now
+            return members.on(node, *command, timeout=JOURNAL_SECONDS).stdout.splitlines()
+        return []
+
+    nodes = [node for node in members.running() if node in members.names]
+    return dict(zip(map(members.node_name, nodes), in_parallel(journal, nodes), strict=True))

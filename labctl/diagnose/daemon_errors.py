@@ -59,7 +59,7 @@ def last_errors(
     text = Text(
         "{subject} on {node} reported: {words}", subject=unit, node=machine, words=Joined("; ", quotations)
     )
-    return FailureCause(text, machine, ("journalctl", "-b", "-u", unit))
+    return FailureCause(text, machine, ("journalctl", "-b", "-t" if unit == "corosync" else "-u", unit))
 
 
 def _matches(unit: str) -> list[str]:
@@ -67,7 +67,20 @@ def _matches(unit: str) -> list[str]:
     name = unit if "." in unit else f"{unit}.service"
     priorities = [f"PRIORITY={priority}" for priority in range(LOG_ERR + 1)]
     own = f"_SYSTEMD_UNIT={name}"
-    return [own, *priorities, "+", own, "_TRANSPORT=stdout", "+", f"UNIT={name}", "_PID=1"]
+    named = f"SYSLOG_IDENTIFIER={unit}"  # corosync may leave its unit's cgroup to get real-time priority
+    return [
+        own,
+        *priorities,
+        "+",
+        named,
+        *priorities,
+        "+",
+        own,
+        "_TRANSPORT=stdout",
+        "+",
+        f"UNIT={name}",
+        "_PID=1",
+    ]
 
 
 def _entries(output: str) -> Iterator[UnitMessage]:

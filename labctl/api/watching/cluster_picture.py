@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from ipaddress import ip_address
+from typing import Literal
 
-from pydantic import Field
+from pydantic import Field, field_validator
 
 from labctl.api.common.result import Result
 from labctl.diagnose.checks.duplicates import Duplicate, duplicates
@@ -22,6 +23,8 @@ from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.status import Resource
 
 MAX_FENCE_ACTIONS = 20
+IS_ONLINE = ("online", "standby", "maintenance")  # states of a member
+SidePhase = Literal["forming", "newcomer", "formed"]
 
 
 class Link(Result):
@@ -70,6 +73,7 @@ class Side(Result):
     failures: list[FailedAction]
     fencing: list[FenceAction]
     tickets: list[str]
+    phase: SidePhase = Field(default="formed", description="Its cluster derives it from all sides.")
     changing: list[str] = Field(default=[], description="The services that are down until an action ends.")
     unpromoted: list[str] = Field(default=[], description="The clones that lack their promoted instance.")
 
@@ -81,6 +85,20 @@ class LiveCluster(Result):
     links: list[Link]
     sides: list[Side] = Field(description="The partitions that run Pacemaker, the authoritative one first.")
     duplicates: list[Duplicate] = Field(default=[], description="The resources that run twice.")
+
+    @field_validator("sides")
+    @classmethod
+    def _with_phases(cls, sides: list[Side]) -> list[Side]:
+        return [side.model_copy(update={"phase": _phase(side, sides)}) for side in sides]
+
+
+def _phase(side: Side, sides: Sequence[Side]) -> SidePhase:
+    """Tell whether a side works as a cluster, or only appears as a side of its own for a moment."""
+    if not side.dc and not any(state in IS_ONLINE for state in side.nodes.values()):
+        return "forming"  # its Pacemaker has just started
+    # A new member can report the cluster's DC before the others have reported that it has joined.
+    others = [other for other in sides if other is not side and other.dc == side.dc]
+    return "newcomer" if any(other.nodes.keys().isdisjoint(side.observers) for other in others) else "formed"
 
 
 def cluster_name(roster: Roster, clusters: Sequence[Roster]) -> str:
@@ -203,7 +221,8 @@ def _live_partition(roster: Roster, side: Partition, report: NodeFacts, causes: 
         ],
         tickets=sorted(view.tickets),
         changing=[instance.id for instance in changing_resources(view)],
-        unpromoted=[clone.id for clone in unpromoted_clones(view, report.configuration or ClusterPolicy())],
+        # Without a policy, this includes a clone that lacks its ticket, as `resources` does.
+        unpromoted=[clone.id for clone in unpromoted_clones(view, ClusterPolicy())],
     )
 
 

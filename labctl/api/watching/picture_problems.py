@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
 from labctl.api.faults import FaultInfo
-from labctl.api.watching.cluster_picture import LiveCluster, LiveResource, Side
+from labctl.api.watching.cluster_picture import IS_ONLINE, LiveCluster, LiveResource, Side
 from labctl.base.text import Text, listed
 from labctl.diagnose.checks.duplicates import duplicates_warning
 from labctl.diagnose.checks.intended import Intent
@@ -118,7 +118,6 @@ KINDS = {
         ("resources.failed",),
     ),
 }
-IS_ONLINE = ("online", "standby", "maintenance")
 
 
 @dataclass(frozen=True)
@@ -175,7 +174,7 @@ def _of_cluster(
     cluster: LiveCluster, sites: Sequence[LiveCluster], machines: MachineStates, intended: Intent
 ) -> Iterator[RankedProblem]:
     """Yield one cluster's problems. sites: all clusters of the lab."""
-    sides = _formed_sides(cluster)
+    sides = [side for side in cluster.sides if side.phase == "formed"]
     if not sides:
         may_run_unseen = any(name in machines.silent for name in cluster.nodes)
         if cluster.sides:
@@ -200,21 +199,6 @@ def _of_cluster(
     yield from _of_members(cluster, side, machines, intended)
     yield from _of_links(cluster, side)
     yield from _of_resources(side, sites)
-
-
-def _formed_sides(cluster: LiveCluster) -> list[Side]:
-    """Return the sides that work as a cluster, the authoritative one first."""
-
-    def is_forming(side: Side) -> bool:
-        """Whether its Pacemaker has just started: it has no DC, and has seen no node online."""
-        return not side.dc and not _members_in(side, IS_ONLINE)
-
-    def is_newcomer(side: Side) -> bool:
-        """A new member can report the cluster's DC before the others have reported that it has joined."""
-        others = [other for other in cluster.sides if other is not side and other.dc == side.dc]
-        return any(other.nodes.keys().isdisjoint(side.observers) for other in others)
-
-    return [side for side in cluster.sides if not (is_forming(side) or is_newcomer(side))]
 
 
 def _members_in(side: Side, states: Collection[str], but: Collection[str] = ()) -> list[str]:

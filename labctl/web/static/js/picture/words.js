@@ -81,18 +81,9 @@ export const beingFenced = (cluster) =>
   );
 
 /** Whether the side's Pacemaker has just started: it has no DC, and has seen no node online. */
-export const isForming = (side) =>
-  !side.dc && Object.values(side.nodes).every((state) => ["unclean", "offline", "pending"].includes(state));
+export const isForming = (side) => side.phase === "forming";
 
-/** A new member can report the cluster's DC before the others have reported that it has joined. */
-const isNewcomer = (side, sides) =>
-  sides.some(
-    (other) =>
-      other !== side && other.dc === side.dc && side.observers.every((name) => !(name in other.nodes)),
-  );
-
-export const formedSides = ({ sides }) =>
-  sides.filter((side) => !isForming(side) && !isNewcomer(side, sides));
+export const formedSides = ({ sides }) => sides.filter((side) => side.phase === "formed");
 
 export const isSplit = (cluster) => formedSides(cluster).length > 1;
 

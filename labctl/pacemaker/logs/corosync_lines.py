@@ -1,7 +1,7 @@
 """Tells corosync's routine messages from its others, because syslog and the journal's text have no severity.
 
-The routine ones are the notices and infos of corosync 2.4.6 and 3.1.9 (exec/), of kronosnet (libknet/) and of
-libqb that report no trouble.
+The routine ones are the notices and infos of corosync 1.4.8, 2.4.6 and 3.1.9 (exec/), of kronosnet
+(libknet/) and of libqb that report no trouble.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ ROUTINE = (
     # start and stop
     r"Corosync Cluster Engine .*(?:starting up|started and ready|exiting normally)",
     r"Corosync (?:built-in features|successfully moved)",
-    r"Successfully (?:read|parsed|configured) |Compatibility mode set",
+    r"Successfully read main |Compatibility mode set",
     r"Initializing trans|totemknet initialized|kronosnet crypto (?:initialized|reconfigured)",
     r"The network interface \S+ is now up|(?:adding new|removing) UDPU member|Joined multicast",
     r"Configur(?:ing|ed) link |(?:Local nozzle|Removed nozzle|nozzle script dir|Opened ')",

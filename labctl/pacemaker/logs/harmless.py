@@ -1,7 +1,7 @@
 """The warnings and errors that the daemons of a healthy cluster log, and when they do.
 
 The texts are those of Pacemaker 1.1.12, 1.1.16, 1.1.23, 2.0.5, 2.1.7 and 3.0.1, corosync 2.4.6 and 3.1.9
-(exec/), kronosnet (libknet/) and sbd (src/). A message that is not listed here counts as a sign of trouble.
+(exec/), kronosnet (libknet/), libqb (lib/) and sbd (src/). A message that is not listed counts as trouble.
 """
 
 from __future__ import annotations
@@ -77,8 +77,8 @@ HARMLESS: dict[Occasion, tuple[str, ...]] = {
     ),
     Occasion.MEMBERSHIP: (
         # The daemons of a node wait for each other.
-        r"Denied connection, is not ready|Couldn't complete CIB registration \d+ times\.\.\. pause",
-        r"Failed to (?:sign on|connect) to the (?:LRM|executor|local executor) \d",
+        r"Denied connection, .*not ready|Couldn't complete CIB registration \d+ times\.\.\. pause",
+        r"Failed to (?:sign on|connect) to the (?:LRM|executor|local executor) \d.*\(\d+ max\)",
         r"Node state: (?:pending|OFFLINE|\S+ is UNKNOWN)|CIB reconnect failed|Disconnected from CIB",
         # The election and the join.
         r"Input I_(?!ERROR|FAIL|TERMINATE|RELEASE_FAIL|HALT)\w+ ",

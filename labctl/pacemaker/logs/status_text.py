@@ -54,7 +54,7 @@ FENCING = re.compile(
     r"(?:: (?:delegate=(?P<delegate>[^,]*), )?client=(?P<client>[^,]*))?"
 )
 SUMMARY_NODE = re.compile(r"Node:? ([^\s:]+)")
-FAIL_COUNT = re.compile(r"(?<!\S)([^\s:]+)\S* migration-threshold=(\d{1,9}) +fail-count=(\d{1,9})")
+FAIL_COUNT = re.compile(r"(?<!\S)([^\s:]++)\S*+ migration-threshold=(\d{1,9}) +fail-count=(\d{1,9})")
 FAILURES_HEADING = re.compile(r"(?:Failed|Pending) [\w ]*[Aa]ctions:")
 
 

@@ -189,6 +189,12 @@ def test_a_warning_of_the_whole_day_is_left_over_and_quoted_once(whole_log):
 def test_a_warning_at_a_successful_start_is_left_over_unless_it_is_listed(whole_log):
     assert_all_clear(whole_log((0, "c", BOOT, ELECTION)))
     assert_left_over(whole_log((0, "c", BOOT, ELECTION, DIGEST)), "Digest")
+    retry = "crmd: warning: Failed to sign on to the LRM 1 (30 max) times"
+    last_try = "crmd: error: Failed to sign on to the LRM 30 (max) times"
+    assert_all_clear(whole_log((0, "c", BOOT, retry)))
+    assert [line.text.endswith("(max) times") for line in whole_log((0, "c", BOOT, last_try)).left_out] == [
+        True
+    ]
 
 
 def test_of_the_nodes_without_a_link_only_one_that_never_joins_is_left_over(whole_log):

@@ -26,7 +26,7 @@ INCIDENT_MARKERS = (
     "A processor failed", "the leave message", "Corosync main process", "Process pause", "Engine exiting",
     "Unloading all", "Shutting down Pacemaker", "Scheduling shutdown", "Lost connection to cluster layer",
     "] terminated with ", "] exited with ", " wants to fence ", "Requesting fencing", "Unfencing of ",
-    "allegedly just fenced", "' targeting ",
+    "allegedly just fenced", "' targeting ", "Initiating monitor ",
 )  # fmt: skip
 
 # The format of labctl.pacemaker.commands.JOURNAL. words: the message without its severity.

@@ -10,12 +10,13 @@ from labctl.base.text import Text
 from labctl.diagnose.incidents.incident_outage import IncidentOutage
 from labctl.diagnose.incidents.recoveries import Recovery
 from labctl.diagnose.incidents.recovery_outcome import SKEW_SECONDS
-from labctl.diagnose.incidents.recovery_steps import ARRIVALS, steps_between, tenths
+from labctl.diagnose.incidents.recovery_steps import ARRIVALS, RecoveryStep, steps_between, tenths
 from labctl.diagnose.incidents.result import RecoveryStepKind
 from labctl.diagnose.incidents.sentences import record_clause
 from labctl.pacemaker.logs import events
 
 WAITING = Text("the cluster ran no action")
+RECOVERING = Text("recovering resources")
 
 
 class Phase(Result):
@@ -69,10 +70,16 @@ def _finished_phases(recovery: Recovery, origin: float, start: float, end: float
             kind=step.kind,
             start=tenths(offset + step.start),
             end=tenths(offset + step.end),
-            message=record_clause(step.record) if step.record else WAITING,
+            message=_message(step),
         )
         for step in steps_between(recovery.milestones, start, end)
     ]
+
+
+def _message(step: RecoveryStep) -> str:
+    if step.record:
+        return record_clause(step.record)
+    return WAITING if step.kind == "wait" else RECOVERING
 
 
 def _current_step(
@@ -85,4 +92,4 @@ def _current_step(
         return "wait", WAITING
     if unfenced:
         return "fence", Text("fencing {nodes}", nodes=", ".join(sorted(unfenced)))
-    return "start", Text("recovering resources")
+    return "start", RECOVERING

@@ -35,7 +35,7 @@ MIN_WAIT_SECONDS = 3.0  # electing a DC and planning take less, and count as a p
 
 
 class Milestone(NamedTuple):
-    """The end of a step. record: the line that reports it; None for a wait."""
+    """The end of a step. record: the line that reports it, if any."""
 
     at: float
     kind: RecoveryStepKind
@@ -111,10 +111,10 @@ def steps_between(milestones: Sequence[Milestone], start: float, end: float) -> 
     The boundaries are rounded, and not the durations, so that these add up to tenths(end - start).
     """
     within = [milestone for milestone in milestones if start < milestone.at <= end]
-    reached = within[-1].at if within else start
-    if reached < end:
+    previous = within[-1] if within else Milestone(start, "detect")
+    if previous.at < end:
         following = next((milestone for milestone in milestones if milestone.at > end), None)
-        within.append(_cut_at(end, within[-1] if within else None, following))
+        within.append(_cut_at(end, previous, following))
     steps: list[RecoveryStep] = []
     for at, kind, record in within:
         step_start = steps[-1].end if steps else 0.0
@@ -133,14 +133,15 @@ def step_totals(steps: Iterable[RecoveryStep]) -> dict[RecoveryStepKind, float]:
     return totals
 
 
-def _cut_at(end: float, previous: Milestone | None, following: Milestone | None) -> Milestone:
+def _cut_at(end: float, previous: Milestone, following: Milestone | None) -> Milestone:
     """End the step that is under way at a time between two milestones, as when a client gets a reply."""
-    has_arrived = previous is not None and previous.kind in ARRIVALS
+    has_arrived = previous.kind in ARRIVALS
     if following and (following.kind in ARRIVALS or not has_arrived):
         return following._replace(at=end)
-    if previous and has_arrived and end - previous.at <= MIN_WAIT_SECONDS:
-        return previous._replace(at=end)  # the service has answered just after its agent returned
-    return Milestone(end, "wait")
+    if previous.kind != "wait" and end - previous.at > MIN_WAIT_SECONDS:
+        return Milestone(end, "wait")
+    # The service has answered just after its agent returned, or else the logs lack the result of its start.
+    return previous._replace(at=end) if has_arrived else Milestone(end, "start")
 
 
 def _kind_of_action(record: LogRecord) -> RecoveryStepKind | None:

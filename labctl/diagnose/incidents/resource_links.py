@@ -373,13 +373,22 @@ class ResourceLinker:
     def on_monitor_request(self, record: LogRecord) -> None:
         """Infer a planned start that no log shows from the DC's request for a monitor, and end its outage.
 
-        The DC asks for a recurring monitor only after the resource has started.
+        The DC asks for a recurring monitor only after the resource has started. Even a log that covers the
+        time can lack the result, because a loss of power discards its last lines.
         """
         role = (resource_of(record), STARTED)
         node = node_of(record)
-        if self._is_planned(role, node) and self._may_be_unlogged(self._planned_starts[role], record.at):
+        if self._is_planned(role, node) and not self._is_start_logged_late(record):
             del self._planned_starts[role]
             self._tracker.mark_active(role, node, record.at, is_exact=False)
+
+    def _is_start_logged_late(self, request: LogRecord) -> bool:
+        """Whether a start's result follows the request for its monitor, as the clocks of two nodes allow."""
+        results = self._index.between(request.at, request.at + SKEW_SECONDS, events.OperationSucceeded)
+        start = resource_of(request), node_of(request), "start"
+        return any(
+            (resource_of(later), later.event.node, later.event.operation) == start for later in results
+        )
 
     def on_end_of_logs(self) -> None:
         """Mark an open outage as not exact if a planned start may have ended it without being logged."""

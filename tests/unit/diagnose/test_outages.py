@@ -19,6 +19,7 @@ from labctl.trials.drills import journals
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
 from tests.rig.cluster_logs import (
+    BOOT,
     IDLE,
     NO_QUORUM,
     SILENCE,
@@ -196,6 +197,19 @@ def test_the_time_after_a_failed_fencing_is_a_wait(retry):
     [failover] = timeline([*given_up, *retry, (302, "node2", fenced("node1", "node2")), *starts])
     fence, wait = (22, 174) if retry else (20, 176)
     assert totals(failover) == {"detect": 6, "fence": fence, "wait": wait, "start": 1}
+
+
+def test_a_start_ends_the_outage_although_a_later_loss_of_power_has_discarded_its_line(tmp_path):
+    entries = [
+        (1, "node3", member("node3")),
+        *FAILED_START[1:],
+        (500, "node2", *plan("Start web ( node3 )")),
+        (502, "node2", "c: Initiating monitor operation web_monitor_10000 on node3", IDLE),
+        (900, "node3", BOOT),
+    ]
+    [failover, *_] = timeline(entries)
+    assert (failover.outage, failover.phases[-1].kind, totals(failover)["wait"]) == (399, "start", 388)
+    assert overview_of(tmp_path, log_text(*entries)).incidents[0].outage.seconds == 399
 
 
 @pytest.mark.parametrize(("web_at", "outage"), [(111, 10.5), (140, 40)])

@@ -9,6 +9,7 @@ from labctl.api.common.exercise_env import environment_of
 from labctl.api.common.handle import LabHandle
 from labctl.api.exam.results import ExamStatus, LostPoints, ObjectiveScore, PaperTask
 from labctl.course.exam.open_exam import OpenExam
+from labctl.course.exam.scoring import NOT_CHECKED
 from labctl.course.records.exam_record import CheckLoss, Sitting
 from labctl.course.records.student import StudentRecord
 
@@ -86,7 +87,7 @@ def _graded(lab: LabHandle, record: StudentRecord, sitting: Sitting) -> ExamStat
                 objective=task.objective,
                 text=task.text.text,
                 **dict(score),  # `points` and `total`
-                lost=[lost_points(loss) for loss in task.losses],
+                lost=_without_repeats([lost_points(loss) for loss in task.losses]),
                 # If the task has lost points, these are the exercises that the student should repeat.
                 repeat=list(task.repeat) if score.points < score.total else [],
             )
@@ -106,4 +107,22 @@ def lost_points(loss: CheckLoss) -> LostPoints:
         points=loss.points,
         expected=loss.expected.text,
         found=[finding.text for finding in loss.found],
+        skipped=[finding.en for finding in loss.found] == [NOT_CHECKED],
     )
+
+
+def _without_repeats(losses: list[LostPoints]) -> list[LostPoints]:
+    """Merge each loss without points into another that expects the same, and put the skipped ones last."""
+    merged = [loss for loss in losses if loss.points]
+    for loss in losses:
+        if loss.points:
+            continue
+        index = next((index for index, other in enumerate(merged) if other.expected == loss.expected), None)
+        if index is None:
+            merged.append(loss)
+            continue
+        earlier_findings = [] if merged[index].skipped else merged[index].found
+        found = list(dict.fromkeys([*earlier_findings, *loss.found]))
+        merged[index] = merged[index].model_copy(update={"found": found, "skipped": False})
+    position = {loss.check: index for index, loss in enumerate(losses)}
+    return sorted(merged, key=lambda loss: (loss.skipped, position[loss.check]))

@@ -20,6 +20,9 @@ class LostPoints(Result):
     points: int
     expected: Message
     found: list[Message]
+    skipped: bool = Field(
+        default=False, description="It was not checked, because a check that it needs failed."
+    )
 
 
 class PaperTask(Result):

@@ -124,11 +124,19 @@ def _result(exam: ExamStatus, sitting: Sitting) -> None:
 
 
 def _lost(losses: Sequence[LostPoints]) -> None:
+    def label(loss: LostPoints) -> str:
+        return f"{f'-{loss.points}' if loss.points else '':>11}  "
+
+    indent = " " * 13
     for loss in losses:
-        points = f"-{loss.points}" if loss.points else ""
-        console.labelled(f"{points:>11}  ", Text("Expected: {expected}", expected=loss.expected), style="red")
-        for finding in loss.found:
-            console.labelled(" " * 13, Text("Found: {found}", found=finding))
+        if not loss.skipped:
+            console.labelled(label(loss), Text("Expected: {expected}", expected=loss.expected), style="red")
+            for finding in loss.found:
+                console.labelled(indent, Text("Found: {found}", found=finding))
+    if skipped := [loss for loss in losses if loss.skipped]:
+        console.labelled(indent, Text("Not checked, because an earlier check failed:"))
+        for loss in skipped:
+            console.labelled(label(loss), loss.expected, style="red")
 
 
 def test_report(report: ExamTestReport) -> None:

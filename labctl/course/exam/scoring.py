@@ -20,6 +20,7 @@ from labctl.course.records.exam_record import (
 from labctl.diagnose.checks.result import CheckStatus
 
 MAX_FINDINGS = 4
+NOT_CHECKED = Text("not checked, because it depends on a check that failed")
 
 
 def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[CheckLoss]:
@@ -43,14 +44,15 @@ def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[CheckLoss]:
             expected = unpassed[0].expected
             if check.id in task.at_boot:
                 expected = Text("After the reboot: {expected}", expected=expected)
-            reasons = findings.merged(unpassed) or [
-                Text("not checked, because it depends on a check that failed")
-            ]
+            reasons = findings.merged(unpassed) or [NOT_CHECKED]
+            shown = reasons[:MAX_FINDINGS]
+            if omitted := len(reasons) - len(shown):
+                shown.append(Text("and {count} more", count=omitted))
             yield CheckLoss(
                 check=check.id,
                 points=points,
                 expected=StoredText.of(expected),
-                found=tuple(map(StoredText.of, reasons[:MAX_FINDINGS])),
+                found=tuple(map(StoredText.of, shown)),
             )
 
 
